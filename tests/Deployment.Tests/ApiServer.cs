@@ -21,7 +21,7 @@ public sealed class ApiServer : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (!Needed.All(Programs.IsThere)) return;
+        if (ExternalPrograms.SkipReason(Needed) is not null) return;
         var (store, peers, port) = (Url(), Url(), LoopbackPorts.Reserve());
         Run("etcd", $"--data-dir={_folder}/etcd", "--unsafe-no-fsync", $"--listen-client-urls={store}", $"--advertise-client-urls={store}",
             $"--listen-peer-urls={peers}", $"--initial-advertise-peer-urls={peers}", $"--initial-cluster=default={peers}");

@@ -1,3 +1,5 @@
+using AkkaKv.Testing;
+
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>What Kubernetes says to the manifests, and what an apply does to a set that is there.</summary>

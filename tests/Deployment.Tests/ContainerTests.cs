@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Deployment.Tests;
 

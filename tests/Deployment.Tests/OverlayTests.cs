@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
+using AkkaKv.Testing;
 using k8s;
 using k8s.Models;
 

@@ -7,15 +7,6 @@ internal static class Programs
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    /// <summary>How to get a program that is missing.</summary>
-    public const string Advice =
-        "Install them from conda-forge: micromamba create -p DIR -c conda-forge kustomize kubernetes-server kubernetes-client etcd docker-compose prometheus. "
-        + "Then put DIR/bin on the PATH.";
-
-    public static bool IsThere(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .Any(folder => File.Exists(Path.Combine(folder, program)));
-
     /// <summary>Describes a process without starting it.</summary>
     public static ProcessStartInfo Start(string program, IEnumerable<string> arguments) =>
         new(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
