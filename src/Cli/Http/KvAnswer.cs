@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 
@@ -40,6 +41,20 @@ internal sealed class KvAnswer
     /// <summary>The error in the body; if something other than an AkkaKv node has answered, a description of the response.</summary>
     public (string Error, string Message) Error =>
         ReadError() ?? (Status.ToString(), $"{Server.Authority} answered {(int)Status} {Status}, which is not an answer of an AkkaKv node.");
+
+    /// <summary>True if a node has refused the request without writing anything. An error from a proxy proves nothing.</summary>
+    public bool IsCertainRefusal =>
+        ReadError()?.Error is "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite";
+
+    /// <summary>For <c>StaleWrite</c>, the stamp that the next write id must exceed, or 0 from an older node; otherwise null.</summary>
+    public ulong? StampToExceed()
+    {
+        if (ReadError()?.Error != "StaleWrite") return null;
+        using var json = JsonDocument.Parse(Body);
+        return json.RootElement.TryGetProperty("stamp", out var text) && ulong.TryParse(text.ToString(), CultureInfo.InvariantCulture, out var stamp)
+            ? stamp
+            : 0;
+    }
 
     /// <summary>Writes the values that a program needs for a conditional write.</summary>
     public void WriteTokens(Utf8JsonWriter writer)

@@ -6,8 +6,8 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// Sends requests to the first available server. A request is tried at one server after the other, with pauses, until a server gives a final answer
-/// or the time is up. Every write has a write id, marked with <c>;retry</c> from the second attempt on, so that it takes effect once even if an
-/// answer was lost.
+/// or the time is up. Every write has a write id, marked with <c>;retry</c> after an attempt with an unknown outcome, so that it
+/// takes effect once.
 /// </summary>
 internal sealed class KvClient : IDisposable
 {
@@ -76,18 +76,27 @@ internal sealed class KvClient : IDisposable
         var started = _time.GetTimestamp();
         var tried = Begin(timeout);
         KvAnswer? heard = null;
+        var isUncertain = false;
         for (var attempts = 1; ; attempts++)
         {
             var server = _servers.Choose();
             var left = timeout - _time.GetElapsedTime(started);
             var limit = left < request.AttemptLimit ? left : request.AttemptLimit;
-            var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, attempts > 1, cancellationToken));
+            var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isUncertain, cancellationToken));
             if (attempt.Answer is { IsWorthRetrying: false } answer)
             {
                 _servers.Answered(server);
                 return answer;
             }
 
+            if (!isUncertain && attempt.Answer?.StampToExceed() is { } stamp)
+            {
+                request = request.Restamped(stamp);
+                if (_time.GetElapsedTime(started) < timeout)
+                    continue;
+            }
+
+            isUncertain |= !attempt.WasRefused && attempt.Answer is not { IsCertainRefusal: true };
             _servers.Failed(server);
             tried.Failed(server, attempt.Reason, hasAnswered: attempt.Answer is not null);
             heard = attempt.Answer ?? heard;

@@ -33,6 +33,9 @@ internal sealed record KvRequest
 
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
+    /// <summary>The same write with a new id above a stamp. REQUIRES: no attempt can still take effect.</summary>
+    public KvRequest Restamped(ulong above) => this with { WriteId = WriteIds.NextStamp(above) };
+
     public static KvRequest Put(
         ReadOnlySpan<byte> key,
         ReadOnlyMemory<byte> value,

@@ -66,11 +66,12 @@ public static class AkkaKvClientExtensions
         {
             if (options?.IfMatch is not null) throw new ArgumentException("TryAddAsync has a condition of its own. Leave IfMatch out, or use PutAsync.", nameof(options));
             var put = RequestMaker.Put(client, KeyText.ToBytes(key), value, options) with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
-            return await client.SendAsync(put, cancellationToken).ConfigureAwait(false) switch
+            var (reply, retry) = await WriteSender.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
+            return reply switch
             {
                 Written => true,
                 PreconditionFailed => false,
-                var failure => throw RequestMaker.ExceptionOf((RequestFailure)failure, put),
+                var failure => throw RequestMaker.ExceptionOf((RequestFailure)failure, retry),
             };
         }
 

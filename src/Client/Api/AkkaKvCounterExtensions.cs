@@ -17,16 +17,8 @@ public static class AkkaKvCounterExtensions
         /// </exception>
         public async Task<long> AddAsync(string key, long by = 1, CancellationToken cancellationToken = default)
         {
-            var add = RequestMaker.Add(KeyText.ToBytes(key), by);
-            var began = client.Options.TimeProvider.GetTimestamp();
-            while (true)
-            {
-                var reply = await client.SendAsync(add, cancellationToken).ConfigureAwait(false);
-                if (reply is Added added) return added.Number;
-                // Many count at once, and their clocks are faster.
-                if (reply is StaleWrite late && client.Options.TimeProvider.GetElapsedTime(began) < client.Options.Timeout) add = RequestMaker.Later(add, late);
-                else throw RequestMaker.ExceptionOf((RequestFailure)reply, add);
-            }
+            var add = new Add(KeyText.ToBytes(key), by);
+            return ((Added)await RequestMaker.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
         }
     }
 }

@@ -62,13 +62,12 @@ internal sealed class BulkPut(IAkkaKvClient client)
     private async Task SendAsync(MultiPut batch, CancellationToken cancellationToken)
     {
         if (batch.Writes.IsEmpty) return;
-        // Alone, a value that is too large gets the answer that says so.
-        var answer = await client.SendAsync(batch.Writes is [var only] ? only : batch, cancellationToken).ConfigureAwait(false);
-        for (var place = 0; place < batch.Writes.Length; place++)
+        foreach (var (reply, retry) in await WriteSender.SendAllAsync(client, batch, cancellationToken).ConfigureAwait(false))
         {
-            var (write, reply) = (batch.Writes[place], answer is MultiReply several ? several.Replies[place] : answer);
-            if (reply is RequestFailure { IsTransient: true }) reply = await PatientRequest.AskAsync(client, RequestMaker.Again(write, reply), cancellationToken).ConfigureAwait(false);
-            if (reply is RequestFailure failure) throw RequestMaker.ExceptionOf(failure, write);
+            if (reply is StaleWrite or RequestFailure { IsTransient: true })
+                await PatientRequest.WriteAsync(client, retry, cancellationToken).ConfigureAwait(false);
+            else if (reply is RequestFailure failure)
+                throw RequestMaker.ExceptionOf(failure, retry);
         }
     }
 }

@@ -5,9 +5,6 @@ namespace AkkaKv;
 /// <summary>Turns the arguments of <see cref="AkkaKvClientExtensions"/> into requests, and failures into exceptions.</summary>
 internal static class RequestMaker
 {
-    /// <summary>Writes get their ids here, not in the client, so that an exception can carry the write to be repeated.</summary>
-    private static readonly WriteIdSource WriteIds = new();
-
     public static Get Get(ReadOnlyMemory<byte> key, AkkaKvReadOptions? options) => options is null ? new Get(key) : new Get(key)
     {
         R = options.Consistency,
@@ -19,7 +16,7 @@ internal static class RequestMaker
     public static Put Put<T>(IAkkaKvClient client, ReadOnlyMemory<byte> key, T value, AkkaKvWriteOptions? options)
     {
         var (bytes, contentType) = ValueCodec.Encode(client.Options.Serializer, value);
-        var put = new Put(key, bytes) { ContentType = contentType, WriteId = WriteIds.Next() };
+        var put = new Put(key, bytes) { ContentType = contentType };
         return options is null ? put : put with
         {
             TimeToLive = options.TimeToLive,
@@ -34,7 +31,7 @@ internal static class RequestMaker
     public static Delete Delete(ReadOnlyMemory<byte> key, AkkaKvWriteOptions? options)
     {
         if (options?.TimeToLive is not null) throw new ArgumentException("A delete has no time to live. Leave TimeToLive out.", nameof(options));
-        var delete = new Delete(key) { WriteId = WriteIds.Next() };
+        var delete = new Delete(key);
         return options is null ? delete : delete with
         {
             Condition = ConditionOf(options),
@@ -45,11 +42,6 @@ internal static class RequestMaker
         };
     }
 
-    public static Add Add(ReadOnlyMemory<byte> key, long by) => new(key, by) { WriteId = WriteIds.NextStamp() };
-
-    /// <summary>An addition that was surely not made, with another id.</summary>
-    public static Add Later(Add add, StaleWrite late) => add with { WriteId = WriteIds.NextStamp(late.Stamp) };
-
     /// <summary>A write that is sent again after this answer. If it may have happened, it is marked, so that it takes effect once.</summary>
     public static WriteRequest Again(WriteRequest write, ClientReply reply) =>
         reply is RequestTimeout && write.WriteId is { } id ? write with { WriteId = id.AsRetry() } : write;
@@ -58,7 +50,9 @@ internal static class RequestMaker
     /// <exception cref="AkkaKvException">The request has failed.</exception>
     public static async Task<ClientReply> AskAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
     {
-        var reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        ClientReply reply;
+        if (request is WriteRequest write) (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
+        else reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
         return reply is RequestFailure failure ? throw ExceptionOf(failure, request) : reply;
     }
 

@@ -26,10 +26,10 @@ internal static class ValueUpdate
             var read = await RequestMaker.AskAsync(client, get, cancellationToken).ConfigureAwait(false);
             var value = change(read is Found found ? SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer).Aggregate(merge) : default);
             var put = Superseding(RequestMaker.Put(client, get.Key, value, options), read);
-            var reply = await client.SendAsync(put, cancellationToken).ConfigureAwait(false);
+            var (reply, retry) = await WriteSender.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
             if (reply is Written) return value;
             if (reply is not PreconditionFailed || time.GetElapsedTime(began) > (options?.Timeout ?? client.Options.Timeout))
-                throw RequestMaker.ExceptionOf((RequestFailure)reply, put);
+                throw RequestMaker.ExceptionOf((RequestFailure)reply, retry);
 
             // Writers that have met once would meet again if all of them came back at the same time.
             await Task.Delay(pause * Random.Shared.NextDouble(), time, cancellationToken).ConfigureAwait(false);

@@ -14,6 +14,12 @@ public abstract record RequestFailure : ClientReply
     /// <summary>True if the same request may succeed later.</summary>
     public virtual bool IsTransient => false;
 
+    /// <summary>True if a strong key has recorded this failed condition as the result of a retried write.</summary>
+    internal bool IsRecorded { get; init; }
+
+    /// <summary>True if this response to a retry also proves that no earlier attempt took effect, or ever will.</summary>
+    internal bool CoversAllAttempts => IsRecorded || this is LeaseHeld or UnfitValue;
+
     /// <summary>Formats with the invariant culture, so that numbers look the same on every machine.</summary>
     protected static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

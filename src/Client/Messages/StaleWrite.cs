@@ -1,12 +1,13 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// A write of a strong key was not made, because its stamp is older than those of writes that the key has forgotten: it could be one of them. Whoever
-/// gave the write its stamp, and has sent it once, knows that it is none, and sends it again with a later one. Applications do not see this.
+/// A strong key rejected a write because its stamp is too old to rule out a duplicate. Nothing was written. The sender resends the write with a
+/// later stamp, so applications see this only if they set write ids themselves.
 /// </summary>
-/// <param name="Stamp">The highest stamp that the key has forgotten.</param>
+/// <param name="Stamp">The stamp that the next attempt must exceed.</param>
 internal sealed record StaleWrite(ulong Stamp) : RequestFailure
 {
     /// <inheritdoc/>
-    public override string Message => "The write has come too late. Try again.";
+    public override string Message =>
+        Text($"The write id is too old for this key, and nothing was written. Resend with a new write id whose number is above {Stamp}.");
 }

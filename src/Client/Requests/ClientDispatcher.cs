@@ -25,7 +25,7 @@ internal interface IClientPort
 /// it. The client asks for the ring when a lane opens, and whenever a node's frames name a newer epoch.</para>
 /// <para>A node that is lost, or does not answer in time, may have executed its requests. The client sends such a write to the next node as a retry
 /// with the same write id, so that it takes effect once. If the retry fails, the outcome of the first attempt is still unknown, and the caller gets a
-/// <see cref="RequestTimeout"/>.</para>
+/// <see cref="RequestTimeout"/>, unless a strong key has recorded the failure.</para>
 /// <para>A refusal that says that nothing was done is retried with back-off until the deadline, on another node if there is one. Refusals for
 /// overload are retried only as often as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late answer to an earlier
 /// attempt is ignored.</para>
@@ -214,13 +214,19 @@ internal sealed class ClientDispatcher
 
     private void HandleReply(NodeLink link, UnderWay request, ClientReply reply)
     {
+        if (reply is StaleWrite stale && request.TryRestamp(stale))
+        {
+            SendAgain(request, isCertain: true);
+            return;
+        }
+
         var now = Now;
         var wait = (long)(request.BackOffMilliseconds * (0.5 + _random.NextDouble()));
         if (reply is not RequestFailure) _retries.Earn();
         if (reply is not RequestFailure { IsTransient: true } || reply is RequestTimeout || now + wait >= request.Deadline
             || (reply is Overloaded && !_retries.TrySpend(now)))
         {
-            End(request, request.IsUncertain && reply is RequestFailure ? new RequestTimeout(0, 0) : reply);
+            End(request, request.IsUncertain && reply is RequestFailure { CoversAllAttempts: false } ? new RequestTimeout(0, 0) : reply);
             return;
         }
 

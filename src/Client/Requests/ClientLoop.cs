@@ -63,8 +63,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="throws">True to throw failures, false to return them.</param>
     /// <param name="cancellationToken">Ends the wait, not the request.</param>
     /// <param name="span">Told which node has answered; null if nobody traces.</param>
+    /// <param name="writer">See <see cref="UnderWay.Writer"/>.</param>
     public Task<T?> SendAsync<T>(
-        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken, Activity? span = null)
+        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken, Activity? span = null,
+        (WriterPool Pool, WriteId Id)? writer = null)
         where T : ClientReply
     {
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T?>(cancellationToken);
@@ -75,7 +77,11 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             return Failed<T>(new Overloaded(TimeSpan.FromMilliseconds(100)), throws);
         }
 
-        var request = new UnderWay<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws) { Span = span };
+        var request = new UnderWay<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws)
+        {
+            Span = span,
+            Writer = writer,
+        };
         request.CancelWith(_add, cancellationToken);
         Add(request);
         return request.Task;

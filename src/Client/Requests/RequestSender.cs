@@ -11,8 +11,7 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal sealed class RequestSender(ClientLoop loop)
 {
-    /// <summary>Numbers the writes that come without an id.</summary>
-    public WriteIdSource WriteIds { get; } = new();
+    private readonly WriterPool _writers = new(new WriteIdSource());
 
     /// <summary>Sends any request, and measures it if somebody collects that. A failure is a reply.</summary>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken) => ClientTelemetry.IsListening && request is not null
@@ -40,9 +39,25 @@ internal sealed class RequestSender(ClientLoop loop)
     {
         if (request.Key.Length is 0 or > KeyLimits.MaximumBytes)
             return ClientLoop.Failed<T>(new KeyTooLarge(request.Key.Length, KeyLimits.MaximumBytes), throws);
-        if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = WriteIds.Next() };
+        var token = Token.Of(request.Key.Span);
+        (WriterPool Pool, WriteId Id)? writer = null;
+        if (request is WriteRequest { WriteId: null } write)
+        {
+            writer = (_writers, _writers.Take(token));
+            request = write with { WriteId = writer.Value.Id };
+        }
+
         return loop.SendAsync<T>(
-            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), request.Timeout, throws, cancellationToken, span);
+            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), token, request.Timeout, throws, cancellationToken, span, writer);
+    }
+
+    /// <summary>The fast path for a put without options. Throws failures. REQUIRES: the key has a valid length.</summary>
+    public Task<Written> PutAsync(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, CancellationToken cancellationToken)
+    {
+        var token = Token.Of(key);
+        var id = _writers.Take(token);
+        return loop.SendAsync<Written>(
+            MessageKind.Put, RequestEncoder.Put(key, value, id), token, null, throws: true, cancellationToken, writer: (_writers, id))!;
     }
 
     /// <summary>Where the page begins: cursors are row keys, which begin with a token.</summary>

@@ -26,6 +26,9 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     /// <summary>Told which node has answered; null if nobody traces.</summary>
     public Activity? Span { get; init; }
 
+    /// <summary>The id of a write and the pool that it came from; null for reads and for ids that the caller has set.</summary>
+    public (WriterPool Pool, WriteId Id)? Writer { get; set; }
+
     /// <summary>Monotonic milliseconds.</summary>
     public long Deadline { get; } = deadline;
 
@@ -53,7 +56,7 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     /// <summary>True if the caller does not wait any more.</summary>
     public abstract bool IsCompleted { get; }
 
-    private bool IsWrite => Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add;
+    private bool IsWrite => Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.Acquire or MessageKind.Release;
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
     /// <param name="cancelled">Called on cancellation, on any thread.</param>
@@ -83,6 +86,16 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
         Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 
+    /// <summary>Gives a rejected write a later id. False if the caller set the id, or an earlier attempt may have taken effect.</summary>
+    public bool TryRestamp(StaleWrite stale)
+    {
+        if (IsUncertain || Writer is not var (pool, rejected)) return false;
+        var id = pool.Restamp(rejected, stale);
+        Writer = (pool, id);
+        Body = ProtocolCodec.Encode((WriteRequest)ProtocolCodec.Decode(Kind, Body) with { WriteId = id });
+        return true;
+    }
+
     /// <summary>Doubles the next wait.</summary>
     public void BackOff() => BackOffMilliseconds = Math.Min(2 * BackOffMilliseconds, LongestBackOffMilliseconds);
 
@@ -91,6 +104,8 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     {
         _cancellation.Dispose();
         if (Link is not null) Span?.SetTag("network.peer.address", Link.Peer);
+        if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
+        Writer = null;
         SetResult(reply);
     }
 

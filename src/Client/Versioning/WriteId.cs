@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 
@@ -13,6 +14,21 @@ namespace AkkaKv.Protocol;
 public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = false)
 {
     private const string RetryMark = ";retry";
+
+    /// <summary>
+    /// Converts between the id that a client sends and the id that a strong key stores, in either direction, by XORing the number into the source.
+    /// A client that keeps its source constant thus gets a separate writer for each write, and may have any number of writes in flight.
+    /// </summary>
+    internal WriteId Alias
+    {
+        get
+        {
+            Span<byte> source = stackalloc byte[16];
+            Source.TryWriteBytes(source);
+            BinaryPrimitives.WriteUInt64LittleEndian(source, BinaryPrimitives.ReadUInt64LittleEndian(source) ^ Number);
+            return this with { Source = new Guid(source) };
+        }
+    }
 
     /// <summary>The id for a retry of the write.</summary>
     public WriteId AsRetry() => this with { IsRetry = true };
@@ -63,6 +79,9 @@ public sealed class WriteIdSource
     /// <summary>A source with the given bits, for reproducible runs.</summary>
     public WriteIdSource(Guid source) => _source = source;
 
+    /// <summary>The clock for stamps.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The id of the next write.</summary>
     public WriteId Next() => new(_source, Interlocked.Increment(ref _last));
 
@@ -70,13 +89,14 @@ public sealed class WriteIdSource
     /// An id whose number is the time, for a write of a strong key: any node recognises the write when it is sent again. Ids of <see cref="Next"/> are
     /// shorter, and serve all other keys.
     /// </summary>
-    public WriteId NextStamp() => NextStamp(forgotten: 0);
+    public WriteId NextStamp() => NextStamp(above: 0);
 
-    /// <summary>The same, later than the stamp that a key has forgotten (<see cref="StaleWrite"/>).</summary>
-    internal WriteId NextStamp(ulong forgotten)
+    /// <summary>A stamped id whose number exceeds the one in a <c>StaleWrite</c> error.</summary>
+    /// <param name="above">The stamp from the error. Later ids of this source stay ahead of the clock by the same amount.</param>
+    public WriteId NextStamp(ulong above)
     {
-        var now = HybridTimestamp.Of(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()).Value;
-        if (forgotten >= now + Volatile.Read(ref _lead)) Volatile.Write(ref _lead, forgotten + 1 - now);
+        var now = HybridTimestamp.Of(Time.GetUtcNow().ToUnixTimeMilliseconds()).Value;
+        if (above >= now + Volatile.Read(ref _lead)) Volatile.Write(ref _lead, above + 1 - now);
         while (true)
         {
             var last = Volatile.Read(ref _lastStamp);

@@ -8,8 +8,6 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly WriteIdSource _writeIds = new();
-
     /// <inheritdoc/>
     public AkkaKvOptions Options { get; } = new AkkaKvOptions { Timeout = node.Context.Settings.RequestTimeout }.Connected();
 
@@ -19,29 +17,25 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         ArgumentNullException.ThrowIfNull(request);
         if ((request as MultiRequest)?.Fault() is { } fault) return fault;
+        if (request is WriteRequest { WriteId: null } unnamed)
+            return (await WriteSender.SendAsync(this, unnamed, cancellationToken).ConfigureAwait(false)).Reply;
         var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);
-        request = Numbered(request);
+        RequestTimeout? unknown = null;
         while (true)
         {
             var left = timeout - watch.Elapsed;
             var reply = await node.Traffic.Router.AskAsync(Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (reply is not RequestFailure { IsTransient: true } || timeout - watch.Elapsed < 2 * Pause) return reply;
+            // The router assigns the ids of a batch and retries its writes itself.
+            if (reply is RequestTimeout && request is MultiPut) return reply;
+            if (reply is not RequestFailure { IsTransient: true } || timeout - watch.Elapsed < 2 * Pause)
+                return reply is RequestFailure { CoversAllAttempts: false } ? unknown ?? reply : reply;
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-            if (request is WriteRequest { WriteId: { } id } write) request = write with { WriteId = id.AsRetry() };
+            if (reply is RequestTimeout late && request is WriteRequest write) (unknown, request) = (late, RequestMaker.Again(write, reply));
         }
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-
-    private IClientRequest Numbered(IClientRequest request) => request switch
-    {
-        WriteRequest write => Numbered(write),
-        MultiPut several => several with { Writes = [.. several.Writes.Select(Numbered)] },
-        _ => request,
-    };
-
-    private WriteRequest Numbered(WriteRequest write) => write.WriteId is null ? write with { WriteId = _writeIds.Next() } : write;
 
     private static IClientRequest Within(IClientRequest request, TimeSpan left) => request switch
     {

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -191,7 +192,15 @@ public static class HttpDoor
             http.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         }
 
-        await JsonAsync(http, status, KvJson.Error(NameOf(failure), failure.Message)).ConfigureAwait(false);
+        await JsonAsync(http, status, KvJson.Object(json => WriteFailure(json, failure))).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes the JSON fields of a failure. A stamp is a string, because it exceeds the integers of JavaScript.</summary>
+    internal static void WriteFailure(Utf8JsonWriter json, RequestFailure failure)
+    {
+        json.WriteString("error", NameOf(failure));
+        json.WriteString("message", failure.Message);
+        if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 
     internal static async Task JsonAsync(HttpContext http, int status, byte[] json)

@@ -69,8 +69,7 @@ internal static class MultiEndpoints
             case RequestFailure failure:
                 json.WriteNumber("status", HttpDoor.StatusOf(failure));
                 KvJson.Bytes(json, "key", key.Span);
-                json.WriteString("error", HttpDoor.NameOf(failure));
-                json.WriteString("message", failure.Message);
+                HttpDoor.WriteFailure(json, failure);
                 if (failure is PreconditionFailed condition) Describe(json, default, condition.ETag, condition.Version);
                 if (failure is VersionMismatch mismatch) Describe(json, default, mismatch.ETag, mismatch.Version);
                 break;

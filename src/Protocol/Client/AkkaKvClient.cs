@@ -105,8 +105,7 @@ public sealed partial class AkkaKvClient : IAkkaKvClient
     public Task<Written> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         key.Length is 0 or > KeyLimits.MaximumBytes
             ? PutAsync(new Put(key, value), cancellationToken)
-            : _loop.SendAsync<Written>(
-                MessageKind.Put, RequestEncoder.Put(key.Span, value.Span, _requests.WriteIds.Next()), Token.Of(key.Span), null, true, cancellationToken)!;
+            : _requests.PutAsync(key.Span, value.Span, cancellationToken);
 
     /// <summary>Stores a value with the options of the request, such as context, W and condition.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>

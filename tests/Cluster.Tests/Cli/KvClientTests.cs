@@ -38,6 +38,20 @@ public sealed class KvClientTests
         Assert.Equal([ids[0], ids[0] + ";retry", ids[0] + ";retry"], ids);
     }
 
+    [Theory]
+    [InlineData("NotReady", 2)]
+    [InlineData("Timeout", 1)]
+    public async Task Stale_write_should_get_a_new_id_only_if_no_attempt_can_have_taken_effect(string firstError, int expectedIds)
+    {
+        await using var door = await FakeDoor.OpenAsync();
+        door.FailFirst(FakeDoor.Answer(503, firstError), FakeDoor.Answer(503, "StaleWrite"));
+
+        var answer = await SendAsync(PutOfK(), TimeProvider.System, door.Address);
+
+        Assert.True(answer.IsSuccess);
+        Assert.Equal(expectedIds, door.Seen.Select(seen => seen.WriteIdWithoutRetry).Distinct().Count());
+    }
+
     [Fact]
     public void Client_should_give_two_writes_two_names_of_one_process()
     {
@@ -61,7 +75,7 @@ public sealed class KvClientTests
         var answer = await SendAsync(PutOfK(), TimeProvider.System, first.Address, second.Address);
 
         Assert.Equal(second.Address, answer.Server);
-        Assert.True(answer.IsRetried);
+        Assert.False(answer.IsRetried);
     }
 
     [Theory]

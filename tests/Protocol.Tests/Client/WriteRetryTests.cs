@@ -1,0 +1,65 @@
+namespace AkkaKv.Protocol.Tests;
+
+/// <summary>Write ids in the client: reuse of writers, stale stamps, and the results of retries.</summary>
+public sealed class WriteRetryTests
+{
+    private static readonly Token Key = Token.Of("key"u8);
+    private static readonly Written Done = new(default, "e", "v");
+
+    private readonly WriterPool _pool = new(new WriteIdSource());
+    private readonly FakeNodes _nodes = FakeNodes.Linked(new AkkaKvClientOptions(), "10.0.0.1:4053", "10.0.0.2:4053");
+
+    [Fact]
+    public void Writer_should_be_reused_only_after_its_result_is_known()
+    {
+        var (done, timedOut, inFlight) = (_pool.Take(Key), _pool.Take(Key), _pool.Take(Key));
+        _pool.Complete(Key, done, Done);
+        _pool.Complete(Key, timedOut, new RequestTimeout(0, 0));
+
+        var (reused, fresh) = (_pool.Take(Key), _pool.Take(Key));
+
+        Assert.Equal(done.Alias.Source, reused.Alias.Source);
+        Assert.True(reused.Number > done.Number);
+        Assert.Distinct(new[] { reused, timedOut, inFlight, fresh }.Select(id => id.Alias.Source));
+    }
+
+    [Fact]
+    public void Stale_write_should_get_a_later_stamp_unless_it_may_have_taken_effect()
+    {
+        const ulong Stamp = 1UL << 60;
+        var put = Send(new Put("key", "v"));
+        _nodes.Answer(_nodes.Next<Put>(), new StaleWrite(Stamp));
+        var second = _nodes.Next<Put>();
+        Assert.True(FakeNodes.IdOf(second) is { IsRetry: false, Number: > Stamp });
+
+        _nodes.Lose(second.Node);
+        _nodes.Answer(_nodes.Next<Put>(), new StaleWrite(2 * Stamp));
+        Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(put));
+    }
+
+    [Fact]
+    public void Retried_lease_request_should_keep_its_id_and_return_the_refusal()
+    {
+        var acquire = Send(new Acquire("key", Guid.NewGuid(), TimeSpan.FromSeconds(1)));
+        var first = _nodes.Next<Acquire>();
+        _nodes.Lose(first.Node);
+        var retry = _nodes.Next<Acquire>();
+        _nodes.Answer(retry, new LeaseHeld("other", TimeSpan.FromSeconds(1)));
+
+        Assert.Equal(FakeNodes.IdOf(first).AsRetry(), FakeNodes.IdOf(retry));
+        Assert.IsType<LeaseHeld>(FakeNodes.ReplyOf(acquire));
+    }
+
+    private Task<ClientReply?> Send(WriteRequest write)
+    {
+        var id = _pool.Take(Key);
+        var body = ProtocolCodec.Encode(write with { WriteId = id });
+        var request = new UnderWay<ClientReply>(ProtocolCodec.KindOf(write), body, Key, _nodes.Dispatcher.Now + 10_000, throws: false)
+        {
+            Writer = (_pool, id),
+        };
+        _nodes.Dispatcher.Take(request);
+        _nodes.Dispatcher.Pump();
+        return request.Task;
+    }
+}
