@@ -27,6 +27,9 @@ public sealed record Add : WriteRequest
 
     /// <summary>What is added; may be negative.</summary>
     public long By { get; init; }
+
+    /// <summary>The counter's time to live, if this request creates it; null for no expiry. An existing counter keeps its expiry.</summary>
+    public TimeSpan? TimeToLive { get; init; }
 }
 
 /// <summary>The number was changed.</summary>
@@ -43,9 +46,10 @@ public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
     /// <inheritdoc/>
     public override string Message => Reason switch
     {
-        UnfitValueReason.NoNumber => "The value is no whole number of 64 bits, so nothing can be added to it. Read the key, and put a number or delete the value.",
+        UnfitValueReason.NoNumber => "The value is not a 64-bit integer. Read the key, then store a number or delete it.",
         UnfitValueReason.Overflow => "The sum would need more than 64 bits. Read the key, and put a smaller number.",
-        UnfitValueReason.NoLease => "The key has a value that is no lease. Read the key, and choose another one or delete the value.",
+        UnfitValueReason.NoLease =>
+            "The key holds a value, not a lease. Read the key, then choose another key or delete the value: `akkakv delete KEY`.",
         _ => "The value does not fit the request. Read the key, and choose another one or delete the value.",
     };
 }
@@ -56,12 +60,12 @@ public enum UnfitValueReason
     /// <summary>A reason that this release does not know.</summary>
     Unknown = 0,
 
-    /// <summary>The value is no whole number from -2^63 to 2^63 - 1, as decimal text.</summary>
+    /// <summary>The value is not an integer from -2^63 to 2^63 - 1, as decimal text.</summary>
     NoNumber = 1,
 
-    /// <summary>The sum would be no such number.</summary>
+    /// <summary>The sum would be outside that range.</summary>
     Overflow = 2,
 
-    /// <summary>The value is no lease.</summary>
+    /// <summary>The value is not a lease.</summary>
     NoLease = 3,
 }

@@ -6,8 +6,8 @@ namespace AkkaKv.Protocol;
 /// <summary>Numbers as values of keys: decimal text.</summary>
 internal static class NumberText
 {
-    /// <summary>Sign and 19 digits. A longer text is not searched for a number.</summary>
-    private const int LongestBytes = 20;
+    /// <summary>Enough for a sign, 19 digits and surrounding white space, such as the newline from <c>echo</c>.</summary>
+    private const int LongestBytes = 64;
 
     /// <summary>The sum of a key's value and a number, unless the value does not fit.</summary>
     /// <param name="value">The value; null for none, which counts as 0.</param>
@@ -15,7 +15,8 @@ internal static class NumberText
     public static (long Sum, UnfitValueReason? Fault) Add(ReadOnlyMemory<byte>? value, long by)
     {
         long held = 0;
-        if (value is { } text && (text.Length > LongestBytes || !long.TryParse(text.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out held)))
+        if (value is { } text
+            && (text.Length > LongestBytes || !long.TryParse(text.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out held)))
             return (0, UnfitValueReason.NoNumber);
         var sum = unchecked(held + by);
         // Only terms of the same sign can overflow, and then the sum has the other sign.

@@ -28,7 +28,7 @@ internal static class RequestLimits
             new BadRequest($"The content type is longer than {ContentTypeLimits.MaximumLength} characters."),
         Put put when !ContentTypeLimits.IsCarriedByHttp(put.ContentType) =>
             new BadRequest("The content type must be ASCII without control characters: it is given back in an HTTP header."),
-        Put { TimeToLive: { } time } when time < TimeSpan.FromMilliseconds(1) || time > MaximumTimeToLive =>
+        Put or Add when TimeToLiveOf(request) is { } time && (time < TimeSpan.FromMilliseconds(1) || time > MaximumTimeToLive) =>
             new BadRequest($"The time to live must be from 1 millisecond to {MaximumTimeToLive.TotalDays:0} days."),
         Put { ExpiresAtUnixMilliseconds: { } end } put when put.TimeToLive is null || end < 0 || end > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() =>
             new BadRequest("The moment of expiry must be one that an answer named, and come with a time to live."),
@@ -40,4 +40,6 @@ internal static class RequestLimits
         Scan { Limit: < 1 or > 1000 } => new BadRequest("The limit of a scan is 1 to 1,000."),
         _ => null,
     };
+
+    private static TimeSpan? TimeToLiveOf(IProtocolMessage request) => (request as Put)?.TimeToLive ?? (request as Add)?.TimeToLive;
 }

@@ -30,4 +30,7 @@ public enum NodeFeature
 
     /// <summary>The policy <see cref="ConflictPolicy.Strong"/>, and those on the way there.</summary>
     StrongKeys = 6,
+
+    /// <summary>Counters with a time to live (<see cref="MessageKind.AddWithExpiry"/>). No ring requires this feature.</summary>
+    CounterExpiry = 7,
 }

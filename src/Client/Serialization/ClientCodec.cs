@@ -24,9 +24,17 @@ internal static class ClientCodec
 
     public static Delete FromWire(Wire.Delete wire) => WithHeads(wire.Head, wire.Write, key => new Delete(key));
 
-    public static Wire.Add ToWire(Add add) => new() { Head = Head(add), Write = WriteHead(add), By = add.By };
+    public static Wire.Add ToWire(Add add)
+    {
+        var wire = new Wire.Add { Head = Head(add), Write = WriteHead(add), By = add.By };
+        if (add.TimeToLive is { } time) wire.TimeToLiveMilliseconds = Milliseconds(time);
+        return wire;
+    }
 
-    public static Add FromWire(Wire.Add wire) => WithHeads(wire.Head, wire.Write, key => new Add(key, wire.By));
+    public static Add FromWire(Wire.Add wire) => WithHeads(wire.Head, wire.Write, key => new Add(key, wire.By)
+    {
+        TimeToLive = wire.HasTimeToLiveMilliseconds ? Time(wire.TimeToLiveMilliseconds) : null,
+    });
 
     public static Wire.Acquire ToWire(Acquire acquire) => new()
     {
@@ -36,10 +44,16 @@ internal static class ClientCodec
         DurationMilliseconds = Milliseconds(acquire.Duration),
         Name = acquire.Name,
         FencingToken = acquire.FencingToken,
+        IsWaiting = acquire.IsWaiting,
     };
 
     public static Acquire FromWire(Wire.Acquire wire) => WithHeads(
-        wire.Head, wire.Write, key => new Acquire(key, new Guid(wire.Holder.Span), Time(wire.DurationMilliseconds)) { Name = wire.Name, FencingToken = wire.FencingToken });
+        wire.Head, wire.Write, key => new Acquire(key, new Guid(wire.Holder.Span), Time(wire.DurationMilliseconds))
+        {
+            Name = wire.Name,
+            FencingToken = wire.FencingToken,
+            IsWaiting = wire.IsWaiting,
+        });
 
     public static Wire.Release ToWire(Release release) => new() { Head = Head(release), Write = WriteHead(release), Holder = ToWire(release.Holder) };
 

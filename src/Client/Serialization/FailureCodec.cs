@@ -25,7 +25,14 @@ internal static class FailureCodec
         AnswerTooLarge f => new() { Kind = Kind.AnswerTooLarge, First = f.Bytes, Second = f.Limit },
         UnfitValue f => new() { Kind = Kind.UnfitValue, First = (long)f.Reason },
         StaleWrite f => new() { Kind = Kind.StaleWrite, First = (long)f.Stamp },
-        LeaseHeld f => new() { Kind = Kind.LeaseHeld, First = (long)f.RunsOutIn.TotalMilliseconds, Text = f.Name },
+        LeaseHeld f => new()
+        {
+            Kind = Kind.LeaseHeld,
+            First = (long)f.RunsOutIn.TotalMilliseconds,
+            Second = f.WaitersAhead,
+            Text = f.Name,
+            IsAgeUnknown = f.IsAgeUnknown,
+        },
         _ => throw new ArgumentException($"{failure.GetType()} has no schema.", nameof(failure)),
     };
 
@@ -58,7 +65,11 @@ internal static class FailureCodec
         Kind.AnswerTooLarge => new AnswerTooLarge(wire.First, wire.Second),
         Kind.UnfitValue => new UnfitValue((UnfitValueReason)wire.First),
         Kind.StaleWrite => new StaleWrite((ulong)wire.First),
-        Kind.LeaseHeld => new LeaseHeld(wire.Text, TimeSpan.FromMilliseconds(wire.First)),
+        Kind.LeaseHeld => new LeaseHeld(wire.Text, TimeSpan.FromMilliseconds(wire.First))
+        {
+            WaitersAhead = (int)wire.Second,
+            IsAgeUnknown = wire.IsAgeUnknown,
+        },
         // A failure that a newer release has added. Its meaning is lost, but the caller must learn that the request failed.
         _ => new NotReady($"the node answered with a failure of kind {(int)wire.Kind}, which this release does not know"),
     };

@@ -179,4 +179,7 @@ public enum MessageKind
 
     /// <summary><see cref="Protocol.TransferQuery"/>.</summary>
     TransferQuery = 90,
+
+    /// <summary>An <see cref="Protocol.Add"/> with a time to live. Older nodes refuse an unknown kind, but would ignore a new field.</summary>
+    AddWithExpiry = 100,
 }

@@ -67,6 +67,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 Siblings = node.Settings.SiblingLimits,
                 HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
                 StandInAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
+                MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
                 IsBehind = disk.Hints.HoldsFor,

@@ -60,6 +60,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
                 node.Self, peers.IsReachable, peers.IsReadable, disk.Hints.HoldsFor, WhyNotReady, node.Time, node.Settings.ValueBytesLimit,
                 node.Settings.RequestTimeout, traffic.Admission)
             {
+                AllNodesSupport = peers.Features.AllKnow,
                 Meters = node.Meters,
             },
             this)

@@ -62,8 +62,12 @@ internal sealed record CoordinatorEnvironment(
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
+    /// <summary>The lowest fencing token for a new lease holder.</summary>
+    public ulong MinimumFencingToken { get; init; }
+
     /// <summary>What the coordinator of strong keys knows.</summary>
-    public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random) { IsReachable = IsReachable };
+    public RegisterEnvironment Registers =>
+        new(Self, Process, Time, Clocks, Random) { IsReachable = IsReachable, MinimumFencingToken = MinimumFencingToken };
 
     /// <summary>Random bits, drawn for each coordinator; not 0. They are a part of its ballots for strong keys.</summary>
     public ulong Process { get; init; } = 1;

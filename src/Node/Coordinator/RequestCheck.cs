@@ -36,16 +36,23 @@ internal static class RequestCheck
         return majority.TimedOut(majority.Weakest(_ => 0));
     }
 
-    /// <summary>What to answer if the request needs a strong key, and its key is none; else null.</summary>
+    /// <summary>What to answer if the request needs a strong key, and its key is ordinary; else null.</summary>
     public static RequestFailure? RuleFaultOf(IProtocolMessage request, Ring ring)
     {
         if (request is not (Add or Acquire or Release) || request is not ClientRequest { Key: var key } || ring.Conflicts.IsStrong(key.Span)) return null;
         return ring.Conflicts.IsBecomingStrong(key.Span)
             ? new NotReady("the keys with this prefix are still becoming strong")
             : new BadRequest(
-                "Counters and leases need strong keys, and this key is none. Make the keys with its prefix strong: "
+                $"{(request is Add ? "A counter" : "A lock")} needs a strong key, but this is an ordinary key. "
+                + "Use a prefix that `akkakv cluster rules` lists as strong, or make one strong: "
                 + "`akkakv cluster rule PREFIX strong`, then `akkakv cluster commit`.");
     }
+
+    /// <summary>The response to a request that some member's release cannot coordinate; else null.</summary>
+    public static RequestFailure? FeatureFaultOf(IProtocolMessage request, Func<NodeFeature, bool> allNodesSupport) =>
+        request is Add { TimeToLive: not null } && !allNodesSupport(NodeFeature.CounterExpiry)
+            ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
+            : null;
 
     private static BadRequest? QuorumFaultOf(string name, Consistency level, Ring ring, string near)
     {

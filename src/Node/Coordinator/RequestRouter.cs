@@ -41,6 +41,9 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>Gives an id to writes that come without one.</summary>
     public WriteIdSource WriteIds { get; init; } = new();
 
+    /// <summary>Whether every member of the ring supports a feature.</summary>
+    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
+
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 }
 
@@ -116,6 +119,7 @@ internal sealed class RequestRouter<TClient>
             ?? _environment.WhyNotReady()
             ?? RequestCheck.QuorumFaultOf(request, _ring!, Near)
             ?? RequestCheck.RuleFaultOf(request, _ring!)
+            ?? RequestCheck.FeatureFaultOf(request, _environment.AllNodesSupport)
             ?? RequestCheck.RepetitionFaultOf(request, _ring!)
             ?? _writers.FaultOf(request, _ring!);
         if (refusal is null && !_environment.Admission.TryEnter())

@@ -185,6 +185,7 @@ internal sealed class ScanOperation : Operation
     {
         var register = records.Select(RegisterCodec.Decode).MaxBy(record => record.Accepted)!.Register;
         if (_request.OmitsValues) register = register with { Value = default, Before = register.Before?.WithoutValues() };
+        if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
         var time = now.ToUnixTimeMilliseconds();
         return new RegisterCall(new Get(RowKey.KeyOf(rowKey)), _ => { }, held => StrongOperation.ContextOf(Ring, RowKey.TokenOf(rowKey), held)).Shown(register.At(time), time) as Found;
     }

@@ -58,6 +58,7 @@ public sealed partial record NodeSettings
         Cluster = ReadCluster(read);
         ValueBytesLimit = (int)read.Bytes("akkakv.limits.value-bytes", 1, 1024 * 1024);
         SiblingLimits = ReadSiblingLimits(read);
+        MinimumFencingToken = read.LongNumber("akkakv.locks.minimum-token", 1, 1L << 52);
         RequestsInFlight = read.Number("akkakv.limits.requests-in-flight", 1, 1_000_000);
         BytesInFlight = read.Bytes("akkakv.limits.bytes-in-flight", 1024 * 1024, 1L << 40);
         QueueTime = read.Duration("akkakv.limits.queue-time", TimeSpan.FromMilliseconds(5), MaximumTimeout);
@@ -153,6 +154,9 @@ public sealed partial record NodeSettings
 
     /// <summary>The limits for the number and the size of a key's siblings.</summary>
     internal SiblingLimits SiblingLimits { get; }
+
+    /// <summary>The lowest fencing token for a new lock holder.</summary>
+    internal long MinimumFencingToken { get; }
 
     /// <summary>The limit for concurrent requests.</summary>
     public int RequestsInFlight { get; }

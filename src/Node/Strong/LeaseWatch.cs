@@ -2,56 +2,62 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Since when this process has seen the present state of each lease, by its own monotonic clock. Only so it knows that a lease is over.
-/// </summary>
+/// <summary>Decides when leases expire, by how long this process has seen each one unchanged on its own monotonic clock.</summary>
 /// <remarks>
-/// <para>A lease that has not changed for its duration was not prolonged. Its holder counts from before this process saw it, so for the holder it has
-/// ended earlier. No clock of another machine is asked, and wall clocks may show any time. All that is assumed is that clocks run alike to 1 %: 3 %
-/// more than the duration must have passed here.</para>
-/// <para>A process that sees a lease for the first time waits its whole duration. Bound: <see cref="Limit"/> leases. Of more, the ones seen first are
-/// forgotten, and their time begins anew.</para>
+/// <para>A lease that has not changed for its duration was not renewed. Its holder started counting before this process saw it, so for the
+/// holder it expired earlier. Wall clocks play no part. Clock rates are assumed to be accurate to 1 %, which a margin of 3 % covers.</para>
+/// <para>A process that reads a lease for the first time waits for the full duration. Beyond <see cref="Limit"/> leases, the oldest
+/// observations are dropped, and their count restarts.</para>
 /// </remarks>
 internal sealed class LeaseWatch
 {
     /// <summary>The most leases that are watched.</summary>
     public const int Limit = 65_536;
 
-    private readonly Dictionary<byte[], LinkedListNode<Sight>> _byKey = new(RowKeyComparer.Instance);
-    private readonly LinkedList<Sight> _byAge = [];
+    private readonly Dictionary<byte[], LinkedListNode<Observation>> _byKey = new(RowKeyComparer.Instance);
+    private readonly LinkedList<Observation> _byAge = [];
 
-    /// <summary>When a lease was seen first as its last change has left it.</summary>
-    private readonly record struct Sight(byte[] RowKey, WriteId WrittenBy, ulong Revision, long Since);
+    /// <summary>When this process first saw the current state of a lease.</summary>
+    private readonly record struct Observation(byte[] RowKey, WriteId WrittenBy, ulong Revision, long Since, bool IsProposedHere);
 
-    /// <summary>How many milliseconds a lease may still be held; 0 if it is over, or if the register is no lease.</summary>
+    /// <summary>How many milliseconds a lease may still be held; 0 if it has expired, or if the register is not a lease.</summary>
     /// <param name="rowKey">The key's row.</param>
-    /// <param name="register">The register as the owners hold it, or as it is about to be proposed to them.</param>
+    /// <param name="register">The key's current register.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public long LeftOf(byte[] rowKey, Register register, long now)
     {
-        if (register.Lease is null && _byKey.Count == 0) return 0;
-        _byKey.TryGetValue(rowKey, out var place);
-        if (register.Lease is not { } lease)
-        {
-            if (place is not null) Forget(place);
-            return 0;
-        }
-
-        // The revision alone would not do: two processes may have proposed different changes under one revision.
-        if (place is null || place.Value.WrittenBy != register.WrittenBy || place.Value.Revision != register.Revision)
-        {
-            if (place is not null) Forget(place);
-            place = _byAge.AddLast(new Sight(rowKey, register.WrittenBy, register.Revision, now));
-            _byKey.Add(rowKey, place);
-            if (_byKey.Count > Limit) Forget(_byAge.First!);
-        }
-
-        return Math.Max(0, place.Value.Since + lease.DurationMilliseconds + (lease.DurationMilliseconds * 3 / 100) + 1 - now);
+        if (Observe(rowKey, register, now, isProposedHere: false) is not { } since) return 0;
+        var duration = register.Lease!.Value.DurationMilliseconds;
+        return Math.Max(0, since + duration + (duration * 3 / 100) + 1 - now);
     }
 
-    private void Forget(LinkedListNode<Sight> place)
+    /// <summary>Starts the count for a lease that this process grants or renews.</summary>
+    public void Proposed(byte[] rowKey, Register register, long now) => Observe(rowKey, register, now, isProposedHere: true);
+
+    /// <summary>True if the lease was last renewed through another process, or before this one started.</summary>
+    public bool IsAgeUnknown(byte[] rowKey) => _byKey.TryGetValue(rowKey, out var entry) && !entry.Value.IsProposedHere;
+
+    /// <summary>Returns since when the lease has been unchanged; null if the register is not a lease.</summary>
+    private long? Observe(byte[] rowKey, Register register, long now, bool isProposedHere)
     {
-        _byKey.Remove(place.Value.RowKey);
-        _byAge.Remove(place);
+        if (register.Lease is null && _byKey.Count == 0) return null;
+        if (_byKey.TryGetValue(rowKey, out var entry))
+        {
+            // The revision alone is not enough: two processes may have proposed different changes under one revision.
+            var seen = entry.Value;
+            if (register.Lease is not null && seen.WrittenBy == register.WrittenBy && seen.Revision == register.Revision) return seen.Since;
+            Forget(entry);
+        }
+
+        if (register.Lease is null) return null;
+        _byKey.Add(rowKey, _byAge.AddLast(new Observation(rowKey, register.WrittenBy, register.Revision, now, isProposedHere)));
+        if (_byKey.Count > Limit) Forget(_byAge.First!);
+        return now;
+    }
+
+    private void Forget(LinkedListNode<Observation> entry)
+    {
+        _byKey.Remove(entry.Value.RowKey);
+        _byAge.Remove(entry);
     }
 }

@@ -120,11 +120,13 @@ internal sealed record Register
     /// <param name="isRepeated">True if the same write may have been applied before, or may be applied later by a copy of the request.</param>
     /// <param name="now">Milliseconds since 1970 (UTC).</param>
     /// <param name="isLeaseOver">True if the register is a lease, and its holder does not have it any more for sure.</param>
+    /// <param name="terms">For an <see cref="Acquire"/>: whether it is the caller's turn, and the lowest fencing token.</param>
     /// <returns>
     /// The next register, which is the same instance if nothing changes. No answer if the write comes too late: it may have taken effect or not, and
     /// is not applied.
     /// </returns>
-    public (Register Next, RegisterAnswer? Answer) Apply(WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false)
+    public (Register Next, RegisterAnswer? Answer) Apply(
+        WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false, LeaseTerms terms = default)
     {
         var held = At(now);
         var id = write.WriteId ?? throw new InvalidOperationException("The router gives every write an id.");
@@ -137,7 +139,7 @@ internal sealed record Register
             return (held, null);
         }
 
-        var (made, answer) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver) : default;
+        var (made, answer) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver, terms) : default;
         if (made is not null)
         {
             var done = answer with { IsMade = true, Revision = made.Revision };
@@ -160,7 +162,7 @@ internal sealed record Register
     };
 
     /// <summary>The register after a write whose condition is met; null if the value does not fit the write.</summary>
-    private (Register? Made, RegisterAnswer Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver)
+    private (Register? Made, RegisterAnswer Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)
     {
         switch (write)
         {
@@ -169,9 +171,11 @@ internal sealed record Register
             case Delete:
                 return (Deleted(id), default);
             case Add add:
-                return Lease is null && Single(now) is { } single ? single.Sum(add, id) : (null, new RegisterAnswer { Unfit = UnfitValueReason.NoNumber });
+                return Lease is null && Single(now) is { } single
+                    ? single.Sum(add, id, now)
+                    : (null, new RegisterAnswer { Unfit = UnfitValueReason.NoNumber });
             case Acquire acquire:
-                return Leased(acquire, id, isLeaseOver);
+                return Leased(acquire, id, isLeaseOver, terms);
             case Release release:
                 // What nobody has is released already.
                 if (IsDeleted) return (this, default);
@@ -198,16 +202,17 @@ internal sealed record Register
         };
     }
 
-    private (Register? Made, RegisterAnswer Answer) Leased(Acquire acquire, WriteId id, bool isLeaseOver)
+    private (Register? Made, RegisterAnswer Answer) Leased(Acquire acquire, WriteId id, bool isLeaseOver, LeaseTerms terms)
     {
         var isOwn = Lease?.Holder == acquire.Holder;
         if (acquire.FencingToken != 0 && (!isOwn || (ulong)acquire.FencingToken != Lease!.Value.FencingToken)) return (null, default);
         if (!IsDeleted && Lease is null) return (null, new RegisterAnswer { Unfit = UnfitValueReason.NoLease });
-        if (Lease is not null && !isOwn && !isLeaseOver) return (null, new RegisterAnswer { IsHeld = true });
-        var token = isOwn ? Lease!.Value.FencingToken : Revision + 1;
+        if (!isOwn && ((Lease is not null && !isLeaseOver) || terms.WaitersAhead > 0)) return (null, new RegisterAnswer { IsHeld = true });
+        var revision = Math.Max(Revision + 1, terms.MinimumToken);
+        var token = isOwn ? Lease!.Value.FencingToken : revision;
         var made = this with
         {
-            Revision = Revision + 1,
+            Revision = revision,
             Past = Past,
             Before = null,
             IsDeleted = false,
@@ -220,7 +225,7 @@ internal sealed record Register
         return (made, new RegisterAnswer { Number = (long)token });
     }
 
-    private (Register? Made, RegisterAnswer Answer) Sum(Add add, WriteId id)
+    private (Register? Made, RegisterAnswer Answer) Sum(Add add, WriteId id, long now)
     {
         var (sum, unfit) = NumberText.Add(IsDeleted ? default(ReadOnlyMemory<byte>?) : Value, add.By);
         if (unfit is not null) return (null, new RegisterAnswer { Unfit = unfit });
@@ -231,6 +236,9 @@ internal sealed record Register
             Before = null,
             IsDeleted = false,
             Value = NumberText.ToBytes(sum),
+            ExpiresAtUnixMilliseconds = !IsDeleted ? ExpiresAtUnixMilliseconds
+                : add.TimeToLive is { } time ? now + (long)Math.Ceiling(time.TotalMilliseconds)
+                : null,
             WrittenBy = id.AsFirst(),
         };
         return (made, new RegisterAnswer { Number = sum });

@@ -41,8 +41,8 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>What the request makes of the register, and the answer once the owners have agreed on that.</summary>
     /// <param name="held">The register.</param>
     /// <param name="now">Milliseconds since 1970 (UTC).</param>
-    /// <param name="leaseLeft">How many milliseconds the register may still be held, if it is a lease.</param>
-    public (Register Next, ClientReply Answer) Apply(Register held, long now, long leaseLeft = 0)
+    /// <param name="terms">What the coordinator knows about the lease, for an <see cref="Acquire"/>.</param>
+    public (Register Next, ClientReply Answer) Apply(Register held, long now, LeaseTerms terms = default)
     {
         if (Request is not WriteRequest write)
         {
@@ -51,12 +51,12 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
         }
 
         if (Seen is not null && !(held.At(now).Before is { } before && Seen.Descends(before.Vector))) write = write with { Condition = _never };
-        var (next, answer) = held.Apply(write, IsRepeated, now, isLeaseOver: leaseLeft == 0);
+        var (next, answer) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
         return (next, answer switch
         {
             { IsMade: true } done => Done(write, done, ContextOf(next)),
             { Unfit: { } reason } => new UnfitValue(reason),
-            { IsHeld: true } => new LeaseHeld(held.Lease is null ? "" : Encoding.UTF8.GetString(held.Value.Span), TimeSpan.FromMilliseconds(leaseLeft)),
+            { IsHeld: true } => Held(held, terms),
             { } refused => Refused(write.Condition.Kind, refused.Revision),
             // No other copy of the write is about, so it has not taken effect, and never will under this stamp.
             null when !IsRepeated => new StaleWrite(next.ForgottenUpTo),
@@ -92,6 +92,17 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
             Add => new Added(done.Number, context, etag, version),
             Acquire => new Acquired(done.Number, context, etag, version),
             _ => new Deleted(context, etag, version),
+        };
+    }
+
+    private static LeaseHeld Held(Register register, LeaseTerms terms)
+    {
+        var isReserved = terms is { RemainingMilliseconds: 0, WaitersAhead: > 0 };
+        var name = register.Lease is null || isReserved ? "" : Encoding.UTF8.GetString(register.Value.Span);
+        return new LeaseHeld(name, TimeSpan.FromMilliseconds(isReserved ? LeaseQueues.SilenceMilliseconds : terms.RemainingMilliseconds))
+        {
+            WaitersAhead = terms.WaitersAhead,
+            IsAgeUnknown = terms.IsAgeUnknown && !isReserved,
         };
     }
 

@@ -26,6 +26,9 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>Whether a replica can be asked now.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
 
+    /// <summary>The lowest fencing token for a new lease holder.</summary>
+    public ulong MinimumFencingToken { get; init; }
+
     /// <summary>The most bytes of <see cref="RegisterPromises"/>.</summary>
     public long PromisedBytesLimit { get; init; } = 64 * 1024 * 1024;
 }
@@ -64,6 +67,7 @@ internal sealed class RegisterCoordinator
         _port = port;
         _ring = ring;
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
+        Leases = new LeaseArbiter(environment.MinimumFencingToken);
     }
 
     public RegisterEnvironment Environment { get; }
@@ -83,8 +87,8 @@ internal sealed class RegisterCoordinator
     /// <summary>Promises that the next writes of their keys can use.</summary>
     public RegisterPromises Promises { get; }
 
-    /// <summary>Knows when leases are over.</summary>
-    public LeaseWatch Leases { get; } = new();
+    /// <summary>Decides when leases expire, and which waiter is next.</summary>
+    public LeaseArbiter Leases { get; }
 
     /// <summary>When <see cref="Sweep"/> may have something to do, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
     public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDeadline) : _firstDeadline;

@@ -109,9 +109,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         _waiting.RemoveRange(0, batch.Count);
         var (next, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds);
         var answers = new ClientReply[batch.Count];
-        for (var i = 0; i < answers.Length; i++) (next, answers[i]) = batch[i].Apply(next, now, coordinator.Leases.LeftOf(RowKey, next, coordinator.Now));
-        // So the time of a lease that is given here runs from now on, and not only when somebody else asks for it.
-        coordinator.Leases.LeftOf(RowKey, next, coordinator.Now);
+        for (var i = 0; i < answers.Length; i++) (next, answers[i]) = coordinator.Leases.Apply(RowKey, batch[i], next, now, coordinator.Now);
         if (batch.Count <= informed && ReferenceEquals(next, held))
         {
             Finish(ballot);
@@ -131,7 +129,12 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         {
             _failures = 0;
             coordinator.Promises.Keep(RowKey, new RegisterPromise(ring.Epoch, promised, next));
-            for (var i = 0; i < answers.Length; i++) batch[i].Answer(answers[i]);
+            for (var i = 0; i < answers.Length; i++)
+            {
+                coordinator.Leases.Decided(RowKey, batch[i].Request, answers[i], coordinator.Now);
+                batch[i].Answer(answers[i]);
+            }
+
             Start();
         }
     }

@@ -27,7 +27,8 @@ public class ProtocolCodecTests
     public void Every_kind_but_none_is_the_kind_of_a_message() => Assert.Equal(
         Kinds.Order(),
         RandomMessages.TypesOf(typeof(IProtocolMessage))
-            .Select(type => ProtocolCodec.KindOf((IProtocolMessage)RandomMessages.Of(type, new Random(1)))).Distinct().Order());
+            .SelectMany(type => Enumerable.Range(1, 20).Select(seed => (IProtocolMessage)RandomMessages.Of(type, new Random(seed))))
+            .Select(ProtocolCodec.KindOf).Distinct().Order());
 
     /// <summary>These numbers are on the wire: a line is added for a new message, none is ever changed.</summary>
     [Fact]
@@ -42,14 +43,14 @@ public class ProtocolCodecTests
         TreeQuery=61 LeafQuery=62 RecordQuery=63 RecordPush=64 EntryOffer=65 TreeHashes=71 LeafEntries=72 EntriesWanted=73
         PurgeRaise=80 PurgeList=81 PurgeRemove=82 PurgeClose=83 PurgeNumbersQuery=84 PurgeRaised=85 PurgeRemoved=86 PurgeNumbers=87
         PurgePrune=89
-        TransferQuery=90
+        TransferQuery=90 AddWithExpiry=100
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 
     [Fact]
     public void Enumerations_on_the_wire_are_frozen()
     {
-        Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
+        Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6 CounterExpiry=7", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
         Assert.Equal(
             "Overloaded=1 ReadOnly=2 Unreadable=3 StaleRing=4 Expired=5 Unreachable=6 TooManySiblings=7 Changed=20 TreeNotReady=40 NotComparable=41 " +
             "StalePurge=50 VectorFull=51 Unconfirmed=60 Rebuilding=61",

@@ -1,0 +1,52 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>What a coordinator knows about a lease beyond its register, for one request.</summary>
+/// <param name="RemainingMilliseconds">How long the current holder may still hold the lease; 0 if it is free or has expired.</param>
+/// <param name="IsAgeUnknown">True if this process did not see the last renewal, and so counts from when it first read the lease.</param>
+/// <param name="WaitersAhead">The number of waiters that get the lease before the caller.</param>
+/// <param name="MinimumToken">The lowest fencing token for a new holder.</param>
+internal readonly record struct LeaseTerms(long RemainingMilliseconds, bool IsAgeUnknown, int WaitersAhead, ulong MinimumToken);
+
+/// <summary>Decides when a lease may go to a new holder (<see cref="LeaseWatch"/>), and to which one (<see cref="LeaseQueues"/>).</summary>
+/// <param name="minimumToken">The lowest fencing token for a new holder.</param>
+internal sealed class LeaseArbiter(ulong minimumToken)
+{
+    private readonly LeaseWatch _watch = new();
+    private readonly LeaseQueues _queues = new();
+
+    /// <summary>Applies a request to a register that is about to be proposed.</summary>
+    /// <param name="rowKey">The key's row.</param>
+    /// <param name="call">The request.</param>
+    /// <param name="held">The register before the request.</param>
+    /// <param name="wallTime">Milliseconds since 1970 (UTC).</param>
+    /// <param name="now">Monotonic milliseconds.</param>
+    public (Register Next, ClientReply Reply) Apply(byte[] rowKey, RegisterCall call, Register held, long wallTime, long now)
+    {
+        var remaining = _watch.LeftOf(rowKey, held, now);
+        var terms = call.Request is Acquire acquire
+            ? new LeaseTerms(remaining, _watch.IsAgeUnknown(rowKey), _queues.WaitersAhead(rowKey, acquire, now), minimumToken)
+            : default;
+        var (next, reply) = call.Apply(held, wallTime, terms);
+        _watch.Proposed(rowKey, next, now);
+        return (next, reply);
+    }
+
+    /// <summary>Updates the key's queue once the owners have agreed on a reply, so that a failed round costs no waiter its place.</summary>
+    public void Decided(byte[] rowKey, ClientRequest request, ClientReply reply, long now)
+    {
+        switch (request, reply)
+        {
+            case (Acquire acquire, LeaseHeld):
+                _queues.Refused(rowKey, acquire, now);
+                break;
+            case (Acquire { FencingToken: 0 } acquire, Acquired):
+                _queues.Granted(rowKey, acquire);
+                break;
+            case (Release release, _):
+                _queues.Withdraw(rowKey, release.Holder);
+                break;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The callers that wait for each lease, in order of arrival. A free lease is reserved for the first of them.</summary>
+/// <remarks>
+/// <para>The queues are in the memory of the key's coordinator. They only ever refuse a request, so mutual exclusion does not depend on
+/// them, and after a failover the waiters simply queue again. A waiter keeps its place by polling.</para>
+/// <para>A single attempt must not reserve the lease, because its caller is gone. So a caller counts as waiting only if it says so
+/// (<see cref="Acquire.IsWaiting"/>) or retries with the same holder id. Callers that retry with a new id each time cannot be told apart.
+/// They share one place, which delays waiters but never another single attempt.</para>
+/// </remarks>
+internal sealed class LeaseQueues
+{
+    /// <summary>A waiter that has not polled for this long loses its place.</summary>
+    public const long SilenceMilliseconds = 3_000;
+
+    /// <summary>The most places in one queue. Further callers join when a place becomes free.</summary>
+    public const int PlacesPerKey = 1_024;
+
+    /// <summary>The most places in all queues together.</summary>
+    public const int PlacesLimit = 65_536;
+
+    /// <summary>This many recent single attempts are treated as polling.</summary>
+    private const int AnonymousPolls = 3;
+
+    private readonly Dictionary<byte[], List<Place>> _queues = new(RowKeyComparer.Instance);
+
+    /// <summary>All places, the least recently polled first.</summary>
+    private readonly LinkedList<Place> _byLastPoll = [];
+
+    /// <summary>The number of waiters that get the lease before this caller.</summary>
+    public int WaitersAhead(byte[] rowKey, Acquire request, long now)
+    {
+        Expire(now);
+        if (!_queues.TryGetValue(rowKey, out var queue)) return 0;
+        var isWaiter = request.IsWaiting || queue.Exists(place => place.Holder == request.Holder);
+        Guid? own = isWaiter ? request.Holder : null;
+        return queue.TakeWhile(place => place.Holder != own)
+            .Count(place => place.IsWaiting && (place.Holder is not null || request.IsWaiting));
+    }
+
+    /// <summary>Records that a caller did not get the lease.</summary>
+    public void Refused(byte[] rowKey, Acquire request, long now)
+    {
+        Expire(now);
+        var place = Find(rowKey, request.Holder);
+        if (place is { IsDeclared: true } && !request.IsWaiting)
+        {
+            // This was the waiter's last attempt.
+            Remove(place);
+            return;
+        }
+
+        if (place is null && !request.IsWaiting) Poll(Find(rowKey, null) ?? Append(rowKey, null, isDeclared: false), now);
+        Poll(place ?? Append(rowKey, request.Holder, request.IsWaiting), now);
+    }
+
+    /// <summary>Records that a caller got the lease. Its next request goes to the end of the queue.</summary>
+    public void Granted(byte[] rowKey, Acquire request) =>
+        Remove(Find(rowKey, request.Holder) ?? (request.IsWaiting ? null : Find(rowKey, null)));
+
+    /// <summary>Removes a caller that no longer waits.</summary>
+    public void Withdraw(byte[] rowKey, Guid holder) => Remove(Find(rowKey, holder));
+
+    private Place? Find(byte[] rowKey, Guid? holder) => _queues.GetValueOrDefault(rowKey)?.Find(place => place.Holder == holder);
+
+    private Place? Append(byte[] rowKey, Guid? holder, bool isDeclared)
+    {
+        // A flood of single attempts must not keep waiters out.
+        if (_queues.GetValueOrDefault(rowKey) is { Count: PlacesPerKey } full) Remove(full.Find(place => !place.IsWaiting));
+        if (_byLastPoll.Count == PlacesLimit) return null;
+        if (!_queues.TryGetValue(rowKey, out var queue)) _queues.Add(rowKey, queue = []);
+        if (queue.Count == PlacesPerKey) return null;
+        queue.Add(new Place(rowKey, holder, isDeclared));
+        return queue[^1];
+    }
+
+    private void Poll(Place? place, long now)
+    {
+        if (place is null) return;
+        if (place.Link is not null) _byLastPoll.Remove(place.Link);
+        (place.Link, place.LastPoll) = (_byLastPoll.AddLast(place), now);
+        place.Polls++;
+    }
+
+    private void Expire(long now)
+    {
+        while (_byLastPoll.First?.Value is { } oldest && now - oldest.LastPoll >= SilenceMilliseconds) Remove(oldest);
+    }
+
+    private void Remove(Place? place)
+    {
+        if (place is null) return;
+        _byLastPoll.Remove(place.Link!);
+        var queue = _queues[place.RowKey];
+        queue.Remove(place);
+        if (queue.Count == 0) _queues.Remove(place.RowKey);
+    }
+
+    private sealed class Place(byte[] rowKey, Guid? holder, bool isDeclared)
+    {
+        public byte[] RowKey { get; } = rowKey;
+
+        /// <summary>Null for the place that anonymous callers share.</summary>
+        public Guid? Holder { get; } = holder;
+
+        /// <summary>True if the caller has said that it waits.</summary>
+        public bool IsDeclared { get; } = isDeclared;
+
+        public long Polls { get; set; }
+
+        public long LastPoll { get; set; }
+
+        public LinkedListNode<Place>? Link { get; set; }
+
+        public bool IsWaiting => IsDeclared || Polls >= (Holder is null ? AnonymousPolls : 2);
+    }
+}
