@@ -27,7 +27,7 @@ internal static class CliApplication
         }
         catch (Exception fault)
         {
-            return FaultReport.Write(fault, new CommandText(terminal.Program, parsed), IsJson(args), terminal);
+            return FaultReport.Write(fault, new CommandText(terminal.Program, parsed), args, IsJson(args), terminal);
         }
     }
 

@@ -8,17 +8,18 @@ namespace AkkaKv.Cli;
 internal static class FaultReport
 {
     /// <summary>Reports a failure, and returns the exit code for it.</summary>
-    public static ExitCode Write(Exception fault, CommandText commands, bool isJson, Terminal terminal)
+    public static ExitCode Write(Exception fault, CommandText commands, IReadOnlyList<string> args, bool isJson, Terminal terminal)
     {
         if (fault is OutputClosedException) return ExitCode.OutputClosed;
         if (Explain(fault, terminal) is not { } explained)
         {
             terminal.Error.WriteLine(CliApplication.FaultPrefix + "this is a bug in akkakv; please report it with these lines:");
-            terminal.Error.WriteLine(fault.ToString());
+            terminal.Error.WriteLine(ArgumentSecrets.Mask(fault.ToString(), args));
             return ExitCode.Failed;
         }
 
-        var (message, nextStep) = (commands.Complete(explained.Message), explained.NextStep is { } step ? commands.Complete(step) : null);
+        var message = ArgumentSecrets.Mask(commands.Complete(explained.Message), args);
+        var nextStep = explained.NextStep is { } step ? ArgumentSecrets.Mask(commands.Complete(step), args) : null;
         if (isJson)
             WriteJson(explained, message, nextStep, terminal);
         else

@@ -32,7 +32,8 @@ async function send(method, path, { query = {}, headers = {}, body, signal, pati
   const url = new URL(`./${path}`, ROOT);
   // Not URLSearchParams: a node reads a plus as a plus, not as a space.
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
-  if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, Authorization: `Bearer ${sessionStorage.getItem(TOKEN)}` };
+  // Not Authorization: the browser may need that header for a proxy's basic authentication.
+  if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, 'X-AkkaKv-Token': sessionStorage.getItem(TOKEN) };
   const limit = AbortSignal.timeout(patience);
   let answer;
   try {

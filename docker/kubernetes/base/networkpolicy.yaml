@@ -1,5 +1,5 @@
-# Who may reach which port (docs/security.md). A peer on the Akka port and that of the lanes is trusted with everything, so only nodes and labelled
-# Akka clients are let in there. Who reaches the HTTP port can read and write every key. The port for Prometheus has nothing but metrics.
+# Access to each port (docs/security.md). The Akka port is fully trusted, so it admits only nodes and labelled Akka clients. The HTTP and
+# lane ports give access to every key; .NET clients use lanes as an optional faster path. The metrics port serves only metrics.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -34,6 +34,8 @@ spec:
       ports:
         - protocol: TCP
           port: http
+        - protocol: TCP
+          port: lanes
     - from:
         - namespaceSelector: {}
       ports:

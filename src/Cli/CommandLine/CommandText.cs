@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -14,7 +13,7 @@ internal sealed partial class CommandText
     private const string ServerOption = "--server";
 
     /// <summary>What a command needs to reach the same cluster. A token is a secret, and does not belong on a screen.</summary>
-    private static readonly string[] ConnectionOptions = [ServerOption, "--ca"];
+    private static readonly string[] ConnectionOptions = [ServerOption, "--ca", "--client-cert", "--client-key"];
 
     private readonly string _program;
     private readonly Command? _root;
@@ -31,7 +30,7 @@ internal sealed partial class CommandText
             .Select(parsed.GetResult)
             .OfType<OptionResult>()
             .Where(given => !given.Implicit)
-            .SelectMany(given => given.Tokens.Select(token => $" {given.IdentifierToken?.Value ?? given.Option.Name} {Quote(SecretText.Of(token.Value))}"))
+            .SelectMany(given => given.Tokens.Select(token => $" {given.IdentifierToken?.Value ?? given.Option.Name} {Quote(ArgumentSecrets.Mask(token.Value))}"))
             ?? []);
     }
 

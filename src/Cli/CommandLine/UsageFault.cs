@@ -86,5 +86,10 @@ internal static class UsageFault
 
     private static string TypedNameOf(OptionResult option) => option.IdentifierToken?.Value ?? option.Option.Name;
 
-    private static string Shown(string word) => word.Length > ShownLetters ? word[..ShownLetters] + "..." : word.Length == 0 ? "''" : word;
+    private static string Shown(string word) => ArgumentSecrets.Mask(word) switch
+    {
+        "" => "''",
+        { Length: > ShownLetters } masked => masked[..ShownLetters] + "...",
+        var masked => masked,
+    };
 }

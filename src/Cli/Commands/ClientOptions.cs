@@ -30,6 +30,18 @@ internal sealed class ClientOptions
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> _certificate = new("--client-cert")
+    {
+        Description = $"Client certificate for mutual TLS, PEM or PKCS#12 [default: ${Access.CertificateVariable}]",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string?> _certificateKey = new("--client-key")
+    {
+        Description = $"Private key of the client certificate, PEM [default: ${Access.KeyVariable}]",
+        HelpName = "FILE",
+    };
+
     private readonly Option<bool> _json = new("--json") { Description = "Print one line of JSON, for programs" };
 
     public ClientOptions(Command command, TimeSpan defaultTimeout, string timeoutMeaning)
@@ -41,6 +53,8 @@ internal sealed class ClientOptions
         command.Add(_timeout);
         command.Add(_token);
         command.Add(_authorities);
+        command.Add(_certificate);
+        command.Add(_certificateKey);
         command.Add(_json);
     }
 
@@ -70,7 +84,7 @@ internal sealed class ClientOptions
     /// <summary>The same for the C# client.</summary>
     public AkkaKvOptions ForLanes(ParseResult parsed, Terminal terminal) => new()
     {
-        Endpoints = [.. Servers(parsed, terminal).Select(server => server.ToString())],
+        Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
         Timeout = TimeoutOf(parsed),
         Tls = AccessOf(parsed, terminal).ToTls(),
         TimeProvider = terminal.Time,
@@ -82,14 +96,16 @@ internal sealed class ClientOptions
         Authorities = (parsed.GetValue(_authorities) ?? terminal.Environment(Access.AuthoritiesVariable)) is { Length: > 0 } file
             ? Access.ReadAuthorities(file)
             : null,
+        Certificate = Access.ReadCertificate(
+            parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "",
+            parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
     };
 
     private IEnumerable<Uri> Servers(ParseResult parsed, Terminal terminal)
     {
         var isGiven = parsed.GetResult(_servers) is { Implicit: false };
         var named = isGiven ? string.Join(',', parsed.GetValue(_servers) ?? []) : terminal.Environment(ServerSet.EnvironmentVariable) ?? "";
-        const StringSplitOptions Tidy = StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
-        var servers = named.Split(',', Tidy).Select(ServerAddress.Parse).Distinct().ToList();
+        var servers = ServerAddress.ParseList(named).Distinct().ToList();
         // An empty --server often comes from a variable that is not set. The default could be another cluster.
         if (isGiven && servers.Count == 0)
             throw CliException.Usage("--server names no node.", "Leave it out for a local cluster with the default ports.");

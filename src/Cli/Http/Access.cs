@@ -1,14 +1,19 @@
+using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The client's admin token, and the authorities that it trusts to sign the servers' certificates.</summary>
+/// <summary>The CLI's credentials, and the certificate authorities that it trusts.</summary>
 internal sealed record Access
 {
     public const string TokenVariable = "AKKAKV_ADMIN_TOKEN";
     public const string AuthoritiesVariable = "AKKAKV_CA";
+    public const string CertificateVariable = "AKKAKV_CLIENT_CERT";
+    public const string KeyVariable = "AKKAKV_CLIENT_KEY";
 
     public static Access None { get; } = new();
 
@@ -17,6 +22,9 @@ internal sealed record Access
 
     /// <summary>The trusted authorities; null for those of this machine.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
+
+    /// <summary>The client certificate for mutual TLS; null for none.</summary>
+    public X509Certificate2? Certificate { get; init; }
 
     /// <summary>Reads a token, and removes the whitespace around it, such as the line end of a file.</summary>
     /// <exception cref="CliException">The token contains characters that no HTTP header can carry.</exception>
@@ -39,15 +47,44 @@ internal sealed record Access
         }
     }
 
-    public bool IsShownTo(string target) => Token.Length > 0 && target.StartsWith("/cluster", StringComparison.Ordinal);
+    /// <exception cref="CliException">The files cannot be read.</exception>
+    public static X509Certificate2? ReadCertificate(string file, string keyFile)
+    {
+        const string NextStep = "Pass a PEM file with --client-cert and its key with --client-key, or a PKCS#12 file without a password.";
+        if (file.Length == 0) return keyFile.Length == 0 ? null : throw CliException.Usage("The client key has no certificate.", NextStep);
+        try
+        {
+            return PeerTls.ReadCertificate(file, keyFile);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw CliException.Usage($"The client certificate {file} cannot be read: {fault.Message}", NextStep);
+        }
+    }
 
-    /// <summary>Trusts the <see cref="Authorities"/>, or those of this machine.</summary>
+    /// <summary>Adds the credentials of the server's URL, and the token if the route requires it.</summary>
+    public void Authorize(HttpRequestHeaders headers, Uri server, string target)
+    {
+        if (server.UserInfo.Length > 0)
+        {
+            var pair = Uri.UnescapeDataString(server.UserInfo) + (server.UserInfo.Contains(':', StringComparison.Ordinal) ? "" : ":");
+            headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
+        }
+
+        if (Token.Length == 0 || !target.StartsWith("/cluster", StringComparison.Ordinal)) return;
+        if (headers.Authorization is null) headers.Authorization = new AuthenticationHeaderValue("Bearer", Token);
+        else headers.Add(HeaderNames.Token, Token);
+    }
+
+    /// <summary>Presents the <see cref="Certificate"/>, and trusts the <see cref="Authorities"/> or those of this machine.</summary>
     public SslClientAuthenticationOptions ToTls()
     {
-        if (Authorities is null)
-            return new SslClientAuthenticationOptions();
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(Authorities);
-        return new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
+        var tls = new SslClientAuthenticationOptions();
+        if (Certificate is { } own)
+            tls.ClientCertificateContext = SslStreamCertificateContext.Create(own, PeerTls.IntermediatesOf(own), offline: true);
+        if (Authorities is null) return tls;
+        tls.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        tls.CertificateChainPolicy.CustomTrustStore.AddRange(Authorities);
+        return tls;
     }
 }

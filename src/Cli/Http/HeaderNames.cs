@@ -8,5 +8,6 @@ internal static class HeaderNames
     public const string Cursor = "X-AkkaKv-Cursor";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";
     public const string Sloppy = "X-AkkaKv-Sloppy";
+    public const string Token = "X-AkkaKv-Token";
     public const string ETag = "ETag";
 }

@@ -40,7 +40,14 @@ internal sealed class KvAnswer
 
     /// <summary>The error in the body; if something other than an AkkaKv node has answered, a description of the response.</summary>
     public (string Error, string Message) Error =>
-        ReadError() ?? (Status.ToString(), $"{Server.Authority} answered {(int)Status} {Status}, which is not an answer of an AkkaKv node.");
+        ReadError() ?? (Status.ToString(), Status switch
+        {
+            HttpStatusCode.Unauthorized =>
+                $"The proxy at {Server.Authority} requires a valid user name and password: --server {Server.Scheme}://USER:PASSWORD@HOST.",
+            HttpStatusCode.RequestEntityTooLarge =>
+                $"The proxy at {Server.Authority} rejected the request as too large. Raise its limit (nginx: client_max_body_size).",
+            _ => $"{Server.Authority} answered {(int)Status} {Status}, which is not an answer of an AkkaKv node.",
+        });
 
     /// <summary>True if a node has refused the request without writing anything. An error from a proxy proves nothing.</summary>
     public bool IsCertainRefusal =>
@@ -76,6 +83,7 @@ internal sealed class KvAnswer
         {
             _ when IsWorthRetrying => ExitCode.Unavailable,
             _ when ReadError() is null => ExitCode.Failed,
+            (_, "UnknownPath") => ExitCode.Failed,
             (HttpStatusCode.NotFound, _) => ExitCode.NotFound,
             (HttpStatusCode.PreconditionFailed, _) or (HttpStatusCode.Conflict, "VersionMismatch") => ExitCode.ConditionFailed,
             (HttpStatusCode.BadRequest, _) or (_, "ValueTooLarge") => ExitCode.Usage,

@@ -35,14 +35,14 @@ internal sealed class KvClient : IDisposable
         _time = time;
 
         // No redirects, because 300 is an answer of its own here. No proxy, because the servers are usually in the same network.
-        _http = new HttpClient(new SocketsHttpHandler
+        _http = new HttpClient(new NodeAffinityHandler(new SocketsHttpHandler
         {
             SslOptions = _access.ToTls(),
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = false,
             ConnectTimeout = TimeSpan.FromSeconds(2),
-        })
+        }))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
@@ -167,7 +167,7 @@ internal sealed class KvClient : IDisposable
     {
         var milliseconds = Math.Max(1, (long)limit.TotalMilliseconds);
         var timeout = request.TakesTimeout ? string.Create(CultureInfo.InvariantCulture, $"&timeout={milliseconds}") : "";
-        var message = new HttpRequestMessage(request.Method, new Uri(server, request.Target + timeout));
+        var message = new HttpRequestMessage(request.Method, new Uri(server, $".{request.Target}{timeout}"));
         if (request.Body is { } body)
         {
             message.Content = new ReadOnlyMemoryContent(body);
@@ -178,8 +178,7 @@ internal sealed class KvClient : IDisposable
         message.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
         if (request.WriteId is { } id)
             message.Headers.Add(HeaderNames.WriteId, (isRetry ? id.AsRetry() : id).ToString());
-        if (_access.IsShownTo(request.Target))
-            message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _access.Token);
+        _access.Authorize(message.Headers, server, request.Target);
         foreach (var (name, value) in request.Headers)
             message.Headers.TryAddWithoutValidation(name, value);
         return message;

@@ -8,7 +8,10 @@ public sealed class AkkaKvOptions
 {
     private bool _isConnected;
 
-    /// <summary>HTTP addresses of some nodes, such as <c>http://10.0.0.1:8080</c>. The client learns the others from them.</summary>
+    /// <summary>
+    /// HTTP addresses of nodes, proxies or load balancers, such as <c>http://10.0.0.1:8080</c> or <c>https://user:password@host/prefix</c>.
+    /// One reachable address is enough.
+    /// </summary>
     public IList<string> Endpoints { get; set => Set(out field, value); } = new List<string>();
 
     /// <summary>How long a request may take, repetitions included, unless it has a timeout of its own.</summary>
@@ -22,6 +25,9 @@ public sealed class AkkaKvOptions
 
     /// <summary>True to leave out the health check that <c>AddAkkaKvClient</c> adds.</summary>
     public bool DisableHealthChecks { get; set => Set(out field, value); }
+
+    /// <summary>True to send every request to the <see cref="Endpoints"/>, and never connect to the addresses that nodes advertise.</summary>
+    public bool DisableDirectConnections { get; set => Set(out field, value); }
 
     /// <summary>How the client authenticates itself and the nodes; null for the system's rules, and no certificate of its own.</summary>
     public SslClientAuthenticationOptions? Tls { get; set => Set(out field, value); }

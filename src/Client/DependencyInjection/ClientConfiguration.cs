@@ -20,6 +20,8 @@ internal sealed class ClientConfiguration
 
     public bool? DisableHealthChecks { get; set; }
 
+    public bool? DisableDirectConnections { get; set; }
+
     /// <summary>The options from the configuration, the container and the application, the last of which wins.</summary>
     /// <param name="services">The container.</param>
     /// <param name="connectionName">The name of the connection string.</param>
@@ -50,5 +52,6 @@ internal sealed class ClientConfiguration
         options.RequestsInFlight = RequestsInFlight ?? options.RequestsInFlight;
         options.RequestsWaiting = RequestsWaiting ?? options.RequestsWaiting;
         options.DisableHealthChecks = DisableHealthChecks ?? options.DisableHealthChecks;
+        options.DisableDirectConnections = DisableDirectConnections ?? options.DisableDirectConnections;
     }
 }

@@ -39,7 +39,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     public Socket Socket { get; }
 
     /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
-    public static Task<LoopConnection> ConnectAsync(string host, int port, LaneHello hello, EventLoop loop, CancellationToken cancellationToken) => Task.Run(
+    /// <remarks>Blocks a thread of its own: addresses whose packets a firewall drops would starve the thread pool.</remarks>
+    public static Task<LoopConnection> ConnectAsync(
+        string host, int port, LaneHello hello, EventLoop loop, CancellationToken cancellationToken) => Task.Factory.StartNew(
         () =>
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -62,7 +64,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
                 throw;
             }
         },
-        cancellationToken);
+        cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
     public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(Socket socket, EventLoop loop, CancellationToken cancellationToken)

@@ -152,15 +152,28 @@ public sealed record VersionMismatch(string ETag, string Version) : RequestFailu
         : $"The key has changed: its version is {Version}. Read it again.";
 }
 
-/// <summary>The node cannot serve requests yet, or is stopping.</summary>
+/// <summary>The node is starting or stopping, no node can be reached, or the client has been disposed.</summary>
 /// <param name="Reason">Why, as a part of a sentence.</param>
 public sealed record NotReady(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
-    public override bool IsTransient => true;
+    public override bool IsTransient => this != ClientDisposed;
 
     /// <inheritdoc/>
-    public override string Message => $"The node is not serving: {Reason}. Try again, or ask another node.";
+    public override string Message => ClientMessage ?? $"The node is not serving: {Reason}. Try again, or ask another node.";
+
+    internal static NotReady ClientDisposed { get; } = new("the client was closed")
+    {
+        ClientMessage = "The client has been disposed; create a new one. A write that was in flight may still take effect.",
+    };
+
+    /// <summary>Replaces the message if the client, not a node, is the source of the failure.</summary>
+    private string? ClientMessage { get; init; }
+
+    internal static NotReady Unreachable(string reason) => new(reason)
+    {
+        ClientMessage = $"The cluster cannot be reached: {reason}. Check the address and that the nodes are running.",
+    };
 }
 
 /// <summary>

@@ -28,6 +28,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private readonly Action<object> _take;
     private readonly Action<UnderWay> _add;
     private readonly INodeDialer _dialer;
+    private readonly HttpTransport? _http;
     private readonly ClientSettings _settings;
     private readonly ClientDispatcher _dispatcher;
 
@@ -36,19 +37,17 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private List<FinishedRequest> _finished = [];
     private int _requests;
-
-    /// <summary>Why the last node could not be reached.</summary>
-    private string? _trouble;
     private bool _isPumpDue;
     private volatile bool _isClosed;
 
     /// <summary>Starts a client, which begins to connect to its nodes.</summary>
-    /// <param name="contacts">Addresses of some nodes, in the form that <paramref name="dialer"/> takes.</param>
+    /// <param name="contacts">Addresses for <paramref name="dialer"/> or <paramref name="http"/>.</param>
     /// <param name="settings">Timeouts and bounds.</param>
     /// <param name="dialer">Connects to nodes.</param>
-    public ClientLoop(IReadOnlyList<string> contacts, ClientSettings settings, INodeDialer dialer)
+    /// <param name="http">Required if a contact is an HTTP address.</param>
+    public ClientLoop(IReadOnlyList<string> contacts, ClientSettings settings, INodeDialer dialer, HttpTransport? http = null)
     {
-        (_dialer, _settings, _trouble) = (dialer, settings, dialer.Waiting);
+        (_dialer, _settings, _http) = (dialer, settings, http);
         (_take, _add) = (request => Take((UnderWay)request), Add);
         _dispatcher = new ClientDispatcher(contacts, settings, this, Random.Shared);
         _loop.Post(_tick, this);
@@ -64,12 +63,14 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait, not the request.</param>
     /// <param name="span">Told which node has answered; null if nobody traces.</param>
     /// <param name="writer">See <see cref="UnderWay.Writer"/>.</param>
+    /// <param name="failsFast">See <see cref="UnderWay.FailsFast"/>.</param>
     public Task<T?> SendAsync<T>(
         MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken, Activity? span = null,
-        (WriterPool Pool, WriteId Id)? writer = null)
+        (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
         where T : ClientReply
     {
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T?>(cancellationToken);
+        if (_isClosed) return Failed<T>(NotReady.ClientDisposed, throws);
         if (body.Length > LaneInbox.MaximumMessageBytes) return Failed<T>(new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes), throws);
         if (Interlocked.Increment(ref _requests) > _settings.RequestsInFlight + _settings.RequestsWaiting)
         {
@@ -80,6 +81,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         var request = new UnderWay<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws)
         {
             Span = span,
+            FailsFast = failsFast,
             Writer = writer,
         };
         request.CancelWith(_add, cancellationToken);
@@ -109,32 +111,37 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     void IClientPort.Hello(string address, LaneHello hello) => _ = DialAsync(address, hello);
 
-    void IClientPort.Send(NodeLink link, IProtocolMessage message) => link.Connection?.Send(message);
+    void IClientPort.Send(LaneLink link, IProtocolMessage message) => link.Connection?.Send(message);
+
+    // HttpClient does part of its work synchronously, which must not hold up the loop.
+    void IClientPort.Probe(HttpLink link) => _ = Task.Run(() => ProbeAsync(link));
+
+    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) => _ = Task.Run(async () =>
+    {
+        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item))).ConfigureAwait(false);
+        Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
+    });
 
     void IClientPort.Complete(UnderWay request, ClientReply reply)
     {
         Interlocked.Decrement(ref _requests);
-        // No node ever had this request, so its outcome is known, and the caller can be told the cause.
-        if (reply is RequestTimeout && request.Attempts == 0 && _trouble is not null && !_dispatcher.IsConnected) reply = new NotReady(_trouble);
         if (_finished.Count == 0) _loop.Post(TurnEnd.Send, _answer, this);
         _finished.Add(new FinishedRequest(request, reply));
     }
-
-    private static NotReady Closed => new("the client was closed");
 
     /// <summary>Hands a request to the loop. Cancellation hands it over a second time.</summary>
     private void Add(UnderWay request)
     {
         _loop.Post(_take, request);
         // The loop may have ended before it took this request.
-        if (_isClosed) request.Complete(Closed);
+        if (_isClosed) request.Complete(NotReady.ClientDisposed);
     }
 
     private void Take(UnderWay request)
     {
         if (_isClosed)
         {
-            request.Complete(Closed);
+            request.Complete(NotReady.ClientDisposed);
             return;
         }
 
@@ -181,6 +188,19 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _finished = [];
     }
 
+    private async Task ProbeAsync(HttpLink link)
+    {
+        try
+        {
+            var info = await _http!.ProbeAsync(link.Address).ConfigureAwait(false);
+            Dispatch(() => _dispatcher.Links.Probed(link, info, _dispatcher.Now));
+        }
+        catch (IOException e)
+        {
+            Dispatch(() => _dispatcher.Links.ProbeFailed(link, e.Message, _dispatcher.Now));
+        }
+    }
+
     private async Task DialAsync(string address, LaneHello hello)
     {
         using var limit = new CancellationTokenSource(DialLimit);
@@ -194,7 +214,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             // The dispatcher sends the next hello after a while.
-            if (e is IOException) Do(() => _trouble = e.Message);
+            if (e is IOException) Dispatch(() => _dispatcher.Links.Refused(new LaneRefused(hello.Session, e.Message), _dispatcher.Now));
         }
     }
 
@@ -226,11 +246,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
                 _dispatcher.Acknowledged(ack);
                 break;
             case LaneWelcome welcome when _unwelcomed.Remove(connection):
-                _dispatcher.Welcomed(welcome, connection);
+                _dispatcher.Links.Welcomed(welcome, connection, _dispatcher.Now);
                 break;
             case LaneRefused refused:
-                _trouble = refused.Reason;
-                _dispatcher.Refused(refused);
+                _dispatcher.Links.Refused(refused, _dispatcher.Now);
                 GiveUp(connection);
                 break;
         }
@@ -241,7 +260,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private void Ended(LaneConnection connection)
     {
         _unwelcomed.Remove(connection);
-        _dispatcher.Disconnected(connection);
+        _dispatcher.Links.Disconnected(connection, _dispatcher.Now);
         PumpSoon();
     }
 
@@ -259,6 +278,14 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _loop.Dispose();
         _closed.SetResult();
     }
+
+    /// <summary>Passes the result of I/O to the dispatcher, from any thread.</summary>
+    private void Dispatch(Action step) => Do(() =>
+    {
+        if (_isClosed) return;
+        step();
+        PumpSoon();
+    });
 
     private void Do(Action step) => _loop.Post(static step => ((Action)step)(), step);
 }

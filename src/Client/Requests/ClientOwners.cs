@@ -7,25 +7,25 @@ namespace AkkaKv.Protocol;
 /// </summary>
 internal sealed class ClientOwners
 {
-    private readonly NodeLink[][] _owners;
+    private readonly LaneLink[][] _owners;
     private readonly int _shift;
 
     /// <summary>Throws <see cref="ArgumentException"/> if the ring is inconsistent.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="linkTo">Returns the link to a member, or null while its address is unknown; the client asks other owners then.</param>
-    public ClientOwners(ClientRing ring, Func<ClientRingMember, NodeLink?> linkTo)
+    public ClientOwners(ClientRing ring, Func<ClientRingMember, LaneLink?> linkTo)
     {
         if (!BitOperations.IsPow2(ring.Partitions.Length)) throw new ArgumentException("The number of partitions is not a power of two.", nameof(ring));
         if (ring.Partitions.Any(partition => partition.Owners.Any(place => (uint)place >= (uint)ring.Members.Length)))
             throw new ArgumentException("A partition has an owner that is not a member.", nameof(ring));
         Epoch = ring.Epoch;
         _shift = 64 - BitOperations.Log2((uint)ring.Partitions.Length);
-        var links = new NodeLink?[ring.Members.Length];
-        _owners = [.. ring.Partitions.Select(partition => partition.Owners.Select(LinkOf).OfType<NodeLink>().ToArray())];
+        var links = new LaneLink?[ring.Members.Length];
+        _owners = [.. ring.Partitions.Select(partition => partition.Owners.Select(LinkOf).OfType<LaneLink>().ToArray())];
         IsPartial = ring.Partitions.Where((partition, place) => partition.Owners.Length > _owners[place].Length).Any();
 
         // Only owners get a link. Members that own nothing, such as those that have left, do not.
-        NodeLink? LinkOf(int place) => links[place] ??= linkTo(ring.Members[place]);
+        LaneLink? LinkOf(int place) => links[place] ??= linkTo(ring.Members[place]);
     }
 
     /// <summary>True if some owners are missing because their address is unknown.</summary>
@@ -34,8 +34,8 @@ internal sealed class ClientOwners
     public long Epoch { get; }
 
     /// <summary>The links to all nodes that own a partition.</summary>
-    public IEnumerable<NodeLink> Links => _owners.SelectMany(owners => owners).Distinct();
+    public IEnumerable<LaneLink> Links => _owners.SelectMany(owners => owners).Distinct();
 
     /// <summary>The owners of a token, in order of preference.</summary>
-    public ReadOnlySpan<NodeLink> Of(Token token) => _owners[_shift == 64 ? 0 : (int)(token.Value >> _shift)];
+    public ReadOnlySpan<LaneLink> Of(Token token) => _owners[_shift == 64 ? 0 : (int)(token.Value >> _shift)];
 }

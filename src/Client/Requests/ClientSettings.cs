@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>Timeouts and bounds of a <see cref="ClientLoop"/>.</summary>
@@ -24,6 +27,11 @@ internal sealed record ClientSettings
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
 
+    /// <summary>False to send all requests to the HTTP endpoints.</summary>
+    public bool AllowsDirectConnections { get; init; } = true;
+
+    public ILogger Log { get; init; } = NullLogger.Instance;
+
     /// <summary>The settings of a client with these options.</summary>
     public static ClientSettings Of(AkkaKvOptions options) => new()
     {
@@ -34,5 +42,7 @@ internal sealed record ClientSettings
         SilenceLimit = TimeSpan.FromSeconds(2),
         Lane = new LaneSettings(),
         Time = options.TimeProvider,
+        AllowsDirectConnections = !options.DisableDirectConnections,
+        Log = options.LoggerFactory?.CreateLogger("AkkaKv.Client") ?? NullLogger.Instance,
     };
 }

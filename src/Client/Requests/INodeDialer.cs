@@ -6,9 +6,6 @@ internal interface INodeDialer
     /// <summary>The address at which a member of the ring takes hellos; null while it is unknown.</summary>
     string? AddressOf(ClientRingMember member);
 
-    /// <summary>Why a request has failed that no node ever had, while no attempt has ended yet; null to answer <see cref="RequestTimeout"/>.</summary>
-    string? Waiting => null;
-
     /// <summary>Connects to a node and sends a hello.</summary>
     /// <param name="address">One of the client's contacts, or a result of <see cref="AddressOf"/>.</param>
     /// <param name="hello">The hello.</param>

@@ -1,9 +1,9 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>A client that finds the nodes over HTTP, and sends its requests over lanes.</summary>
+/// <summary>The client without Akka. It sends requests over HTTP, and over lanes to the nodes that it can reach directly.</summary>
 internal sealed class LaneClient : IAkkaKvClient, IDisposable
 {
-    private readonly EndpointDialer _dialer;
+    private readonly HttpTransport _http;
     private readonly ClientLoop _loop;
     private readonly RequestSender _requests;
 
@@ -12,9 +12,9 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     public LaneClient(AkkaKvOptions options)
     {
         Options = options;
-        var endpoints = EndpointDialer.Addresses(options.Endpoints);
-        _dialer = new EndpointDialer(options.Tls, options.LoggerFactory);
-        _loop = new ClientLoop(endpoints, ClientSettings.Of(options), _dialer);
+        _http = new HttpTransport(options);
+        var dialer = new LaneDialer(host => _http.LanesUseTls ? ClientTls.Copy(options.Tls, host) : null);
+        _loop = new ClientLoop(_http.Addresses, ClientSettings.Of(options), dialer, _http);
         _requests = new RequestSender(_loop);
     }
 
@@ -24,17 +24,21 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     /// <inheritdoc/>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) => _requests.SendAsync(request, cancellationToken);
 
+    /// <summary>Sends the read of a health check, which does not wait for an unreachable cluster to come back.</summary>
+    public Task<ClientReply> CheckAsync(Get get, CancellationToken cancellationToken) => _loop.SendAsync<ClientReply>(
+        MessageKind.Get, ProtocolCodec.Encode(get), Token.Of(get.Key.Span), get.Timeout, throws: false, cancellationToken, failsFast: true)!;
+
     /// <summary>For containers that are not disposed asynchronously. The client's thread ends by itself.</summary>
     public void Dispose()
     {
         _loop.Close();
-        _dialer.Dispose();
+        _http.Dispose();
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _loop.DisposeAsync().ConfigureAwait(false);
-        _dialer.Dispose();
+        _http.Dispose();
     }
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>Sends the hello over the lane connection itself. A client with this dialer needs a node's lane address, and no Akka.</summary>
 /// <param name="tls">The TLS options for a host; null for plain text.</param>
-internal sealed class LaneDialer(Func<string, SslClientAuthenticationOptions>? tls = null) : INodeDialer
+internal sealed class LaneDialer(Func<string, SslClientAuthenticationOptions?>? tls = null) : INodeDialer
 {
     /// <inheritdoc/>
     public string? AddressOf(ClientRingMember member) =>

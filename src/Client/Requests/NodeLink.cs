@@ -1,68 +1,34 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>The client's end of the lane to one node.</summary>
-internal sealed class NodeLink(string address, LaneSettings settings)
+/// <summary>A way to send requests to the cluster: a <see cref="LaneLink"/> or an <see cref="HttpLink"/>.</summary>
+internal abstract class NodeLink(string address)
 {
-    private const int FirstHelloMilliseconds = 500;
-    private const int LongestHelloMilliseconds = 4000;
-
-    private int _helloMilliseconds = FirstHelloMilliseconds;
-
-    /// <summary>host:port, or a contact as the application has named it.</summary>
+    /// <summary>host:port, or a URL without credentials.</summary>
     public string Address { get; } = address;
 
-    /// <summary>host:port.</summary>
-    public string Peer => Address[(Address.LastIndexOf('/') + 1)..];
+    /// <summary>The host and port for traces; null if a node has advertised an invalid address.</summary>
+    public Uri? Peer { get; } = Uri.TryCreate(IsUrl(address) ? address : $"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
-    public LaneOutbox Outbox { get; } = new(settings);
-
-    public LaneInbox Inbox { get; } = new();
-
-    /// <summary>Requests for this node that do not fit into the outbox yet.</summary>
+    /// <summary>Requests that wait until this link has capacity.</summary>
     public Queue<UnderWay> Waiting { get; } = new();
 
-    /// <summary>Carries the frames while the link is open.</summary>
-    public LaneConnection? Connection { get; private set; }
-
-    /// <summary>A new random number for each hello.</summary>
-    public ulong Session { get; private set; }
+    public int RequestsInFlight { get; set; }
 
     public long LastHeard { get; set; }
 
-    public long LastSent { get; set; }
-
-    /// <summary>While the link is closed: when to send the next hello.</summary>
-    public long NextHello { get; private set; }
-
-    /// <summary>The node has said that it cannot serve; the client prefers other nodes until this time.</summary>
+    /// <summary>After a refusal or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
 
-    public bool IsOpen => Outbox.IsOpen;
+    /// <summary>The latest failure, as a clause for error messages.</summary>
+    public string? Error { get; set; }
 
-    /// <summary>A hello is sent. Each unanswered hello doubles the wait for the next one.</summary>
-    public void Offer(ulong session, long now)
-    {
-        Session = session;
-        NextHello = now + _helloMilliseconds;
-        _helloMilliseconds = Math.Min(2 * _helloMilliseconds, LongestHelloMilliseconds);
-    }
+    public abstract bool IsOpen { get; }
 
-    /// <summary>The node has welcomed the session.</summary>
-    public void Open(long now, LaneConnection? connection)
-    {
-        Connection = connection;
-        (LastHeard, LastSent, AvoidUntil, _helloMilliseconds) = (now, now, 0, FirstHelloMilliseconds);
-        Outbox.Open(Session);
-        Inbox.Open(Session);
-    }
+    public static bool IsUrl(string address) => address.Contains("://", StringComparison.Ordinal);
 
-    /// <summary>Ends the session.</summary>
-    /// <returns>The numbers of the requests that were not sent.</returns>
-    public IReadOnlyList<ulong> Close(long now)
-    {
-        NextHello = now + _helloMilliseconds;
-        Connection?.Dispose();
-        Connection = null;
-        return Outbox.Close();
-    }
+    /// <summary>Queues a request for the next <see cref="Flush"/>; false if the link is closed or full.</summary>
+    public abstract bool TryEnqueue(ulong number, MessageKind kind, byte[] body, long deadline, long now);
+
+    /// <summary>Sends as many queued requests as flow control allows.</summary>
+    public abstract void Flush(IClientPort port, long ringEpoch, long now);
 }

@@ -35,6 +35,14 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     /// <summary>True once <see cref="ClientDispatcher.Take"/> has taken the request.</summary>
     public bool IsTaken { get; set; }
 
+    public long TakenAt { get; set; }
+
+    /// <summary>True to fail as soon as the cluster is unreachable, however short the outage has been.</summary>
+    public bool FailsFast { get; init; }
+
+    /// <summary>Why the latest attempt did not reach a node; null if it did, or is still in flight.</summary>
+    public string? TransportError { get; set; }
+
     /// <summary>The number of the present attempt; 0 before the request is taken and after it has ended.</summary>
     public ulong Number { get; set; }
 
@@ -103,7 +111,7 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     public void Complete(ClientReply reply)
     {
         _cancellation.Dispose();
-        if (Link is not null) Span?.SetTag("network.peer.address", Link.Peer);
+        if (Link?.Peer is { } peer) Span?.SetTag("network.peer.address", peer.IdnHost).SetTag("network.peer.port", peer.Port);
         if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
         Writer = null;
         SetResult(reply);

@@ -30,6 +30,7 @@ internal sealed class LaneDoor : IDisposable
     /// <summary>Starts to listen.</summary>
     /// <param name="host">The address to listen on.</param>
     /// <param name="port">The port; 0 for a free one.</param>
+    /// <param name="self">This node, which determines the free port that is tried first.</param>
     /// <param name="tls">How both ends identify each other; null for plain text.</param>
     /// <param name="path">The lanes to other members.</param>
     /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
@@ -37,20 +38,19 @@ internal sealed class LaneDoor : IDisposable
     /// <param name="descriptors">Says whether the process has descriptors left for a connection, beside those that its stores need.</param>
     /// <param name="loop">Reads and writes the connections; null to use the thread pool.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
-    public LaneDoor(string host, int port, PeerTls? tls, RequestPath path, IActorRef clients, ILoggingAdapter log, Descriptors descriptors, EventLoop? loop = null)
+    public LaneDoor(
+        string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, ILoggingAdapter log,
+        Descriptors descriptors, EventLoop? loop = null)
     {
         (_tls, _path, _clients, _log, _descriptors, _loop) = (tls, path, clients, log, descriptors, loop);
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
-        _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            _listener.Bind(new IPEndPoint(address, port));
-            _listener.Listen();
+            _listener = Listen(address, port != 0 ? port : PreferredPort(self));
         }
-        catch
+        catch (SocketException) when (port == 0)
         {
-            _listener.Dispose();
-            throw;
+            _listener = Listen(address, 0);
         }
 
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
@@ -65,6 +65,25 @@ internal sealed class LaneDoor : IDisposable
     {
         _closing.Cancel();
         _listener.Dispose();
+    }
+
+    /// <summary>The same port in the dynamic range after every restart, so that the addresses that clients have learned stay valid.</summary>
+    private static int PreferredPort(ReplicaId self) => 49_152 + (int)(self.Value % 11_000);
+
+    private static Socket Listen(IPAddress address, int port)
+    {
+        var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            listener.Bind(new IPEndPoint(address, port));
+            listener.Listen();
+            return listener;
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
     }
 
     private async Task TakeAsync()

@@ -115,7 +115,9 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         if (!settings.HasLaneDoor) return;
         try
         {
-            _door = new LaneDoor(settings.RemoteHost, settings.LanePort, settings.Security.Remote, _path, clients, log, _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
+            _door = new LaneDoor(
+                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _path, clients, log,
+                _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
             _parts.Peers.Addresses.NoteLane(_parts.Context.Self, settings.PublicLanePort != 0 ? settings.PublicLanePort : _door.Port);
         }
         catch (SocketException e)

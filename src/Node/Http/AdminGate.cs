@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Guards all routes under <c>/cluster</c>. The admin token opens them all, and the viewer token those that only read. If the node has no admin token,
-/// its own machine takes the place of the token.
+/// callers on its own machine need none, unless they come through a proxy.
 /// </summary>
 /// <remarks>
 /// <para>The method of a request decides, not the route: GET and HEAD read, and everything else is a change. So no route can forget the gate.</para>
@@ -17,6 +17,9 @@ internal static class AdminGate
     private const string Guarded = "/cluster";
     private const string Scheme = "Bearer ";
 
+    /// <summary>Carries the token when a proxy needs <c>Authorization</c> for its own authentication.</summary>
+    private const string TokenHeader = "X-AkkaKv-Token";
+
     /// <summary>Returns a route group whose routes under <c>/cluster</c> are guarded, also those that are added to the group later.</summary>
     public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
     {
@@ -24,7 +27,7 @@ internal static class AdminGate
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
         {
             if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route || !IsGuarded(route.RoutePattern.RawText)) return;
-            route.RequestDelegate = http => WhyNot(http) is { } failure ? RefuseAsync(http, failure) : inner(http);
+            route.RequestDelegate = http => WhyNot(http) is { } failure ? RefuseAsync(http, failure) : NodeAffinity.HandleAsync(http, inner);
         });
         return group;
     }
@@ -33,11 +36,13 @@ internal static class AdminGate
     public static ClusterAccess AccessOf(HttpContext http)
     {
         var security = http.RequestServices.GetRequiredService<NodeSettings>().Security;
-        return Carries(http, security.AdminToken) ? ClusterAccess.Admin
-            // Before the machine counts: who shows this token wants to change nothing.
-            : Carries(http, security.ViewerToken) ? ClusterAccess.Viewer
-            : security.AdminToken.Length == 0 && IsOnThisMachine(http) ? ClusterAccess.Admin
-            : ClusterAccess.None;
+        if (Carries(http, security.AdminToken)) return ClusterAccess.Admin;
+        // The viewer token restricts local callers too.
+        if (Carries(http, security.ViewerToken)) return ClusterAccess.Viewer;
+        if (security.AdminToken.Length > 0 || !IsOnThisMachine(http) || ReverseProxy.IsForwarded(http.Request)) return ClusterAccess.None;
+        if (!ReverseProxy.IsProbablyForwarded(http.Request)) return ClusterAccess.Admin;
+        // This may also be a local monitoring script, so it can still read, unless reading requires a token.
+        return security.ViewerToken.Length == 0 ? ClusterAccess.Viewer : ClusterAccess.None;
     }
 
     private static bool IsGuarded(string? pattern) => pattern?.StartsWith(Guarded, StringComparison.OrdinalIgnoreCase) == true;
@@ -50,7 +55,7 @@ internal static class AdminGate
 
         var security = http.RequestServices.GetRequiredService<NodeSettings>().Security;
         var hasAdmin = security.AdminToken.Length > 0;
-        if (access == ClusterAccess.Viewer)
+        if (Carries(http, security.ViewerToken))
         {
             var nextStep = hasAdmin ? "Send the admin token."
                 : "This node has no admin token, so it takes changes only from its own machine, without a token. "
@@ -62,8 +67,8 @@ internal static class AdminGate
             ? (StatusCodes.Status401Unauthorized,
                 $"This takes the {(hasAdmin ? "admin" : "viewer")} token: send 'Authorization: Bearer ...' (akkakv: AKKAKV_ADMIN_TOKEN).")
             : (StatusCodes.Status403Forbidden,
-                "This node has no admin token, so it takes this request only from its own machine. "
-                + "To send it from elsewhere, set akkakv.http.admin-token on the nodes.");
+                "This node has no admin token, so it accepts this request only from its own machine, and not through a proxy or over HTTP/1.0. "
+                + "For remote access, set akkakv.http.admin-token on the nodes.");
     }
 
     private static bool IsOnThisMachine(HttpContext http) =>
@@ -72,7 +77,9 @@ internal static class AdminGate
     private static bool Carries(HttpContext http, string token)
     {
         var header = http.Request.Headers.Authorization.ToString();
-        return token.Length > 0 && header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) && header[Scheme.Length..].Trim() is var given
+        var bearer = header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? header[Scheme.Length..].Trim() : "";
+        var given = http.Request.Headers[TokenHeader] is [{ } own] ? own : bearer;
+        return token.Length > 0
             // One file of variables may serve the node, which takes quotes off, and the client, which sends them.
             && (IsSame(given, token) || IsSame(ShellText.Of(given), token));
     }

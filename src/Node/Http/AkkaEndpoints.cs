@@ -99,6 +99,7 @@ internal static class AkkaEndpoints
     private static async Task TailAsync(HttpContext http, Cluster cluster)
     {
         http.Response.ContentType = "application/x-ndjson";
+        ReverseProxy.DisableBuffering(http.Response);
         if (HttpMethods.IsHead(http.Request.Method)) return;
         var events = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(EventLimit) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
         var tail = cluster.System.ActorOf(TailActor.Props(cluster, events.Writer));

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 internal static class AnswerBody
 {
     /// <summary>A large body is sent in parts of this size.</summary>
-    private const int PartBytes = 64 * 1024;
+    public const int PartBytes = 64 * 1024;
 
     /// <summary>
     /// Sends a body; for HEAD, only its length. A large one is sent in parts, as fast as the client reads them. If too many bytes wait for clients
@@ -39,7 +39,8 @@ internal static class AnswerBody
         }
     }
 
-    private static void CutOff(HttpContext http, string why)
+    /// <summary>Disconnects a client that does not read its responses.</summary>
+    public static void CutOff(HttpContext http, string why)
     {
         http.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(AnswerBody))
             .LogWarning("The client {Client} is cut off: {Why} (akkakv.http.untaken-bytes)", http.Connection.RemoteIpAddress, why);

@@ -25,6 +25,7 @@ public static class HttpDoor
         }
 
         MultiEndpoints.Map(own);
+        BatchEndpoint.Map(own);
         CounterEndpoint.Map(own);
         LeaseEndpoints.Map(own);
         StatusEndpoints.Map(own);

@@ -33,13 +33,18 @@ internal static class HttpServer
     /// <param name="port">The port.</param>
     public static void Listen(KestrelServerOptions kestrel, NodeSettings settings, IReadOnlyList<IPAddress> addresses, int port)
     {
-        if (addresses.Count == 0) kestrel.ListenAnyIP(port, Secure);
-        foreach (var address in addresses) kestrel.Listen(address, port, Secure);
+        if (addresses.Count == 0) kestrel.ListenAnyIP(port, Prepare);
+        foreach (var address in addresses) kestrel.Listen(address, port, Prepare);
 
-        void Secure(ListenOptions door)
+        void Prepare(ListenOptions listener)
         {
-            if (settings.Security.Http is not { } certificate) return;
-            door.UseHttps(https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate, PeerTls.IntermediatesOf(certificate)));
+            if (settings.Security.Http is { } certificate)
+            {
+                listener.UseHttps(
+                    https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate, PeerTls.IntermediatesOf(certificate)));
+            }
+
+            listener.Use(Http10Reader.Install);
         }
     }
 }

@@ -254,6 +254,8 @@ internal sealed class KvRequest
     private static string ETagText(string header)
     {
         var text = header.Trim();
+        // A compressing proxy marks the tag as weak. It still identifies the exact versions of the key.
+        if (text.StartsWith("W/", StringComparison.Ordinal)) text = text[2..];
         return text.Length > 2 && text[0] == '"' && text[^1] == '"' && !text[1..^1].Contains('"', StringComparison.Ordinal)
             ? EntityTag.VersionsOf(text[1..^1])
             : throw new BadHttpInput($"If-Match is {header}; it must be one ETag in double quotes, as a GET gives it, or '*'.");

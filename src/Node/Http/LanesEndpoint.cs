@@ -13,6 +13,8 @@ internal static class LanesEndpoint
         if (node.Context.Ring is not { } ring) return HttpDoor.FailAsync(http, new NotReady($"it waits for {node.Life.WaitingFor}"));
         return HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(json =>
         {
+            // Also tells clients that this node accepts batches.
+            json.WriteString("clusterId", ring.Document.ClusterId);
             json.WriteNumber("ringEpoch", ring.Document.Epoch);
             json.WriteBoolean("tls", node.Context.Settings.Security.Remote is not null);
             json.WriteStartArray("nodes");

@@ -47,7 +47,7 @@ internal static class PageGate
         var request = http.Request;
         var isChange = !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method);
         var isGuarded = IsLoopback(http.Connection.RemoteIpAddress) || (isChange && request.Headers.Origin.Count > 0);
-        if (isGuarded && request.Host.HasValue && !IsOwnName(request.Host.Host, settings))
+        if (isGuarded && request.Host.HasValue && !IsOwnName(request.Host.Host, settings) && !IsUpstreamName(request))
         {
             return (StatusCodes.Status421MisdirectedRequest, "UnknownHost",
                 $"'{request.Host.Host}' is not a name of this node. Callers on its own machine, and web pages that change something, must use an IP address, "
@@ -56,8 +56,15 @@ internal static class PageGate
 
         if (!isChange || !IsForeign(request, settings)) return null;
         return (StatusCodes.Status403Forbidden, "ForeignOrigin",
-            "This request comes from a web page of another origin, and such pages may change nothing here. If the page is yours, add its host to akkakv.http.hosts.");
+            "Cross-origin requests from web pages are not allowed. If the page is yours, or is the console behind a proxy, "
+            + "add its host name to akkakv.http.hosts.");
     }
+
+    /// <summary>
+    /// By default nginx sends the name of its upstream block as the host. Browsers do not use HTTP/1.0, and a public domain contains a dot.
+    /// </summary>
+    private static bool IsUpstreamName(HttpRequest request) =>
+        ReverseProxy.IsProbablyForwarded(request) && !request.Host.Host.Contains('.', StringComparison.Ordinal);
 
     private static bool IsLoopback(IPAddress? address) =>
         address is not null && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
@@ -80,8 +87,11 @@ internal static class PageGate
         var given = request.Headers.Origin;
         var origin = given.Count == 1 && Uri.TryCreate(given[0], UriKind.Absolute, out var parsed) ? parsed : null;
         if (origin is not null && settings.HttpHosts.Contains(origin.Host)) return false;
-        if (IsSame(request.Headers["Sec-Fetch-Site"].ToString(), "cross-site")) return true;
+        var site = request.Headers["Sec-Fetch-Site"].ToString();
+        if (IsSame(site, "cross-site")) return true;
         if (given.Count == 0) return false;
+        // A proxy may have rewritten Host, but pages cannot set Sec-Fetch-Site. The name check prevents DNS rebinding through that proxy.
+        if (origin is not null && IsSame(site, "same-origin") && IsOwnName(origin.Host, settings)) return false;
         return origin is null || !IsSame(origin.Host, request.Host.Host)
             || (request.Host.Port is { } port ? port != origin.Port : !origin.IsDefaultPort);
     }

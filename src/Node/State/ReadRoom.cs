@@ -26,6 +26,9 @@ internal sealed class ReadRoom
     /// <param name="limit">Bytes that all answers together may take, as far as that can be estimated.</param>
     public ReadRoom(long limit) => (_limit, _estimate) = (limit, limit / First);
 
+    /// <summary>The expected size of the next response, in bytes.</summary>
+    public long Estimate => Volatile.Read(ref _estimate);
+
     private bool HasRoom => _reading < Least || _reading * _estimate < _limit;
 
     /// <summary>Waits for room for one read; false if there was none in time. The queue is bounded by the number of HTTP clients.</summary>

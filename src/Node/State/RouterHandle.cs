@@ -19,6 +19,9 @@ internal sealed class RouterHandle
     /// <param name="reads">Limits the reads that are under way for HTTP clients.</param>
     public RouterHandle(TimeSpan grace, ReadRoom reads) => (_grace, _reads) = (grace, reads);
 
+    /// <summary>The expected size of the response to a read.</summary>
+    public long ExpectedReadBytes => _reads.Estimate;
+
     /// <summary>The time during which one router takes the requests.</summary>
     private sealed class Tenure
     {

@@ -110,7 +110,7 @@ public sealed class ClientInjectionTests(SharedCluster shared)
         await Assert.ThrowsAnyAsync<Exception>(() => kv.PutAsync("injected/traced", new byte[1024 * 1024 + 1]));
 
         Assert.Equal(["put", "put", "BATCH get", "put"], spans.Select(span => span.OperationName));
-        Assert.Matches(@"^127\.0\.0\.1:\d+$", (string)spans[0].GetTagItem("network.peer.address")!);
+        Assert.Matches(@"^127\.0\.0\.1$", (string)spans[0].GetTagItem("network.peer.address")!);
         Assert.Equal(
             [(null, null), ("PreconditionFailed", null), (null, null), ("ValueTooLarge", "ValueTooLarge")],
             spans.Select(span => (span.GetTagItem("db.response.status_code"), span.GetTagItem("error.type"))));

@@ -84,7 +84,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("If-Match", "unquoted", "If-Match is unquoted")]
     [InlineData("If-Match", "\"\"", "If-Match")]
     [InlineData("If-Match", "\"a\", \"b\"", "If-Match")]
-    [InlineData("If-Match", "W/\"0123456789abcdef\"", "If-Match")]
+    [InlineData("If-Match", "W/0123456789abcdef", "If-Match")]
     [InlineData("If-None-Match", "\"0123456789abcdef\"", "If-None-Match")]
     public async Task Malformed_header_of_a_write_should_be_answered_by_400_that_names_the_fault(string name, string value, string fault)
     {

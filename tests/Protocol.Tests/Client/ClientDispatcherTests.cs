@@ -44,7 +44,7 @@ public class ClientDispatcherTests
         nodes.Answer(nodes.Next<Put>(), Done);
 
         nodes.Answer(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(2, B, A));
-        Assert.Equal(2, nodes.Dispatcher.RingEpoch);
+        Assert.Equal(2, nodes.Dispatcher.Links.RingEpoch);
         _ = nodes.Put(0, 2);
         Assert.Equal(B, nodes.Next<Put>().Node);
     }
@@ -52,7 +52,7 @@ public class ClientDispatcherTests
     [Fact]
     public void Contact_that_owns_nothing_should_be_left_while_an_owner_is_linked()
     {
-        const string contact = "http://10.0.0.1:8080";
+        const string contact = "seed:4053";
         var nodes = new FakeNodes(Options, contact);
         nodes.Welcome(contact);
         nodes.Answer(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, A, B));

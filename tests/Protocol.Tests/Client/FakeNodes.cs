@@ -37,6 +37,18 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>Hellos that nobody has welcomed.</summary>
     public Dictionary<string, LaneHello> Hellos { get; } = [];
 
+    /// <summary>The cluster that nodes and endpoints report from now on.</summary>
+    public Guid ClusterId { get; set; } = Guid.NewGuid();
+
+    /// <summary>Probes that have not ended.</summary>
+    public Queue<HttpLink> Probes { get; } = new();
+
+    /// <summary>HTTP requests that have not ended.</summary>
+    public Queue<(HttpLink Link, IReadOnlyList<LaneItem> Items)> Batches { get; } = new();
+
+    /// <summary>True if every probe fails as time advances.</summary>
+    public bool RefusesProbes { get; set; }
+
     /// <summary>The epoch that the nodes put on their frames.</summary>
     public long Epoch { get; set; } = 1;
 
@@ -59,7 +71,8 @@ internal sealed class FakeNodes : IClientPort
             outbox.Open(hello!.Session);
             inbox.Open(hello.Session);
             _lanes[node] = (hello.Session, inbox, outbox);
-            Do(() => Dispatcher.Welcomed(new LaneWelcome(hello.Session, new LaneHello(Guid.NewGuid(), default, node, hello.Session, Epoch, 1)), null));
+            var self = new LaneHello(ClusterId, default, node, hello.Session, Epoch, 1);
+            Do(() => Dispatcher.Links.Welcomed(new LaneWelcome(hello.Session, self), null, Dispatcher.Now));
         }
     }
 
@@ -117,11 +130,29 @@ internal sealed class FakeNodes : IClientPort
         Do(() => Dispatcher.Received(outbox.NextFrame(0, Epoch, default)!));
     }
 
+    public void AnswerProbe(EndpointInfo? info = null) =>
+        Do(() => Dispatcher.Links.Probed(Probes.Dequeue(), info ?? new EndpointInfo(ClusterId, []), Dispatcher.Now));
+
+    /// <summary>Responds to all requests of the oldest batch.</summary>
+    public void AnswerBatch(ClientReply reply)
+    {
+        var (link, items) = Batches.Peek();
+        foreach (var item in items) Dispatcher.Received(link, item with { Kind = ProtocolCodec.KindOf(reply), Body = ProtocolCodec.Encode(reply) });
+        EndBatch(new BatchResult.Completed(ClusterId, Epoch));
+    }
+
+    public void EndBatch(BatchResult result)
+    {
+        var (link, items) = Batches.Dequeue();
+        Do(() => Dispatcher.BatchEnded(link, items, result));
+    }
+
     /// <summary>A node has taken everything that was sent to it.</summary>
     public void MakeRoom(string node) => Do(() => Dispatcher.Acknowledged(new LaneAck(_lanes[node].Session, ulong.MaxValue)));
 
     /// <summary>A node forgets the client: its process is another one.</summary>
-    public void Lose(string node) => Do(() => Dispatcher.Refused(new LaneRefused(_lanes[node].Session, "the session is not known")));
+    public void Lose(string node) =>
+        Do(() => Dispatcher.Links.Refused(new LaneRefused(_lanes[node].Session, "the session is not known"), Dispatcher.Now));
 
     public void Advance(TimeSpan time)
     {
@@ -131,6 +162,7 @@ internal sealed class FakeNodes : IClientPort
             Time.Advance(TimeSpan.FromMilliseconds(20));
             foreach (var (session, _, _) in _lanes.Values) Dispatcher.Acknowledged(new LaneAck(session, 0));
             Do(Dispatcher.Tick);
+            while (RefusesProbes && Probes.TryDequeue(out var link)) Dispatcher.Links.ProbeFailed(link, "connection refused", Dispatcher.Now);
         }
     }
 
@@ -155,12 +187,20 @@ internal sealed class FakeNodes : IClientPort
 
     public void Hello(string address, LaneHello hello) => Hellos[address] = hello;
 
-    public void Send(NodeLink link, IProtocolMessage message)
+    public void Send(LaneLink link, IProtocolMessage message)
     {
         if (message is not LaneFrame frame) return;
         _lanes[link.Address].Inbox.Accept(frame, out var items);
         foreach (var item in items) _asked.Add(new Asked(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));
         _lanes[link.Address].Outbox.Acknowledge(frame.Session, ulong.MaxValue);
+    }
+
+    public void Probe(HttpLink link) => Probes.Enqueue(link);
+
+    public void Post(HttpLink link, IReadOnlyList<LaneItem> batch)
+    {
+        Batches.Enqueue((link, batch));
+        _asked.AddRange(batch.Select(item => new Asked(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body))));
     }
 
     public void Complete(UnderWay request, ClientReply reply) => request.Complete(reply);

@@ -30,8 +30,8 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
     private readonly Intake _intake;
     private readonly LoadRows _rows;
     private readonly long _deadlineMilliseconds;
-    private readonly Dictionary<string, NodeLink> _links;
-    private readonly Dictionary<NodeLink, IActorRef> _remotes = [];
+    private readonly Dictionary<string, LaneLink> _links;
+    private readonly Dictionary<LaneLink, IActorRef> _remotes = [];
     private readonly WriteIdSource _writeIds = new();
     private readonly (ulong Number, long Due, OfferWindow? Window)[] _slots = new (ulong, long, OfferWindow?)[SlotCount];
     private ClientOwners? _owners;
@@ -42,7 +42,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
     {
         (_intake, _rows, _deadlineMilliseconds) = (intake, rows, (long)deadline.TotalMilliseconds);
         var settings = new LaneSettings { WindowBytes = RawLanesTarget.WindowBytes, QueueBytes = RawLanesTarget.QueueBytes };
-        _links = contacts.ToDictionary(contact => contact, contact => new NodeLink(contact, settings));
+        _links = contacts.ToDictionary(contact => contact, contact => new LaneLink(contact, settings));
         Receive<Offers>(OnOffers);
         Receive<LaneWelcome>(OnWelcome);
         Receive<LaneRefused>(refused => LinkOf(refused.Session)?.Close(Now));
@@ -188,9 +188,9 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
             {
                 Send(link, link.Outbox.Heartbeat(0, default));
             }
-            else if (!link.IsOpen && now >= link.NextHello)
+            else if (link.IsReconnectDue(now, isOptional: false))
             {
-                link.Offer((ulong)Random.Shared.NextInt64(1, long.MaxValue), now);
+                link.BeginConnect((ulong)Random.Shared.NextInt64(1, long.MaxValue), now);
                 Context.ActorSelection($"akka.tcp://akkakv@{link.Address}/user/akkakv/clients")
                     .Tell(new LaneHello(Guid.Empty, default, "client", link.Session, 0, 0));
             }
@@ -208,11 +208,11 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Send(NodeLink link, LaneFrame frame)
+    private void Send(LaneLink link, LaneFrame frame)
     {
         link.LastSent = Now;
         _remotes[link].Tell(frame, Self);
     }
 
-    private NodeLink? LinkOf(ulong session) => _links.Values.FirstOrDefault(link => link.Session == session && session != 0);
+    private LaneLink? LinkOf(ulong session) => _links.Values.FirstOrDefault(link => link.Session == session && session != 0);
 }

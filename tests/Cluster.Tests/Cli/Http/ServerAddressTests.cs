@@ -10,13 +10,15 @@ public sealed class ServerAddressTests
     [InlineData("8301", "http://127.0.0.1:8301/")]
     [InlineData(":8301", "http://127.0.0.1:8301/")]
     [InlineData("8301/", "http://127.0.0.1:8301/")]
+    [InlineData("10.0.0.1/store", "http://10.0.0.1/store/")]
+    [InlineData("https://ann:example@kv.example/a/b/", "https://ann:example@kv.example/a/b/")]
     public void Address_should_be_read_as_people_type_it(string typed, string address) =>
         Assert.Equal(address, ServerAddress.Parse(typed).ToString());
 
     /// <summary>Some of them are addresses of other machines for .NET.</summary>
     [Theory]
     [InlineData("ftp://host")]
-    [InlineData("http://host/path")]
+    [InlineData("http://host/path?query")]
     [InlineData("http://")]
     [InlineData("http://8301")]
     [InlineData("8301:8301")]

@@ -1,0 +1,16 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>How the HTTP request for a batch ended.</summary>
+internal abstract record BatchResult
+{
+    /// <summary>A node responded to every request.</summary>
+    public sealed record Completed(Guid ClusterId, long RingEpoch) : BatchResult;
+
+    /// <summary>A proxy rejected the size of the body. Nothing was executed.</summary>
+    public sealed record TooLarge : BatchResult;
+
+    /// <summary>Some requests have no response.</summary>
+    /// <param name="Reason">A clause for error messages.</param>
+    /// <param name="MayHaveExecuted">False only if it is certain that no node executed them.</param>
+    public sealed record Failed(string Reason, bool MayHaveExecuted) : BatchResult;
+}

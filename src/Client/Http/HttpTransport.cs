@@ -1,0 +1,168 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>Performs the HTTP requests of a client: discovery and batches. Thread-safe.</summary>
+/// <remarks>
+/// Batches are ordinary POST requests without a session. A WebSocket would cost less per request, but many proxies do not forward
+/// upgrades unless configured to, and a session spread over several requests would need a sticky load balancer.
+/// </remarks>
+internal sealed class HttpTransport : IDisposable
+{
+    /// <summary>Enough for the discovery response of several thousand nodes.</summary>
+    private const int JsonLimitBytes = 1024 * 1024;
+
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(3);
+
+    private readonly AkkaKvOptions _options;
+    private readonly Dictionary<string, HttpEndpoint> _endpoints;
+    private readonly HttpClient _http;
+    private volatile bool _lanesUseTls;
+
+    /// <exception cref="ArgumentException">The options have no endpoint, or an invalid one.</exception>
+    public HttpTransport(AkkaKvOptions options)
+    {
+        _options = options;
+        _endpoints = HttpEndpoint.Parse(options.Endpoints).ToDictionary(endpoint => endpoint.Address);
+        var handler = new SocketsHttpHandler
+        {
+            PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+            ConnectTimeout = ProbeTimeout,
+            SslOptions = ClientTls.Copy(options.Tls, host: null),
+            UseProxy = !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback),
+            // A batch belongs to many callers, so it must not become part of any one trace.
+            ActivityHeadersPropagator = null,
+        };
+        _http = new HttpClient(handler) { MaxResponseContentBufferSize = JsonLimitBytes, Timeout = Timeout.InfiniteTimeSpan };
+    }
+
+    public IReadOnlyList<string> Addresses => [.. _endpoints.Keys];
+
+    /// <summary>Whether lanes require TLS, according to the latest probe.</summary>
+    public bool LanesUseTls => _lanesUseTls;
+
+    /// <summary>Checks that an endpoint leads to a node, and asks for its cluster.</summary>
+    /// <exception cref="IOException">It does not; the message is a clause for users.</exception>
+    public async Task<EndpointInfo> ProbeAsync(string address)
+    {
+        var endpoint = _endpoints[address];
+        using var timeout = new CancellationTokenSource(ProbeTimeout);
+        string reason;
+        try
+        {
+            using var request = endpoint.CreateRequest(HttpMethod.Get, endpoint.DiscoveryUri);
+            // Lets a TCP load balancer choose another node for the next attempt.
+            request.Headers.ConnectionClose = true;
+            using var response = await _http.SendAsync(request, timeout.Token).ConfigureAwait(false);
+            if (response.IsSuccessStatusCode)
+            {
+                var info = EndpointInfo.Parse(await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false));
+                endpoint.BatchUri = new Uri(request.RequestUri!, $".{BatchFormat.Path}");
+                _lanesUseTls = info.LanesUseTls;
+                return info with { AllowsDirectConnections = AllowsDirectConnections(endpoint, info) };
+            }
+
+            reason = Describe(address, response, await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false));
+        }
+        catch (Exception e) when (IsTransportError(e))
+        {
+            reason = Describe(address, e);
+        }
+
+        throw new IOException(reason);
+    }
+
+    /// <summary>Sends a batch, and passes each response on as it arrives.</summary>
+    public async Task<BatchResult> PostAsync(string address, IReadOnlyList<LaneItem> batch, Action<LaneItem> received)
+    {
+        var endpoint = _endpoints[address];
+        using var timeout = new CancellationTokenSource(batch.Max(item => item.Remaining) + ResponseGrace);
+        try
+        {
+            using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri);
+            request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
+            request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
+            using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
+                .ConfigureAwait(false);
+            if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
+            if (response.IsSuccessStatusCode) return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
+
+            // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
+            var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
+            var wasRejected = (int)response.StatusCode < 500 || (response.StatusCode == HttpStatusCode.ServiceUnavailable && error is not null);
+            return new BatchResult.Failed(Describe(address, response, error), MayHaveExecuted: !wasRejected);
+        }
+        catch (Exception e) when (IsTransportError(e))
+        {
+            var neverConnected = (e as HttpRequestException)?.HttpRequestError
+                is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
+            return new BatchResult.Failed(Describe(address, e), MayHaveExecuted: !neverConnected);
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static async Task<BatchResult> ReceiveAsync(
+        HttpResponseMessage response, int expected, Action<LaneItem> received, CancellationToken cancellationToken)
+    {
+        if (!Guid.TryParse(Header(BatchFormat.ClusterIdHeader), out var clusterId)
+            || !long.TryParse(Header(BatchFormat.RingEpochHeader), CultureInfo.InvariantCulture, out var ringEpoch))
+        {
+            throw new InvalidDataException("it is not an AkkaKv node");
+        }
+
+        var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        while (await BatchFormat.ReadAsync(body, cancellationToken).ConfigureAwait(false) is { } item && expected-- > 0) received(item);
+        return expected == 0 ? new BatchResult.Completed(clusterId, ringEpoch) : throw new InvalidDataException("the batch is incomplete");
+
+        string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.First() : null;
+    }
+
+    /// <summary>An HTTPS endpoint is never bypassed in plain text, and encrypted lanes require a client certificate.</summary>
+    private bool AllowsDirectConnections(HttpEndpoint endpoint, EndpointInfo info) => !_options.DisableDirectConnections
+        && (info.LanesUseTls ? ClientTls.HasCertificate(_options.Tls) : endpoint.BatchUri.Scheme == Uri.UriSchemeHttp);
+
+    /// <summary>The message of a node's error response; null if the response is from something else, such as a proxy.</summary>
+    private static async Task<string?> ReadNodeErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        if (response.Content.Headers.ContentType?.MediaType != "application/json") return null;
+        try
+        {
+            await response.Content.LoadIntoBufferAsync(JsonLimitBytes).WaitAsync(cancellationToken).ConfigureAwait(false);
+            using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
+            return json.RootElement.GetProperty("error").GetString()
+                is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"
+                ? json.RootElement.GetProperty("message").GetString()
+                : null;
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsTransportError(Exception e) =>
+        e is HttpRequestException or IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException;
+
+    private static string Describe(string address, Exception e) => e switch
+    {
+        OperationCanceledException => $"{address} did not respond in time",
+        InvalidDataException => $"invalid response from {address}: {e.Message.TrimEnd('.')}",
+        _ => $"no connection to {address}: {(e.InnerException ?? e).Message.TrimEnd('.')}",
+    };
+
+    private static string Describe(string address, HttpResponseMessage response, string? nodeError)
+    {
+        var detail = nodeError?.TrimEnd('.') ?? response.StatusCode switch
+        {
+            HttpStatusCode.Unauthorized => "the user name or password in the URL is missing or wrong",
+            HttpStatusCode.NotFound => "the path prefix is wrong, or this is not an AkkaKv node that supports this client",
+            _ => response.ReasonPhrase,
+        };
+        return $"{address} returned status {(int)response.StatusCode} ({detail})";
+    }
+}

@@ -1,0 +1,13 @@
+using Microsoft.Extensions.Logging;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>The log messages of a client.</summary>
+internal static partial class ClientLog
+{
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The endpoint {Address} cannot be reached: {Reason}")]
+    public static partial void EndpointUnreachable(ILogger log, string address, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "No direct connection to {Address}; requests use other routes: {Reason}")]
+    public static partial void LaneUnreachable(ILogger log, string address, string reason);
+}

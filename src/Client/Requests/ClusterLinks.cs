@@ -1,0 +1,309 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>A client's links to the cluster: opens and closes them, keeps the ring current, and chooses the link for a request.</summary>
+/// <remarks>
+/// <para>The configured HTTP endpoints define which cluster the client uses, and can carry every request. Lanes to the owners are an
+/// optimization. They connect in the background, and carry requests only after the node has named the same cluster id: behind a port
+/// forward, an advertised address such as 127.0.0.1 may belong to another cluster.</para>
+/// <para>A client that connects through Akka has no endpoints; its contacts are lanes.</para>
+/// <para>Single-threaded, without I/O. All times are monotonic milliseconds.</para>
+/// </remarks>
+internal sealed class ClusterLinks
+{
+    private const int RingQueryMilliseconds = 1000;
+
+    /// <summary>How often the addresses are refreshed when no lane can be reached at all.</summary>
+    private const int HttpRingRefreshMilliseconds = 30_000;
+
+    /// <summary>Request numbers count up from 1, so they never reach this one.</summary>
+    public const ulong RingQueryNumber = ulong.MaxValue;
+
+    private readonly ClientSettings _settings;
+    private readonly IClientPort _port;
+    private readonly Random _random;
+    private readonly Action<NodeLink, IReadOnlyList<ulong>> _closed;
+    private readonly HttpLink[] _endpoints;
+    private readonly string[] _contacts;
+    private readonly Dictionary<string, LaneLink> _lanes = new(StringComparer.OrdinalIgnoreCase);
+    private ClientOwners? _owners;
+    private HashSet<LaneLink> _ownerLinks = [];
+    private Guid? _clusterId;
+    private bool _allowsDirectConnections = true;
+    private long _ringQueriedAt = long.MinValue / 2;
+    private bool _isRingQueryPending;
+    private long? _disconnectedAt;
+
+    /// <param name="contacts">HTTP URLs, or host:port for <see cref="IClientPort.Hello"/>.</param>
+    /// <param name="settings">Timeouts and limits.</param>
+    /// <param name="port">Performs the I/O.</param>
+    /// <param name="random">Draws session numbers.</param>
+    /// <param name="closed">Called when a link has closed, with the numbers of the requests that it has dropped unsent.</param>
+    public ClusterLinks(
+        IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random, Action<NodeLink, IReadOnlyList<ulong>> closed)
+    {
+        (_settings, _port, _random, _closed) = (settings, port, random, closed);
+        var byIsUrl = contacts.ToLookup(NodeLink.IsUrl);
+        _endpoints = [.. byIsUrl[true].Select(address => new HttpLink(address))];
+        _contacts = [.. byIsUrl[false]];
+        UpdateLanes(now: 0);
+    }
+
+    /// <summary>The lanes, followed by the endpoints. Replaced, never modified, when the set changes.</summary>
+    public NodeLink[] All { get; private set; } = [];
+
+    /// <summary>0 until the client has a ring.</summary>
+    public long RingEpoch => _owners?.Epoch ?? 0;
+
+    public bool IsConnected => All.Any(link => link.IsOpen);
+
+    /// <summary>Why no link is open; null if one is, or if a client without endpoints has seen no error.</summary>
+    public string? OutageReason => IsConnected ? null
+        : _endpoints.Length == 0 ? LaneError
+        : string.Join("; ", _endpoints.Take(3).Select(link => link.FallbackLanes.Count > 0 && LaneError is { } error
+            ? $"{link.Error} ({error})"
+            : link.Error ?? $"{link.Address} has not responded"));
+
+    private string? LaneError => _lanes.Values.Select(lane => lane.Error).FirstOrDefault(error => error is not null);
+
+    private bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
+
+    /// <summary>The first available owner, else any lane, else an endpoint. The link of the previous attempt is the last choice.</summary>
+    public NodeLink? Choose(UnderWay request, long now)
+    {
+        NodeLink? fallback = null;
+        foreach (var link in _owners is null ? [] : _owners.Of(request.Token))
+        {
+            if (IsPreferred(link)) return link;
+        }
+
+        foreach (var link in _lanes.Values)
+        {
+            if (IsPreferred(link)) return link;
+        }
+
+        for (var step = 0; step < _endpoints.Length; step++)
+        {
+            var link = _endpoints[((ushort)request.Token.Value + step) % _endpoints.Length];
+            if (IsPreferred(link)) return link;
+        }
+
+        return fallback;
+
+        bool IsPreferred(NodeLink link)
+        {
+            if (!link.IsOpen) return false;
+            fallback ??= link;
+            return link.AvoidUntil <= now && request.Link != link;
+        }
+    }
+
+    /// <summary>
+    /// True if a request should fail without waiting for its deadline: the outage has already lasted longer than the request's timeout,
+    /// and no endpoint has come back since the request arrived. A shorter outage therefore fails no request.
+    /// </summary>
+    public bool IsKnownDown(UnderWay request, long now) => _endpoints.Length > 0
+        && now - _disconnectedAt >= (request.FailsFast ? 0 : request.Deadline - request.TakenAt)
+        && _endpoints.All(link => link.IsStillDown(request.TakenAt, now));
+
+    /// <summary>Closes silent and unneeded links, reconnects, and refreshes addresses.</summary>
+    public void Tick(long now, bool hasWaitingRequests)
+    {
+        var silentSince = now - (long)_settings.SilenceLimit.TotalMilliseconds;
+        var hasOpenOwner = _ownerLinks.Any(link => link.IsOpen);
+        var hasOpenEndpoint = _endpoints.Any(link => link.IsOpen);
+        foreach (var lane in _lanes.Values)
+        {
+            // A contact that owns nothing, or is another address of an owner.
+            var isSpare = hasOpenOwner && !_ownerLinks.Contains(lane);
+            if (lane.IsOpen && (lane.LastHeard < silentSince || (isSpare && lane.RequestsInFlight == 0))) Close(lane, now);
+            if (!isSpare && lane.IsReconnectDue(now, hasOpenEndpoint)) Connect(lane, now);
+        }
+
+        foreach (var link in _endpoints)
+        {
+            if (link is { IsOpen: true, IsBusy: true } && link.LastHeard < silentSince) Close(link);
+            if (!HasOpenLane && link.TryBeginProbe(now, isUrgent: hasWaitingRequests && !hasOpenEndpoint)) _port.Probe(link);
+        }
+
+        _disconnectedAt = IsConnected ? null : _disconnectedAt ?? now;
+        RefreshAddresses(now);
+    }
+
+    public void Probed(HttpLink link, EndpointInfo info, long now)
+    {
+        if (info.ClusterId is not { } clusterId)
+        {
+            link.ProbeFailed($"the node at {link.Address} runs an older release, which requires access to its lane port");
+            link.FallbackLanes = _settings.AllowsDirectConnections ? info.Lanes : [];
+            if (!IsConnected) _allowsDirectConnections = _settings.AllowsDirectConnections;
+        }
+        else if (_clusterId is { } current && current != clusterId && IsConnected)
+        {
+            link.ProbeFailed($"{link.Address} belongs to another cluster");
+        }
+        else
+        {
+            UseCluster(clusterId, link, now);
+            link.ProbeSucceeded(now);
+            link.FallbackLanes = [];
+            _allowsDirectConnections = info.AllowsDirectConnections;
+            if (!_allowsDirectConnections) _owners = null;
+            QueryRing(link, now);
+        }
+
+        UpdateLanes(now);
+    }
+
+    public void ProbeFailed(HttpLink link, string reason, long now)
+    {
+        if (link.Error != reason) ClientLog.EndpointUnreachable(_settings.Log, link.Address, reason);
+        link.ProbeFailed(reason);
+        link.FallbackLanes = [];
+        UpdateLanes(now);
+    }
+
+    public void BatchEnded(HttpLink link, IReadOnlyList<LaneItem> batch, BatchResult result, long now)
+    {
+        if (result is BatchResult.Failed failed && link.Error != failed.Reason)
+            ClientLog.EndpointUnreachable(_settings.Log, link.Address, failed.Reason);
+        link.EndBatch(batch, result);
+        if (link.IsDown) Close(link);
+        if (result is not BatchResult.Completed completed) return;
+        UseCluster(completed.ClusterId, link, now);
+        if (completed.RingEpoch > RingEpoch) QueryRing(link, now);
+    }
+
+    public void Welcomed(LaneWelcome welcome, LaneConnection? connection, long now)
+    {
+        if (LaneOf(welcome.Session) is { IsOpen: false } lane)
+        {
+            if (_clusterId is null || _clusterId == welcome.Self.ClusterId)
+            {
+                lane.Open(now, connection);
+                if (_owners is null || welcome.Self.RingEpoch > RingEpoch) QueryRing(lane, now);
+                return;
+            }
+
+            lane.Error = $"{lane.Address} belongs to another cluster";
+        }
+
+        connection?.Dispose();
+    }
+
+    /// <summary>A connection attempt has failed, or the node no longer knows the session.</summary>
+    public void Refused(LaneRefused refused, long now)
+    {
+        if (LaneOf(refused.Session) is not { } lane) return;
+        if (lane.Error is null) ClientLog.LaneUnreachable(_settings.Log, lane.Address, refused.Reason);
+        lane.Error = refused.Reason;
+        if (lane.IsOpen) Close(lane, now);
+    }
+
+    public void Disconnected(LaneConnection connection, long now)
+    {
+        if (_lanes.Values.FirstOrDefault(lane => lane.Connection == connection) is { } lost) Close(lost, now);
+    }
+
+    public LaneLink? LaneOf(ulong session)
+    {
+        foreach (var lane in _lanes.Values)
+        {
+            if (lane.Session == session && session != 0) return lane;
+        }
+
+        return null;
+    }
+
+    public void QueryRing(NodeLink link, long now)
+    {
+        if (!_allowsDirectConnections || (_isRingQueryPending && now - _ringQueriedAt < RingQueryMilliseconds)) return;
+        var query = new ClientRingQuery();
+        if (link.TryEnqueue(RingQueryNumber, ProtocolCodec.KindOf(query), ProtocolCodec.Encode(query), now + RingQueryMilliseconds, now))
+            (_isRingQueryPending, _ringQueriedAt) = (true, now);
+    }
+
+    /// <summary>Accepts a ring of the current epoch too, because lane ports change without a new epoch.</summary>
+    public void RingReceived(ClientReply reply, long now)
+    {
+        if (!_allowsDirectConnections || reply is not ClientRing ring || ring.Epoch < RingEpoch) return;
+        try
+        {
+            _owners = new ClientOwners(ring, member => _port.AddressOf(member) is { } address ? LaneTo(address) : null);
+        }
+        catch (ArgumentException)
+        {
+            // Keep the current ring if the new one is inconsistent. Any node forwards requests for keys that it does not own.
+            return;
+        }
+
+        _isRingQueryPending = false;
+        UpdateLanes(now);
+        foreach (var lane in _ownerLinks.Where(lane => lane.IsReconnectDue(now, isOptional: true))) Connect(lane, now);
+    }
+
+    public void CloseAll(long now)
+    {
+        foreach (var lane in _lanes.Values) lane.Close(now);
+    }
+
+    /// <summary>An owner that cannot be reached may have restarted on another port, which the other nodes know.</summary>
+    private void RefreshAddresses(long now)
+    {
+        if (_endpoints.Length == 0 && _owners is { IsPartial: false }) return;
+        var isIncomplete = _owners is not { IsPartial: false } || _ownerLinks.Any(link => !link.IsOpen);
+        if (isIncomplete && All.FirstOrDefault(link => link.IsOpen) is { } open
+            && now - _ringQueriedAt > (open is LaneLink ? RingQueryMilliseconds : HttpRingRefreshMilliseconds))
+        {
+            QueryRing(open, now);
+        }
+    }
+
+    /// <summary>Follows an endpoint whose cluster has been replaced, as happens when a development cluster is recreated.</summary>
+    private void UseCluster(Guid clusterId, HttpLink source, long now)
+    {
+        if (_clusterId == clusterId) return;
+        (_clusterId, _owners, _isRingQueryPending) = (clusterId, null, false);
+        foreach (var lane in _lanes.Values.Where(lane => lane.IsOpen)) Close(lane, now);
+        foreach (var link in _endpoints.Where(link => link != source)) Close(link);
+        UpdateLanes(now);
+    }
+
+    private void UpdateLanes(long now)
+    {
+        _ownerLinks = [.. _owners?.Links ?? []];
+        var wanted = _contacts.Concat(_endpoints.SelectMany(link => link.FallbackLanes)).Select(LaneTo).Concat(_ownerLinks).ToHashSet();
+        foreach (var lane in _lanes.Values.Where(lane => !wanted.Contains(lane)).ToList())
+        {
+            if (lane.IsOpen) Close(lane, now);
+            _lanes.Remove(lane.Address);
+        }
+
+        All = [.. _lanes.Values, .. _endpoints];
+    }
+
+    private void Connect(LaneLink lane, long now)
+    {
+        lane.BeginConnect((ulong)_random.NextInt64(1, long.MaxValue), now);
+        _port.Hello(lane.Address, new LaneHello(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] });
+    }
+
+    private void Close(LaneLink lane, long now)
+    {
+        _closed(lane, lane.Close(now));
+        if (HasOpenLane) return;
+        // The endpoints were idle while lanes carried the requests, so their health is unknown.
+        foreach (var link in _endpoints) Close(link);
+    }
+
+    private void Close(HttpLink link)
+    {
+        link.Close();
+        _closed(link, []);
+    }
+
+    private LaneLink LaneTo(string address)
+    {
+        if (!_lanes.TryGetValue(address, out var lane)) _lanes.Add(address, lane = new LaneLink(address, _settings.Lane));
+        return lane;
+    }
+}

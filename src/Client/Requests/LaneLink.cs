@@ -1,0 +1,75 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>The client's end of a direct connection to one node.</summary>
+internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink(address)
+{
+    private const int HeartbeatMilliseconds = 500;
+    private const int FirstReconnectMilliseconds = 500;
+    private const int LongestReconnectMilliseconds = 4000;
+
+    /// <summary>For an address that has never worked, which usually means that a firewall or NAT is in the way.</summary>
+    private const int BlockedReconnectMilliseconds = 32_000;
+
+    private int _reconnectMilliseconds = FirstReconnectMilliseconds;
+    private long _attemptedAt = long.MinValue / 2;
+    private bool _hasOpened;
+
+    public LaneOutbox Outbox { get; } = new(settings);
+
+    public LaneInbox Inbox { get; } = new();
+
+    /// <summary>Carries the frames while the link is open.</summary>
+    public LaneConnection? Connection { get; private set; }
+
+    /// <summary>A new random number for each connection attempt; 0 before the first.</summary>
+    public ulong Session { get; private set; }
+
+    public long LastSent { get; set; }
+
+    public override bool IsOpen => Outbox.IsOpen;
+
+    /// <param name="now">Monotonic milliseconds.</param>
+    /// <param name="isOptional">True if requests can go over HTTP meanwhile.</param>
+    public bool IsReconnectDue(long now, bool isOptional) => !IsOpen && now - _attemptedAt
+        >= Math.Min(_reconnectMilliseconds, isOptional && !_hasOpened ? BlockedReconnectMilliseconds : LongestReconnectMilliseconds);
+
+    /// <summary>Starts a connection attempt. Each further attempt doubles the delay before the next.</summary>
+    public void BeginConnect(ulong session, long now)
+    {
+        if (Session != 0) _reconnectMilliseconds = Math.Min(2 * _reconnectMilliseconds, BlockedReconnectMilliseconds);
+        (Session, _attemptedAt) = (session, now);
+    }
+
+    public void Open(long now, LaneConnection? connection)
+    {
+        (Connection, Error, _hasOpened) = (connection, null, true);
+        (LastHeard, LastSent, AvoidUntil, _reconnectMilliseconds) = (now, now, 0, FirstReconnectMilliseconds);
+        Outbox.Open(Session);
+        Inbox.Open(Session);
+    }
+
+    public override bool TryEnqueue(ulong number, MessageKind kind, byte[] body, long deadline, long now) =>
+        Outbox.TryEnqueue(number, kind, body, deadline);
+
+    public override void Flush(IClientPort port, long ringEpoch, long now)
+    {
+        while ((Outbox.NextFrame(now, ringEpoch, default) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
+        {
+            LastSent = now;
+            port.Send(this, frame);
+        }
+    }
+
+    /// <summary>Ends the session.</summary>
+    /// <returns>The numbers of the requests that were not sent.</returns>
+    public IReadOnlyList<ulong> Close(long now)
+    {
+        (Session, _attemptedAt) = (0, now);
+        Connection?.Dispose();
+        Connection = null;
+        return Outbox.Close();
+    }
+
+    private LaneFrame? DueHeartbeat(long ringEpoch, long now) =>
+        IsOpen && now - LastSent > HeartbeatMilliseconds ? Outbox.Heartbeat(ringEpoch, default) : null;
+}

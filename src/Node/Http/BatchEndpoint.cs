@@ -1,0 +1,84 @@
+using System.Globalization;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>POST /kv:batch</c>: the requests of the .NET client, in their binary encoding (<see cref="BatchFormat"/>).</summary>
+/// <remarks>
+/// The route keeps no session, so any node can take any batch. It accepts only client requests, and passes them through the same
+/// router, admission control and origin checks as the other key routes. An error status means that nothing was executed.
+/// </remarks>
+internal static class BatchEndpoint
+{
+    /// <summary>Limits the concurrent reads of one batch by the expected size of their responses.</summary>
+    private const int ReadAheadBytes = 512 * 1024;
+
+    public static void Map(IEndpointRouteBuilder routes) =>
+        routes.MapPost(BatchFormat.Path, http => HttpDoor.GuardAsync(http, () => HandleAsync(http)));
+
+    private static async Task HandleAsync(HttpContext http)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Life.WaitingFor}"));
+        var items = await ReadAsync(http.Request).ConfigureAwait(false);
+        var started = node.Context.Time.GetTimestamp();
+        http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
+        http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);
+        using var response = new BatchResponse(http, node.Traffic.Unread);
+        using var reads = new SemaphoreSlim((int)Math.Max(1, ReadAheadBytes / (1 + node.Traffic.Router.ExpectedReadBytes)));
+        await Task.WhenAll(items.Select(async item =>
+        {
+            var isRead = item.Kind is MessageKind.Get or MessageKind.Scan or MessageKind.ClientRingQuery;
+            if (isRead) await reads.WaitAsync(http.RequestAborted).ConfigureAwait(false);
+            try
+            {
+                var reply = await ExecuteAsync(node, ring, item, node.Context.Time.GetElapsedTime(started)).ConfigureAwait(false);
+                await response.SendAsync(item.Number, reply, isRead).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (isRead) reads.Release();
+            }
+        })).ConfigureAwait(false);
+    }
+
+    private static async Task<List<LaneItem>> ReadAsync(HttpRequest request)
+    {
+        const int limit = BatchFormat.MaximumRequestBytes;
+        if (request.ContentType != BatchFormat.ContentType)
+            throw new BadHttpInput($"This route requires the content type {BatchFormat.ContentType}. For JSON, use /kv:get or /kv:put.");
+        var body = await RequestBody.ReadAsync(request, limit, bytes => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
+        try
+        {
+            return BatchFormat.Decode(body);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new BadHttpInput(e.Message);
+        }
+    }
+
+    private static async Task<ClientReply> ExecuteAsync(NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited)
+    {
+        IProtocolMessage message;
+        try
+        {
+            message = ProtocolCodec.Decode(item.Kind, item.Body);
+        }
+        catch (InvalidDataException e)
+        {
+            return new BadRequest(e.Message);
+        }
+
+        if (RequestLimits.FaultOf(message, node.Context.Settings.ValueBytesLimit) is { } invalid) return invalid;
+        var remaining = (item.Remaining == TimeSpan.Zero ? node.Context.Settings.RequestTimeout : item.Remaining) - waited;
+        var timeout = TimeSpan.FromMilliseconds(Math.Clamp(remaining.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds));
+        return message switch
+        {
+            ClientRequest request => await node.Traffic.Router.AskAsync(request with { Timeout = timeout }, timeout).ConfigureAwait(false),
+            Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),
+            ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
+            _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),
+        };
+    }
+}

@@ -1,0 +1,20 @@
+namespace AkkaKv.Node;
+
+/// <summary>The conventions of reverse proxies.</summary>
+internal static class ReverseProxy
+{
+    private static readonly HashSet<string> ForwardingHeaders = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "Forwarded", "Via", "X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP", "X-Original-For",
+    };
+
+    /// <summary>True if a proxy has marked the request. The values are ignored, because callers can forge them.</summary>
+    public static bool IsForwarded(HttpRequest request) => request.Headers.Keys.Any(name =>
+        ForwardingHeaders.Contains(name) || name.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>A bare <c>proxy_pass</c> in nginx adds no header, but uses HTTP/1.0, which few clients do.</summary>
+    public static bool IsProbablyForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol);
+
+    /// <summary>Asks nginx to pass on each part of a streamed response immediately.</summary>
+    public static void DisableBuffering(HttpResponse response) => response.Headers["X-Accel-Buffering"] = "no";
+}
