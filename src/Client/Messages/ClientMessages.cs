@@ -149,6 +149,9 @@ public sealed record Get : ClientRequest
 
     /// <summary>True if only owners of the key may answer, and no stand-ins.</summary>
     public bool IsStrict { get; init; }
+
+    /// <summary>Set by a node's router on a strong read that it can still forward to another owner. Not serialized.</summary>
+    internal bool IsForwardable { get; init; }
 }
 
 /// <summary>

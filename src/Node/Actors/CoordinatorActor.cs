@@ -99,7 +99,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new Answer(client.Number, reply));
-            Measure(client.Kind, client.StartedAt, reply);
+            if (reply is not ContendedRead) Measure(client.Kind, client.StartedAt, reply);
         }
 
         Warn(reply);

@@ -130,8 +130,9 @@ internal sealed class RecordMending(
 
         if (held is not null && (RegisterCodec.RankOf(theirs), RegisterCodec.RankOf(held)) is var (theirRank, ownRank) && theirRank != ownRank)
         {
-            if (theirRank > ownRank) _toStore.Add(row, purgeNumber);
-            return theirRank > ownRank;
+            // If the key is ordinary again, the side with the older register may have ordinary writes that the other lacks.
+            if (theirRank > ownRank || (theirRank > 0 && !held.Vector.Descends(theirs.Vector))) _toStore.Add(row, purgeNumber);
+            return theirRank > ownRank && (ownRank == 0 || theirs.Vector.Descends(held.Vector));
         }
 
         var key = RowKey.KeyOf(row.RowKey).Span;

@@ -54,7 +54,7 @@ internal sealed record RequestRouterEnvironment(
 /// <remarks>
 /// <para>Every write has a write id from here on at the latest. So it can be sent to another owner after the first one was lost, and still takes
 /// effect once. The lost owner may have written it, so a failure at the next owner proves nothing: the client is told success or
-/// <see cref="RequestTimeout"/>.</para>
+/// <see cref="RequestTimeout"/>. The exception is a refusal that a strong key has recorded, which holds for all attempts.</para>
 /// <para>An owner refuses a request that was routed by an outdated ring. The request then starts again under the newer ring: at once if this node
 /// has it, else when it arrives. If the owner is lost before that, the next owner is tried.</para>
 /// <para>Plain code, one thread at a time: an actor moves its messages in production, the simulation moves them from a seed. Bounds: the node's
@@ -159,6 +159,10 @@ internal sealed class RequestRouter<TClient>
             case ReplicaRefusal:
                 TryNext(routed);
                 break;
+            case ContendedRead:
+                routed.IsContended = true;
+                SendOn(routed);
+                break;
             // A newer ring says which node to ask. This node has it by now or will get it soon.
             case StaleRing stale when stale.RingEpoch > routed.RingEpoch:
                 routed.Failure = stale;
@@ -177,7 +181,7 @@ internal sealed class RequestRouter<TClient>
                 TryNext(routed);
                 break;
             // This owner has written nothing, but one that was lost before may have.
-            case RequestFailure when routed.IsUncertain:
+            case RequestFailure { CoversAllAttempts: false } when routed.IsUncertain:
                 Finish(routed, Unknown(routed));
                 break;
             case ClientReply reply:
@@ -230,11 +234,12 @@ internal sealed class RequestRouter<TClient>
         var isStrong = _ring!.Conflicts.IsStrong(write.Key.Span);
         if (routed.IsForStrongKey == isStrong) return true;
         if (routed.IsForStrongKey is not null && write.WriteId is { IsRetry: true }) return false;
+        var wasStrong = routed.IsForStrongKey == true;
         routed.IsForStrongKey = isStrong;
         if (routed.HasWriter) return true;
         routed.HasWriter = isStrong && !RegisterWriters.IsStamp(write.WriteId);
         if (routed.HasWriter) routed.Request = write with { WriteId = _writers.Take() };
-        else if (isStrong) routed.Request = write with { WriteId = RegisterWriters.OfClient(write.WriteId!.Value) };
+        else if (isStrong || wasStrong) routed.Request = write with { WriteId = write.WriteId!.Value.Alias };
         else if (write.WriteId is null) routed.Request = write with { WriteId = _environment.WriteIds.Next() };
         return true;
     }
@@ -254,10 +259,10 @@ internal sealed class RequestRouter<TClient>
 
         while (CoordinatorOf(routed) is { } target)
         {
-            routed.Target = target;
+            routed.Target = TryReadLocally(routed, target) ? _environment.Self : target;
             routed.IsAsked = _port.TrySend(routed);
             if (routed.IsAsked) return;
-            (routed.Tried ??= []).Add(target);
+            (routed.Tried ??= []).Add(routed.Target);
         }
 
         // If a newer ring is on its way here, it may name a node that can serve the request.
@@ -272,6 +277,16 @@ internal sealed class RequestRouter<TClient>
             // A write through a node that is no owner would not relieve overloaded owners: it is sent to them as well. And each such node tries
             // all owners itself, so after a few of them the next one would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
+    }
+
+    /// <summary>Any owner can serve a strong read that needs no round. That saves a hop, and does not depend on the first owner.</summary>
+    private bool TryReadLocally(RoutedRequest<TClient> routed, ReplicaId coordinator)
+    {
+        if (routed.Request is not Get get) return false;
+        var self = _environment.Self;
+        var isLocal = !routed.IsContended && coordinator != self && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsAble(self);
+        if (get.IsForwardable != isLocal) routed.Request = get with { IsForwardable = isLocal };
+        return isLocal;
     }
 
     private bool IsAble(ReplicaId replica) =>

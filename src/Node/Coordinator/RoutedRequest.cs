@@ -39,6 +39,9 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>True while <see cref="Target"/> is expected to answer; false while the request waits for a newer ring.</summary>
     public bool IsAsked { get; set; }
 
+    /// <summary>True for a strong read after a <see cref="ContendedRead"/>.</summary>
+    public bool IsContended { get; set; }
+
     /// <summary>True if an owner was lost that may have written the request.</summary>
     public bool IsUncertain { get; set; }
 

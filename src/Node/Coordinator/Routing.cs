@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 internal static class Routing
 {
     /// <summary>
-    /// The coordinator of a request. For a write without a context, or of a strong key: the first owner in this data centre's list that can be
+    /// The coordinator of a request. For a strong key: its first reachable owner, the same from every data centre, because competing
+    /// proposers preempt each other. For a write without a context: the first owner in this data centre's list that can be
     /// reached, so that one replica orders all such writes while nodes are healthy. For any other request: this node if it owns the key, else the first
     /// owner that can be reached. Then the owners of other data centres, and after them the first other node of the preference list.
     /// </summary>
@@ -31,13 +32,15 @@ internal static class Routing
     {
         var partition = ring.PartitionOf(token);
         var owners = ring.OwnersOf(partition);
-        var isOrdered = request is WriteRequest write && (write.Context.IsEmpty || ring.Conflicts.IsStrong(write.Key.Span));
+        var isStrong = request is ClientRequest client && ring.Conflicts.IsStrong(client.Key.Span);
+        var isOrdered = isStrong || request is WriteRequest { Context.IsEmpty: true };
         if (!isOrdered && ring.OwnerIdsOf(partition).Contains(self) && isAble(self)) return self;
         var near = ring.DataCenterOf(self);
         ReplicaId? behind = null, elsewhere = null;
         foreach (var owner in owners)
         {
             if (!isAble(owner.ReplicaId)) continue;
+            if (isStrong) return owner.ReplicaId;
             if (ring.DataCenterOf(owner) != near) elsewhere ??= owner.ReplicaId;
             else if (isBehind(owner.ReplicaId)) behind ??= owner.ReplicaId;
             else return owner.ReplicaId;

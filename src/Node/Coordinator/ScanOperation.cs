@@ -183,7 +183,7 @@ internal sealed class ScanOperation : Operation
     /// </summary>
     private Found? Newest(byte[] rowKey, List<ReadOnlyMemory<byte>> records, DateTimeOffset now)
     {
-        var register = records.Select(RegisterCodec.Decode).MaxBy(record => record.Accepted)!.Register;
+        var register = RegisterInheritance.NewestOf([.. records.Select(RegisterCodec.Decode)]).Register;
         if (_request.OmitsValues) register = register with { Value = default, Before = register.Before?.WithoutValues() };
         if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
         var time = now.ToUnixTimeMilliseconds();

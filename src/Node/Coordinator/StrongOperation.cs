@@ -51,7 +51,11 @@ internal sealed class StrongOperation : Operation
             else seen = context.Vector;
         }
 
-        _call = new RegisterCall(request, reply => Finish(Explained(reply)), register => ContextOf(Ring, _token, register)) { Seen = seen };
+        _call = new RegisterCall(request, reply => Finish(Explained(reply)), register => ContextOf(Ring, _token, register))
+        {
+            Seen = seen,
+            Deadline = Deadline,
+        };
         Coordinator.Registers.Start(_call);
     }
 

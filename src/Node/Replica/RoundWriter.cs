@@ -268,11 +268,16 @@ internal sealed class RoundWriter(
     {
         var token = RowKey.TokenOf(row.Key);
         var register = row.IsRegister ? RegisterCodec.Decode(row.Encoded!.Value) : null;
+        var floor = register?.Floor;
+        // A key that was strong once may become strong again.
+        if (register is not { HasAccepted: true } && row.Record is { } record && RegisterCodec.RoundOf(record) > 0)
+            floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
         // A new owner must find the record of a strong key or the floor that stands for it, whichever old owner it pulls from.
-        var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0) && (register is null || fence.IsAtRest(token, remove.RingEpoch));
+        var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0)
+            && (floor is null || fence.IsAtRest(token, remove.RingEpoch));
         if (isRemoved)
         {
-            if (register is not null) merge.Purges.RaiseFloor(token, register.Floor);
+            if (floor is not null) merge.Purges.RaiseFloor(token, floor.Value);
             merge.BeforeRemoving(token, row.Record!);
             round.Remove(row);
         }

@@ -35,7 +35,7 @@ internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, Regist
 /// <remarks>
 /// <para>A write is a function of the register, <see cref="Apply"/>, as in CASPaxos (Rystsov, 2018). The owners agree on the result.</para>
 /// <para>A write is known by its writer and stamp. REQUIRES: a writer has one write of a key under way, and its stamps only rise, by a clock. So the
-/// last write of each writer is all that must be remembered. The register remembers those of <see cref="RememberedLimit"/> writers, and the highest
+/// last write of each writer is all that must be remembered. The register remembers those of a bounded number of writers, and the highest
 /// stamp that it has dropped (<see cref="ForgottenUpTo"/>). A write of an unknown writer that is not later may have taken effect already, and is not
 /// applied. Wrong clocks therefore cost refusals, and never a write that takes effect twice.</para>
 /// <para>An expiry is a change like a delete: it takes effect when the owners have agreed on it, and not when a reader's clock says so. Otherwise a
@@ -43,8 +43,16 @@ internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, Regist
 /// </remarks>
 internal sealed record Register
 {
-    /// <summary>The most writers whose last write is remembered.</summary>
+    /// <summary>The number of writers whose last write is remembered regardless of its age.</summary>
     public const int RememberedLimit = 64;
+
+    /// <summary>The number of writers whose last write is remembered within <see cref="RetryWindowMilliseconds"/>.</summary>
+    public const int RecentLimit = 1024;
+
+    /// <summary>Covers a failover and the retries that follow it.</summary>
+    public const long RetryWindowMilliseconds = 30_000;
+
+    private static readonly HashSet<VersionActor> _agreement = [VersionActor.Agreement];
 
     /// <summary>Rises with every change of the key, and never falls, not even after a purge. It serves as <c>ETag</c> and as fencing token.</summary>
     public ulong Revision { get; init; }
@@ -111,6 +119,35 @@ internal sealed record Register
             : null,
     };
 
+    /// <summary>The register with the value of a version that the owners once agreed on.</summary>
+    public Register Holding(Sibling version) => this with
+    {
+        Past = version.Past.Without(_agreement),
+        IsDeleted = version.IsTombstone || version.DroppedValueHash is not null,
+        Value = version.Value,
+        ContentType = version.ContentType,
+        ExpiresAtUnixMilliseconds = version.ExpiresAtUnixMilliseconds,
+        WrittenBy = version.WriteId,
+    };
+
+    /// <summary>True if a write must not be applied, because it has been applied already or may have been.</summary>
+    /// <param name="id">The write's id. During a rule change, attempts of one write can arrive under both its id and its alias.</param>
+    /// <param name="result">The original result; null if it is no longer known.</param>
+    public bool IsDuplicate(WriteId id, out RegisterAnswer? result)
+    {
+        var own = RememberedOf(id.Source);
+        var alias = RegisterWriters.IsStamp(id) ? RememberedOf(id.Alias.Source) : null;
+        result = own?.Stamp == id.Number ? own.Value.Answer : alias?.Stamp == id.Number ? alias.Value.Answer : null;
+        return id.Number <= (own?.Stamp ?? ForgottenUpTo) || id.Number <= alias?.Stamp;
+    }
+
+    /// <summary>
+    /// The stamp that a stale write should exceed: the median of the remembered ones. On a busy key, <see cref="ForgottenUpTo"/> would be
+    /// outdated before the next attempt arrives, and the highest stamp may come from one wrong clock.
+    /// </summary>
+    public ulong StampToExceed() =>
+        Math.Max(ForgottenUpTo, Remembered.Select(write => write.Stamp).Order().ElementAtOrDefault(Remembered.Length / 2));
+
     /// <summary>The register at a time: without its value if that has expired, and the same instance if not.</summary>
     /// <param name="now">Milliseconds since 1970 (UTC).</param>
     public Register At(long now) => ExpiresAtUnixMilliseconds <= now ? Deleted(WrittenBy) : this;
@@ -130,25 +167,18 @@ internal sealed record Register
     {
         var held = At(now);
         var id = write.WriteId ?? throw new InvalidOperationException("The router gives every write an id.");
-        if (held.RememberedOf(id.Source) is { } last)
-        {
-            if (last.Stamp >= id.Number) return (held, last.Stamp == id.Number ? last.Answer : null);
-        }
-        else if (id.Number <= held.ForgottenUpTo)
-        {
-            return (held, null);
-        }
+        if (held.IsDuplicate(id, out var original)) return (held, original);
 
         var (made, answer) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver, terms) : default;
         if (made is not null)
         {
             var done = answer with { IsMade = true, Revision = made.Revision };
-            return (made.Remembering(id, done), done);
+            return (made.Remembering(id, done, now), done);
         }
 
         // A refused write leaves no trace, unless another copy of the request may be about: that one must not take effect later.
         var refused = answer with { Revision = held.IsDeleted ? 0 : held.Revision };
-        return (isRepeated ? held.Remembering(id, refused) : held, refused);
+        return (isRepeated ? held.Remembering(id, refused, now) : held, refused);
     }
 
     private bool Meets(WriteCondition condition) => condition.Kind switch
@@ -280,11 +310,17 @@ internal sealed record Register
         return null;
     }
 
-    private Register Remembering(WriteId id, RegisterAnswer answer)
+    private Register Remembering(WriteId id, RegisterAnswer answer, long now)
     {
         var all = Remembered.RemoveAll(write => write.Writer == id.Source).Add(new RememberedWrite(id.Source, id.Number, answer));
-        if (all.Length <= RememberedLimit) return this with { Remembered = all };
-        var oldest = all.MinBy(write => write.Stamp);
-        return this with { Remembered = all.Remove(oldest), ForgottenUpTo = Math.Max(ForgottenUpTo, oldest.Stamp) };
+        var forgotten = ForgottenUpTo;
+        while (all.Length > RememberedLimit)
+        {
+            var oldest = all.MinBy(write => write.Stamp);
+            if (all.Length <= RecentLimit && now - new HybridTimestamp(oldest.Stamp).UnixMilliseconds < RetryWindowMilliseconds) break;
+            (all, forgotten) = (all.Remove(oldest), Math.Max(forgotten, oldest.Stamp));
+        }
+
+        return this with { Remembered = all, ForgottenUpTo = forgotten };
     }
 }

@@ -74,7 +74,13 @@ internal static class RegisterAcceptor
     public static ReadOnlyMemory<byte>? Inherit(Record before, ReadOnlyMemory<byte> row)
     {
         var held = RegisterCodec.Decode(row);
-        if (held.HasAccepted) return null;
+        if (held.HasAccepted)
+        {
+            // The owner may have missed every write since the key was last strong.
+            if (RegisterCodec.RoundOf(before) != held.Accepted.Round || !RegisterInheritance.Supersedes(before, held)) return null;
+            held = new RegisterRecord(held.Promised, default, new Register().Inheriting(RegisterCodec.OrdinaryOf(held)));
+        }
+
         var all = held.Register.Before is { } earlier ? Record.Merge(earlier, before) : before;
         return all.Equals(held.Register.Before) ? default(ReadOnlyMemory<byte>?) : RegisterCodec.Encode(held with { Register = held.Register.Inheriting(all) });
     }
@@ -82,7 +88,7 @@ internal static class RegisterAcceptor
     private static RegisterRecord HeldOf(ReadOnlyMemory<byte>? row, RegisterFloor floor) =>
         RegisterRecord.Of(row is { } bytes ? RegisterCodec.Decode(bytes) : null, floor);
 
-    /// <summary>What the owner has promised and accepted. A record holds up to 64 earlier writes, so it is decoded only where it must be.</summary>
+    /// <summary>What the owner has promised and accepted. A record holds the results of many writes, so it is decoded only where it must be.</summary>
     private static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {
         if (row is { } bytes && RegisterCodec.BallotsOf(bytes) is { Accepted: var accepted } ballots && accepted != default) return ballots;

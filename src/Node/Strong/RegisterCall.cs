@@ -21,6 +21,9 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// </summary>
     public VersionVector? Seen { get; init; }
 
+    /// <summary>How long to wait for slow owners, in monotonic milliseconds. If null, the coordinator sets its default.</summary>
+    public long? Deadline { get; set; }
+
     /// <summary>True once it is answered, or its client no longer waits. Whether a write then takes effect is open.</summary>
     public bool IsOver { get; set; }
 
@@ -50,16 +53,23 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
             return (read, Shown(read, now));
         }
 
-        if (Seen is not null && !(held.At(now).Before is { } before && Seen.Descends(before.Vector))) write = write with { Condition = _never };
+        if (held.Before is { Versions: [var inherited] } && IsAttemptOf(write, inherited))
+        {
+            var context = ContextOf(held);
+            return (held, write is Put ? new Written(context, held.ETag, held.Version) : new Deleted(context, held.ETag, held.Version));
+        }
+
+        if (Seen is not null && !(held.At(now).Before is { } before && before.Siblings.All(version => Seen.Covers(version.Dot))))
+            write = write with { Condition = _never };
         var (next, answer) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
         return (next, answer switch
         {
-            { IsMade: true } done => Done(write, done, ContextOf(next)),
+            { IsMade: true } done => Done(write, done),
             { Unfit: { } reason } => new UnfitValue(reason),
             { IsHeld: true } => Held(held, terms),
-            { } refused => Refused(write.Condition.Kind, refused.Revision),
+            { } refused => Refused(write.Condition.Kind, refused.Revision) with { IsRecorded = write.WriteId is { IsRetry: true } },
             // No other copy of the write is about, so it has not taken effect, and never will under this stamp.
-            null when !IsRepeated => new StaleWrite(next.ForgottenUpTo),
+            null when !IsRepeated => new StaleWrite(next.StampToExceed()),
             null => new RequestTimeout(0, 0),
         });
     }
@@ -83,8 +93,14 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
         return new Found(versions, ContextOf(register), register.ETag, register.Version, IsSloppy: false);
     }
 
-    private static WriteDone Done(WriteRequest write, RegisterAnswer done, ReadOnlyMemory<byte> context)
+    /// <summary>True if an earlier attempt of the write created a version while the key was still ordinary.</summary>
+    private static bool IsAttemptOf(WriteRequest write, Sibling version) =>
+        write is (Put or Delete) and { WriteId: { IsRetry: true } id } && (version.WriteId.IsSameWriteAs(id) || version.WriteId.IsSameWriteAs(id.Alias));
+
+    private WriteDone Done(WriteRequest write, RegisterAnswer done)
     {
+        // Use the write's own revision: by the time of a retry, the register may hold a value that this client has not seen.
+        var context = ContextOf(new Register { Revision = done.Revision, IsDeleted = write is Delete or Release });
         var (etag, version) = (Register.ETagOf(done.Revision), Register.VersionOf(done.Revision));
         return write switch
         {

@@ -14,10 +14,8 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RegisterCodec
 {
-    /// <summary>The bits of a ballot's proposer in a number. So two ballots of one round have different numbers but for one case in a million.</summary>
+    /// <summary>How many bits of a ballot's proposer fit into a counter.</summary>
     private const int ProposerBits = 20;
-
-    private static readonly HashSet<VersionActor> _agreement = [VersionActor.Agreement];
 
     /// <summary>Encodes a record.</summary>
     public static byte[] Encode(RegisterRecord record)
@@ -40,27 +38,17 @@ internal static class RegisterCodec
         var ordinary = RecordCodec.Decode(bytes);
         if (!TryFindRegister(bytes, out var part))
         {
-            // It may have been strong once before. Its numbers go on from there.
-            var round = ordinary.Vector.CounterOf(VersionActor.Agreement) >> ProposerBits;
-            return new RegisterRecord(round == 0 ? default : new Ballot(round, ulong.MaxValue), default, new Register().Inheriting(ordinary));
+            return RegisterRecord.Of(new RegisterRecord(default, default, new Register { Before = ordinary }), default);
         }
 
         var (promised, accepted, register) = Read(part);
         if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement || (accepted == default && version.Dot.Counter > 1))
         {
-            var before = accepted == default ? ordinary : new Record(ordinary.Vector.Without(_agreement), ordinary.Siblings, ordinary.SupersededCopies);
+            var before = accepted == default ? ordinary : ordinary.Without([VersionActor.Agreement]);
             return new RegisterRecord(promised, accepted, register.Inheriting(before));
         }
 
-        return new RegisterRecord(promised, accepted, register with
-        {
-            Past = version.Past.Without(_agreement),
-            IsDeleted = version.IsTombstone,
-            Value = version.Value,
-            ContentType = version.ContentType,
-            ExpiresAtUnixMilliseconds = version.ExpiresAtUnixMilliseconds,
-            WrittenBy = version.WriteId,
-        });
+        return new RegisterRecord(promised, accepted, register.Holding(version));
     }
 
     /// <summary>
@@ -69,8 +57,8 @@ internal static class RegisterCodec
     /// </summary>
     public static ulong RankOf(Record record) => record.Vector.CounterOf(VersionActor.Agreement) switch
     {
+        1 when record.Vector.Entries.Length == 1 => 0,
         0 => 1,
-        1 => 0,
         var number => number,
     };
 
@@ -107,8 +95,8 @@ internal static class RegisterCodec
     }
 
     /// <summary>
-    /// The hash by which a purge tells that all owners hold the same record. That of a strong key covers the whole ballot. Its number holds only a
-    /// part of the proposer, which is enough to repair copies, but not to forget them.
+    /// The hash by which a purge tells that all owners hold the same record. That of a strong key covers the whole ballot. Earlier releases
+    /// could accept two ballots with the same counter.
     /// </summary>
     public static ulong PurgeHashOf(ReadOnlyMemory<byte> row, Record record, ReadOnlySpan<byte> key) => record.Hash(key) ^ BallotsOf(row).Accepted.Proposer;
 
@@ -116,11 +104,21 @@ internal static class RegisterCodec
     public static IReadOnlyCollection<ReadOnlyMemory<byte>> KeysIn(IEnumerable<ReplicaRow> rows) =>
         [.. rows.Where(row => IsRegister(row.Record)).Select(row => RowKey.KeyOf(row.RowKey))];
 
-    private static Record OrdinaryOf(RegisterRecord record)
+    /// <summary>
+    /// The counter of a ballot in version vectors. No two proposals of a key share one (<see cref="RegisterRecord.Promise"/>), so counters order
+    /// accepted registers exactly as their full ballots do.
+    /// </summary>
+    public static ulong CounterOf(Ballot ballot) => ballot.Round << ProposerBits | ballot.Proposer >> (64 - ProposerBits);
+
+    /// <summary>The round of the latest register that a record has seen; 0 if there is none.</summary>
+    public static ulong RoundOf(Record record) => record.Vector.CounterOf(VersionActor.Agreement) >> ProposerBits;
+
+    /// <summary>The record as code for ordinary keys sees it.</summary>
+    public static Record OrdinaryOf(RegisterRecord record)
     {
         var register = record.Register;
         if (register.Before is { } before && !record.HasAccepted) return before;
-        var dot = new Dot(VersionActor.Agreement, record.HasAccepted ? NumberOf(record.Accepted) : 1);
+        var dot = new Dot(VersionActor.Agreement, record.HasAccepted ? CounterOf(record.Accepted) : 1);
         if (register.Before is { } inherited) return new Record(inherited.Vector.With(dot), inherited.Siblings, inherited.SupersededCopies);
         var past = register.Past.With(dot with { Counter = dot.Counter - 1 });
         return new Record(past.With(dot),
@@ -138,9 +136,6 @@ internal static class RegisterCodec
             },
         ]);
     }
-
-    /// <summary>A number that is higher for a later ballot.</summary>
-    private static ulong NumberOf(Ballot ballot) => ballot.Round << ProposerBits | ballot.Proposer >> (64 - ProposerBits);
 
     private static bool TryFindRegister(ReadOnlyMemory<byte> record, out WireReader register)
     {

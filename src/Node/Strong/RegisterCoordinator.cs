@@ -20,8 +20,11 @@ internal interface IRegisterPort
 /// <param name="Random">For the waits of coordinators that compete for a key.</param>
 internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimeProvider Time, ClockWatch Clocks, Random Random)
 {
-    /// <summary>How long a majority of the owners may take to answer a question.</summary>
-    public long QuestionMilliseconds { get; init; } = 500;
+    /// <summary>When a request is first resent to owners that have not responded. Their responses count until the deadline.</summary>
+    public long ResendMilliseconds { get; init; } = 500;
+
+    /// <summary>The timeout of requests that no client waits for, such as those that settle keys.</summary>
+    public long DefaultTimeoutMilliseconds => 20 * ResendMilliseconds;
 
     /// <summary>Whether a replica can be asked now.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
@@ -39,7 +42,8 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
 /// </summary>
 /// <remarks>
 /// <para>A <b>read</b> asks all owners for their records. If a majority has accepted the same ballot, its value is the answer, and nothing is
-/// written. If not, nobody knows whether the newest value was agreed on, so the read becomes a change that changes nothing.</para>
+/// written. If not, nobody knows whether the newest value was agreed on, so the read becomes a change that changes nothing, at
+/// the owner that orders the key's writes (<see cref="ContendedRead"/>).</para>
 /// <para>The key's <see cref="RegisterProposer"/> does everything else.</para>
 /// <para>Invariant: the process uses a ballot once. So its rounds rise over all keys, whichever proposers come and go.</para>
 /// <para>Plain code, one thread at a time. Bounds: the requests under way, which the caller counts, and the size of <see cref="Promises"/>.</para>
@@ -50,7 +54,7 @@ internal sealed class RegisterCoordinator
 
     /// <summary>The proposers of all keys with requests under way.</summary>
     private readonly Dictionary<byte[], RegisterProposer> _proposers = new(RowKeyComparer.Instance);
-    private readonly Dictionary<ulong, (Question Question, ReplicaId Owner)> _asked = [];
+    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _asked = [];
 
     /// <summary>Rounds that begin again after a wait, by their time.</summary>
     private readonly PriorityQueue<Action, long> _waits = new();
@@ -58,8 +62,8 @@ internal sealed class RegisterCoordinator
     private ulong _lastNumber;
     private ulong _lastRound;
 
-    /// <summary>A lower bound of the deadlines of all open questions.</summary>
-    private long _firstDeadline = long.MaxValue;
+    /// <summary>A lower bound of the due times of all open broadcasts.</summary>
+    private long _firstDueAt = long.MaxValue;
 
     public RegisterCoordinator(RegisterEnvironment environment, IRegisterPort port, Ring ring)
     {
@@ -68,19 +72,20 @@ internal sealed class RegisterCoordinator
         _ring = ring;
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
         Leases = new LeaseArbiter(environment.MinimumFencingToken);
+        // A revision that jumps to the minimum token must still be bounded by its round.
+        _lastRound = (environment.MinimumFencingToken + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound;
     }
 
     public RegisterEnvironment Environment { get; }
 
-    /// <summary>The ring for new questions. Those under way fail if their owners have changed.</summary>
+    /// <summary>The ring for new broadcasts. Those under way fail if their owners have changed.</summary>
     public Ring Ring
     {
         get => _ring;
         set
         {
             _ring = value;
-            foreach (var question in Open(question => value.PartitionAt(value.PartitionOf(question.Token)).ChangedInEpoch > question.RingEpoch))
-                End(question, question.Otherwise);
+            foreach (var broadcast in Open(IsOutdated)) End(broadcast, broadcast.OnFailure);
         }
     }
 
@@ -91,7 +96,7 @@ internal sealed class RegisterCoordinator
     public LeaseArbiter Leases { get; }
 
     /// <summary>When <see cref="Sweep"/> may have something to do, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
-    public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDeadline) : _firstDeadline;
+    public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt;
 
     /// <summary>What to answer while this node's clock is not good enough to judge expiries; else null.</summary>
     public ClockOff? ClockFault => Environment.Clocks.MayJudge ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
@@ -102,6 +107,7 @@ internal sealed class RegisterCoordinator
     /// <summary>Begins a request.</summary>
     public void Start(RegisterCall call)
     {
+        call.Deadline ??= Now + Environment.DefaultTimeoutMilliseconds;
         if (call.Request is Get) Read(call);
         else Propose(call);
     }
@@ -114,23 +120,36 @@ internal sealed class RegisterCoordinator
     /// <param name="then">Called with the reason if that fails, else with null.</param>
     public void Settle(ReadOnlyMemory<byte> key, Action<RequestFailure?> then)
     {
-        var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure));
-        Ask(_ring, new RegisterQuery(key), tally =>
+        var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure)) { Deadline = Now + Environment.DefaultTimeoutMilliseconds };
+        Ask(_ring, new RegisterQuery(key), call.Deadline.Value, tally =>
         {
             if (tally.IsSettled) then(null);
             else Propose(call);
         }, _ => Propose(call));
     }
 
+    /// <summary>
+    /// Looks up a retried write of an ordinary key, in case its first attempt ran while the key was strong. Writes nothing. The owners keep the
+    /// register until the key's next ordinary write.
+    /// </summary>
+    /// <param name="call">The retry, with a deadline. It is answered if it is a duplicate.</param>
+    /// <param name="otherwise">Called if it is not, or if no majority responds.</param>
+    public void FindDuplicate(RegisterCall call, Action otherwise) => Ask(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+    {
+        var newest = tally.Newest;
+        if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
+        else call.Answer(tally.IsAgreed ? call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer : new RequestTimeout(0, 0));
+    }, _ => otherwise());
+
     /// <summary>Takes a replica's answer to the request with that number, or a refusal made by this node.</summary>
     public void Answer(ulong number, ReplicaReply reply)
     {
         if (!_asked.Remove(number, out var asked)) return;
-        var (question, owner) = asked;
-        question.Tally.Add(owner, reply);
-        _lastRound = Math.Max(_lastRound, question.Tally.HighestRound);
-        if (question.Tally.IsEnough) End(question, question.Then);
-        else if (question.Tally.IsImpossible) End(question, question.Otherwise);
+        var (broadcast, owner) = asked;
+        broadcast.Tally.Add(owner, reply);
+        _lastRound = Math.Max(_lastRound, broadcast.Tally.HighestRound);
+        if (broadcast.Tally.IsEnough) End(broadcast, broadcast.OnMajority);
+        else if (broadcast.Tally.IsImpossible) End(broadcast, broadcast.OnFailure);
     }
 
     /// <summary>The lane to a replica was lost: it will not answer what it was asked.</summary>
@@ -140,17 +159,20 @@ internal sealed class RegisterCoordinator
             Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
     }
 
-    /// <summary>Ends questions whose time is up, and begins rounds again that have waited.</summary>
+    /// <summary>Resends or ends the broadcasts that are due, and restarts rounds after their backoff.</summary>
     public void Sweep()
     {
         var now = Now;
-        if (now >= _firstDeadline)
+        if (now >= _firstDueAt)
         {
-            _firstDeadline = _asked.Values.Select(asked => asked.Question.Deadline).Where(deadline => deadline > now).Append(long.MaxValue).Min();
-            foreach (var question in Open(question => question.Deadline <= now))
+            _firstDueAt = _asked.Values.Select(asked => asked.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
+            foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
             {
-                question.Tally.Close();
-                End(question, question.Otherwise);
+                var isExpired = now >= broadcast.Deadline;
+                if (isExpired) broadcast.Tally.Close();
+                // After a refusal, a higher ballot may succeed without the silent owners.
+                if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, broadcast.OnFailure);
+                else Send(broadcast, [.. broadcast.Tally.Reopen()]);
             }
         }
 
@@ -177,23 +199,24 @@ internal sealed class RegisterCoordinator
 
     /// <summary>Asks all owners of a key. One of the continuations is called, once.</summary>
     /// <param name="ring">The ring by which they are asked.</param>
-    /// <param name="request">The question.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="deadline">Monotonic milliseconds.</param>
     /// <param name="then">Called when a majority consents.</param>
     /// <param name="otherwise">Called when no majority can consent any more, or the time is up.</param>
-    /// <param name="patience">How many times the usual time the owners have.</param>
-    internal void Ask(Ring ring, ReplicaRequest request, Action<RegisterTally> then, Action<RegisterTally> otherwise, int patience = 1)
+    internal void Ask(Ring ring, ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise)
     {
-        var token = request.RowToken!.Value;
-        var partition = ring.PartitionOf(token);
-        var tally = new RegisterTally(ring.MajorityOf(partition));
-        var question = new Question(token, ring.Epoch, Now + (patience * Environment.QuestionMilliseconds), tally, then, otherwise);
-        _firstDeadline = Math.Min(_firstDeadline, question.Deadline);
-        foreach (var owner in ring.WriterIdsOf(partition))
+        var partition = ring.PartitionOf(request.RowToken!.Value);
+        var broadcast = new RegisterBroadcast
         {
-            _asked.Add(++_lastNumber, (question, owner));
-            question.Numbers.Add(_lastNumber);
-            _port.Ask(owner, _lastNumber, request, question.Deadline, ring.Epoch);
-        }
+            Request = request,
+            RingEpoch = ring.Epoch,
+            Deadline = deadline,
+            Tally = new RegisterTally(ring.MajorityOf(partition)),
+            OnMajority = then,
+            OnFailure = otherwise,
+            IntervalMilliseconds = Environment.ResendMilliseconds,
+        };
+        Send(broadcast, ring.WriterIdsOf(partition).AsSpan());
     }
 
     /// <summary>Does something later.</summary>
@@ -202,7 +225,23 @@ internal sealed class RegisterCoordinator
     /// <summary>A key has no more requests under way.</summary>
     internal void End(RegisterProposer proposer) => _proposers.Remove(proposer.RowKey);
 
-    private void Read(RegisterCall call) => Ask(_ring, new ReplicaRead(call.Request.Key), tally =>
+    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
+    {
+        broadcast.DueAt = Math.Min(broadcast.Deadline, Now + broadcast.IntervalMilliseconds);
+        broadcast.IntervalMilliseconds *= 2;
+        _firstDueAt = Math.Min(_firstDueAt, broadcast.DueAt);
+        foreach (var owner in owners)
+        {
+            _asked.Add(++_lastNumber, (broadcast, owner));
+            broadcast.Numbers.Add(_lastNumber);
+            _port.Ask(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
+        }
+    }
+
+    private bool IsOutdated(RegisterBroadcast broadcast) =>
+        _ring.PartitionAt(_ring.PartitionOf(broadcast.Request.RowToken!.Value)).ChangedInEpoch > broadcast.RingEpoch;
+
+    private void Read(RegisterCall call) => Ask(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Answer(off);
@@ -216,35 +255,22 @@ internal sealed class RegisterCoordinator
 
     private void Propose(RegisterCall call)
     {
+        if (call.Request is Get { IsForwardable: true })
+        {
+            call.Answer(new ContendedRead());
+            return;
+        }
+
         var rowKey = RowKey.Of(call.Request.Key.Span);
         if (!_proposers.TryGetValue(rowKey, out var proposer)) _proposers.Add(rowKey, proposer = new RegisterProposer(this, rowKey));
         proposer.Submit(call);
     }
 
-    private List<Question> Open(Func<Question, bool> which) => [.. _asked.Values.Select(asked => asked.Question).Where(which).Distinct()];
+    private List<RegisterBroadcast> Open(Func<RegisterBroadcast, bool> which) => [.. _asked.Values.Select(asked => asked.Broadcast).Where(which).Distinct()];
 
-    private void End(Question question, Action<RegisterTally> next)
+    private void End(RegisterBroadcast broadcast, Action<RegisterTally> next)
     {
-        foreach (var number in question.Numbers) _asked.Remove(number);
-        next(question.Tally);
-    }
-
-    /// <summary>A question to all owners of a key, and the numbers under which they were asked.</summary>
-    private sealed class Question(
-        Token token, long ringEpoch, long deadline, RegisterTally tally, Action<RegisterTally> then, Action<RegisterTally> otherwise)
-    {
-        public Token Token { get; } = token;
-
-        public long RingEpoch { get; } = ringEpoch;
-
-        public long Deadline { get; } = deadline;
-
-        public RegisterTally Tally { get; } = tally;
-
-        public Action<RegisterTally> Then { get; } = then;
-
-        public Action<RegisterTally> Otherwise { get; } = otherwise;
-
-        public List<ulong> Numbers { get; } = new(4);
+        foreach (var number in broadcast.Numbers) _asked.Remove(number);
+        next(broadcast.Tally);
     }
 }

@@ -32,6 +32,9 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     private int _failures;
     private long _askedAt;
 
+    /// <summary>The deadline of the current phase. Requests that arrive during it may have a later one.</summary>
+    private long _deadline;
+
     /// <summary>How long the owners took for the latest question that they answered, at least 1 ms.</summary>
     private long _roundTripMilliseconds = 1;
 
@@ -84,7 +87,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     private void Prepare(Ring ring)
     {
         var (ballot, asking) = (coordinator.NewBallot(), _waiting.Count);
-        Ask(ring, new RegisterPrepare(_key, ballot), tally => Accept(ring, ballot, tally.Newest, tally.IsAgreed ? asking : 0), TryLater);
+        Ask(ring, new RegisterPrepare(_key, ballot), _waiting, tally => Accept(ring, ballot, tally.Newest, tally.IsAgreed ? asking : 0), TryLater);
     }
 
     /// <summary>Applies the waiting requests, and has the owners accept the result.</summary>
@@ -104,6 +107,10 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
             return;
         }
 
+        // Requests that timed out during the prepare phase are not applied.
+        informed -= _waiting.Take(informed).Count(call => call.IsOver);
+        _waiting.RemoveAll(call => call.IsOver);
+
         // No more than the register remembers: after a failure each of them must be recognised.
         var batch = _waiting.GetRange(0, Math.Min(_waiting.Count, Register.RememberedLimit));
         _waiting.RemoveRange(0, batch.Count);
@@ -119,7 +126,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         foreach (var call in batch) call.MayTakeEffect();
         var following = coordinator.BallotAfter(ballot);
         var record = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, next));
-        Ask(ring, new RegisterAccept(_key, record), _ => Finish(following), tally =>
+        Ask(ring, new RegisterAccept(_key, record), batch, _ => Finish(following), tally =>
         {
             _waiting.InsertRange(0, batch);
             TryLater(tally);
@@ -142,7 +149,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     /// <summary>A round has failed. If too few owners can be reached, requests that cannot have taken effect are refused.</summary>
     private void TryLater(RegisterTally tally)
     {
-        if (tally.NotEnough is { } lacking) Refuse(lacking);
+        if (tally.NotEnough is { } lacking) Refuse(lacking, onlyExpired: coordinator.Now >= _deadline);
         Wait();
     }
 
@@ -157,21 +164,22 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     }
 
     /// <summary>Refuses the waiting requests that cannot have taken effect.</summary>
-    private void Refuse(RequestFailure failure)
+    private void Refuse(RequestFailure failure, bool onlyExpired = false)
     {
-        var refused = _waiting.Where(call => !call.IsRepeated).ToList();
-        _waiting.RemoveAll(call => !call.IsRepeated);
+        var refused = _waiting.FindAll(call => !call.IsRepeated && (!onlyExpired || call.Deadline <= _deadline));
         foreach (var call in refused) call.Answer(failure);
+        _waiting.RemoveAll(call => call.IsOver);
     }
 
-    /// <summary>Asks all owners. After failures they get more time: their disks may be slower than usual.</summary>
-    private void Ask(Ring ring, ReplicaRequest request, Action<RegisterTally> then, Action<RegisterTally> otherwise)
+    /// <summary>Asks all owners, and waits for them as long as any of the calls does.</summary>
+    private void Ask(Ring ring, ReplicaRequest request, List<RegisterCall> calls, Action<RegisterTally> then, Action<RegisterTally> otherwise)
     {
         _askedAt = coordinator.Now;
-        coordinator.Ask(ring, request, tally =>
+        _deadline = Math.Max(calls.Max(call => call.Deadline!.Value), _askedAt + (coordinator.Environment.ResendMilliseconds * LongerByFailures));
+        coordinator.Ask(ring, request, _deadline, tally =>
         {
             _roundTripMilliseconds = Math.Max(1, coordinator.Now - _askedAt);
             then(tally);
-        }, otherwise, LongerByFailures);
+        }, otherwise);
     }
 }

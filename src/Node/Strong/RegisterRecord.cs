@@ -25,9 +25,14 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     /// <summary>What an owner holds of a key, by its row and by what purges have left behind.</summary>
     /// <param name="row">The record in the owner's store; null for none.</param>
     /// <param name="floor">The floor of the key's partition.</param>
-    public static RegisterRecord Of(RegisterRecord? row, RegisterFloor floor) => row is { HasAccepted: true }
-        ? row
-        : new RegisterRecord(Higher(row?.Promised ?? default, floor.Promised), default, row?.Register.Before is { } before ? Register.After(floor).Inheriting(before) : Register.After(floor));
+    public static RegisterRecord Of(RegisterRecord? row, RegisterFloor floor)
+    {
+        if (row is { HasAccepted: true }) return row;
+        var before = row?.Register.Before;
+        if (before is not null) floor = floor.Merge(RegisterInheritance.FloorOf(before));
+        var empty = Register.After(floor);
+        return new RegisterRecord(Higher(row?.Promised ?? default, floor.Promised), default, before is null ? empty : empty.Inheriting(before));
+    }
 
     /// <summary>The record that an owner holds after it has accepted a register. The consent is also a promise for the next ballot.</summary>
     public static RegisterRecord Proposed(Ballot ballot, Register register) => new(Next(ballot), ballot, register);
@@ -40,7 +45,14 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     public static Ballot Higher(Ballot one, Ballot other) => one > other ? one : other;
 
     /// <summary>The record after a promise; null if the owner refuses it.</summary>
-    public RegisterRecord? Promise(Ballot ballot) => ballot >= Promised && ballot > Accepted ? this with { Promised = ballot } : null;
+    /// <remarks>
+    /// An owner never promises two ballots with the same <see cref="RegisterCodec.CounterOf">counter</see>, so at most one of them wins a
+    /// majority. Otherwise two values could share a dot, and neither hash trees nor ordinary merges could tell them apart.
+    /// </remarks>
+    public RegisterRecord? Promise(Ballot ballot) =>
+        ballot > Accepted && (ballot == Promised || RegisterCodec.CounterOf(ballot) > RegisterCodec.CounterOf(Promised))
+            ? this with { Promised = ballot }
+            : null;
 
     /// <summary>True if the owner accepts a proposed record in place of this one, or has done so already.</summary>
     public bool Accepts(RegisterRecord proposed) => Accepts(Promised, Accepted, proposed.Accepted);

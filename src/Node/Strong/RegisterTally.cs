@@ -34,6 +34,9 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     /// <summary>True once no majority can consent any more.</summary>
     public bool IsImpossible => !IsMajority(answer => answer.Vote is Vote.Yes or Vote.Open);
 
+    /// <summary>True if an owner has refused because it knows a higher ballot or a newer ring.</summary>
+    public bool IsPreempted => _answers.Exists(answer => answer.Vote == Vote.Beaten);
+
     /// <summary>What to answer if the question has failed because too few owners can be reached; null if it failed for another reason.</summary>
     public NotEnoughReplicas? NotEnough
     {
@@ -48,15 +51,7 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     /// The register with the highest accepted ballot. If no owner has accepted one, it has what the key had before it became strong, and what purges
     /// have left behind. REQUIRES: the question was for records, and an owner has consented.
     /// </summary>
-    public Register Newest
-    {
-        get
-        {
-            if (Records.MaxBy(record => record.Accepted) is { HasAccepted: true } newest) return newest.Register;
-            var none = Register.After(new RegisterFloor(0, Records.Max(record => record.Register.ForgottenUpTo), Records.Max(record => record.Register.Revision)));
-            return Before is { } before ? none.Inheriting(before) : none;
-        }
-    }
+    public Register Newest => RegisterInheritance.NewestOf([.. Records]).Register;
 
     /// <summary>
     /// True if a majority has accepted <see cref="Newest"/> under the same ballot, so that it was agreed on. Open promises do not matter: had a
@@ -66,10 +61,11 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     {
         get
         {
-            var newest = Records.Max(record => record.Accepted);
-            var before = newest == default ? Before : null;
-            return IsMajority(answer => answer.Record is { } record && record.Accepted == newest
-                && (newest != default || Equals(record.Register.Before, before)));
+            var (newest, ballot) = RegisterInheritance.NewestOf([.. Records]);
+            // An inherited value has no stable revision until a majority has accepted it.
+            if (ballot == default && !newest.IsDeleted) return false;
+            return IsMajority(answer => answer.Record is { } record && record.Accepted == ballot
+                && (ballot != default || Equals(record.Register.Before, Before)));
         }
     }
 
@@ -101,11 +97,17 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         HighestRound = Math.Max(HighestRound, promised.Round);
     }
 
-    /// <summary>The time for answers is up: the owners that have not answered are absent.</summary>
+    /// <summary>Returns the owners that have not voted, so that they can be asked again. Those that were unavailable get another chance.</summary>
+    public List<ReplicaId> Reopen()
+    {
+        _answers.RemoveAll(answer => answer.Vote == Vote.Absent);
+        return [.. majority.Groups.SelectMany(group => group.Owners).Where(owner => AnswerOf(owner).Vote == Vote.Open).Distinct()];
+    }
+
+    /// <summary>The deadline has passed: the owners that have not voted are absent.</summary>
     public void Close()
     {
-        foreach (var owner in majority.Groups.SelectMany(group => group.Owners).Where(owner => AnswerOf(owner).Vote == Vote.Open).Distinct().ToList())
-            _answers.Add(new OwnerAnswer(owner, Vote.Absent, null));
+        foreach (var owner in Reopen()) _answers.Add(new OwnerAnswer(owner, Vote.Absent, null));
     }
 
     private static (Vote Vote, RegisterRecord? Record) Told(ReadOnlyMemory<byte> record)

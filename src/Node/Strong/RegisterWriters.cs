@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using AkkaKv.Protocol;
 
@@ -10,8 +9,9 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// Ids of released clients count from 1, and are shared by all writes that a client has under way. So they get another id from the node that takes
-/// them, and only that node may send them again. An id whose number is the time (<see cref="WriteIdSource.NextStamp()"/>) is kept, with a writer of its
-/// own, so every node recognises that write. Bound: as many writers as writes were ever under way at a time. One thread at a time.
+/// them, and only that node may send them again. An id whose number is the time (<see cref="WriteIdSource.NextStamp()"/>) is stored as its
+/// <see cref="WriteId.Alias"/>, so every node recognizes that write.
+/// Bound: as many writers as writes were ever under way at a time. One thread at a time.
 /// </remarks>
 /// <param name="time">The clock, for stamps.</param>
 internal sealed class RegisterWriters(TimeProvider time)
@@ -20,7 +20,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     private static readonly ulong First = HybridTimestamp.Of(1_577_836_800_000).Value;
 
     /// <summary>How far a client's clock may be ahead. A key that has forgotten a stamp takes later ones only, so these must not run away.</summary>
-    private static readonly TimeSpan MostAhead = TimeSpan.FromDays(1);
+    private static readonly ulong MostAhead = HybridTimestamp.Of(TimeSpan.MillisecondsPerDay).Value;
 
     /// <summary>The writers without a write, with their last stamps. The latest one comes first, so that a register meets few different ones.</summary>
     private readonly Stack<WriteId> _free = new();
@@ -33,21 +33,24 @@ internal sealed class RegisterWriters(TimeProvider time)
     /// <summary>True if the number of a client's id is the time.</summary>
     public static bool IsStamp(WriteId? id) => id?.Number >= First;
 
-    /// <summary>The id under which a register remembers a write that has a stamp: each such write is its own writer.</summary>
-    public static WriteId OfClient(WriteId id)
+    /// <summary>
+    /// The highest stamp that a version, or an ordinary write that it replaced, can have had. The replaced writes are not stored, so this assumes
+    /// that their clients' clocks were not ahead.
+    /// </summary>
+    public static ulong LatestStampBefore(Sibling version)
     {
-        Span<byte> writer = stackalloc byte[16];
-        id.Source.TryWriteBytes(writer);
-        BinaryPrimitives.WriteUInt64LittleEndian(writer, BinaryPrimitives.ReadUInt64LittleEndian(writer) ^ id.Number);
-        return id with { Source = new Guid(writer) };
+        if (version.Timestamp.Value < First) return 0;
+        var written = HybridTimestamp.Of(version.Timestamp.UnixMilliseconds, ushort.MaxValue).Value;
+        // Ordinary keys accept any number as a write id.
+        return version.WriteId.Number <= written + MostAhead ? Math.Max(written, version.WriteId.Number) : written;
     }
 
     /// <summary>What to answer if a client's stamp for a strong key is too far in the future, else null.</summary>
     public RequestFailure? FaultOf(IProtocolMessage request, Ring ring)
     {
-        if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + HybridTimestamp.Of((long)MostAhead.TotalMilliseconds).Value) return null;
+        if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + MostAhead) return null;
         return ring.Conflicts.IsStrong(write.Key.Span)
-            ? new BadRequest("The number of the write id is a time more than a day in the future. Set the client's clock right, or count from 1.")
+            ? new BadRequest("The stamp of the write id is more than a day in the future. Correct the client's clock.")
             : null;
     }
 

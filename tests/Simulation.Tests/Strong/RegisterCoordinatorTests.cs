@@ -55,7 +55,7 @@ public sealed class RegisterCoordinatorTests
         var second = _hand.Send(Put("b", Anna, 2));
         _hand.AnswerInVain(A);
         _hand.Lose(B, C);
-        _hand.Wait(500);
+        _hand.Wait(_hand.Coordinator.Environment.DefaultTimeoutMilliseconds);
         _hand.Wait(100);
         Assert.Equal(nameof(RegisterPrepare), _hand.Asked);
         _hand.Answer(B, C);

@@ -7,4 +7,7 @@ internal enum RuleBug
 
     /// <summary>Keys become strong in one step, so nobody waits for majorities, hints and comparisons.</summary>
     StrongAtOnce,
+
+    /// <summary>A retry gets a new write id, so the key cannot recognize it.</summary>
+    RetryGetsNewId,
 }

@@ -1,105 +1,122 @@
-using System.Globalization;
 using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What clients saw of a key that was ordinary, then strong, then ordinary again. They put values that differ, and read.</summary>
+/// <summary>Checks the history of a key that alternates between ordinary and strong. Clients read it, put distinct values, and retry puts.</summary>
 /// <remarks>
-/// Judged are two things. What was answered while the key was strong must be linearizable, as if what the key had held before were one value. And each read
-/// by a strong key, like the last reads of all, must show every write that was acknowledged before, or one in its place that did not end before that
-/// began. Only a write that few owners had taken, once the key was ordinary again, may be missed by nodes that had not heard of that yet.
+/// <list type="bullet">
+/// <item>A strong read shows each write acknowledged before it, or one that may have replaced that write. So do the final reads.</item>
+/// <item>Revisions follow real time across all rule changes, and each identifies one value, so strong responses are linearizable.</item>
+/// <item>A strong key applies a retried write at most once, and returns its original result.</item>
+/// </list>
 /// </remarks>
 internal sealed class RuleHistory
 {
-    private const string Inherited = "what the key had held before";
-
     private readonly List<RegisterOperation> _operations = [];
+    private readonly HashSet<RegisterOperation> _finalReads = [];
 
-    /// <summary>Reads that must show everything, whatever their answer looks like.</summary>
-    private readonly HashSet<RegisterOperation> _complete = [];
+    /// <summary>The periods in which the key was ordinary again, in microseconds.</summary>
+    private readonly List<(long From, long Until)> _ordinary = [];
 
     public IReadOnlyList<RegisterOperation> Operations => _operations;
 
-    /// <summary>When the key was made ordinary again, in microseconds.</summary>
-    public long OrdinaryAgainAt { get; set; } = long.MaxValue;
-
-    /// <summary>How many requests were answered while the key was strong.</summary>
+    /// <summary>The number of responses from the key while it was strong.</summary>
     public int Strong => _operations.Count(IsStrong);
 
-    /// <summary>What is wrong, in words; null if nothing is.</summary>
-    public string? Fault => _operations.Where(read => IsStrong(read) || _complete.Contains(read)).Select(LostBy).FirstOrDefault(lost => lost is not null)
-        ?? (IsLinearizable() ? null : "What was answered while the key was strong is not linearizable.");
+    /// <summary>The first violation; null if there is none.</summary>
+    public string? Fault => _operations.Where(operation => IsStrong(operation) || _finalReads.Contains(operation))
+        .Select(operation => LostBy(operation) ?? RetryFault(operation) ?? RevisionFault(operation))
+        .FirstOrDefault(fault => fault is not null);
 
-    /// <summary>A client sends a request.</summary>
+    public void BecameOrdinary(long now) => _ordinary.Add((now, long.MaxValue));
+
+    public void BecameStrong(long now)
+    {
+        if (_ordinary.Count > 0) _ordinary[^1] = (_ordinary[^1].From, now);
+    }
+
+    /// <summary>Records a request. A retry counts as invoked when its first attempt was.</summary>
     /// <param name="request">A put or get.</param>
     /// <param name="now">Microseconds.</param>
-    /// <param name="isComplete">True for a read that must show everything.</param>
-    public RegisterOperation Begin(ClientRequest request, long now, bool isComplete)
+    /// <param name="isFinal">True for a read of all owners after the faults have ended.</param>
+    public RegisterOperation Begin(ClientRequest request, long now, bool isFinal)
     {
-        var operation = new RegisterOperation(request, now);
+        var operation = new RegisterOperation(request, FirstAttemptOf(request)?.Invoked ?? now);
         _operations.Add(operation);
-        if (isComplete && request is Get) _complete.Add(operation);
+        if (isFinal && request is Get) _finalReads.Add(operation);
         return operation;
     }
 
-    /// <summary>The client has its answer.</summary>
+    /// <summary>Records a response.</summary>
     public void End(RegisterOperation operation, ClientReply reply, long now)
     {
         if (reply is RequestFailure and not RequestTimeout) _operations.Remove(operation);
         else if (reply is not RequestTimeout) operation.Told(reply, now);
     }
 
-    /// <summary>The versions of strong keys are numbers, and their revisions small.</summary>
-    private static bool IsStrong(RegisterOperation operation) => operation.Reply switch
+    private static bool IsStrong(RegisterOperation operation) => RevisionOf(operation) is not null;
+
+    /// <summary>The version of a strong key is a number; that of an ordinary key is a vector.</summary>
+    private static ulong? RevisionOf(RegisterOperation operation) =>
+        ((operation.Reply as Found)?.Version ?? (operation.Reply as Written)?.Version) is { } version && version.All(char.IsAsciiDigit)
+            ? Register.RevisionOf(version)
+            : null;
+
+    private static IEnumerable<string> ValuesOf(RegisterOperation operation) => operation switch
     {
-        Found found => found.Version.All(char.IsAsciiDigit),
-        Written written => written.Version.All(char.IsAsciiDigit),
-        _ => false,
+        { Request: Put put } => [Encoding.UTF8.GetString(put.Value.Span)],
+        { Reply: Found found } => ScriptedCluster.ValuesOf(found),
+        _ => [],
     };
 
-    /// <summary>True for a write of the time after the key was strong that need not have reached a majority of the owners.</summary>
-    private bool MayBeMissed(RegisterOperation write) => write.Answered > OrdinaryAgainAt && !IsStrong(write) && ((Put)write.Request).W != Consistency.Quorum;
+    private static string Describe(RegisterOperation operation) =>
+        $"{operation.Request.GetType().Name} '{string.Join(',', ValuesOf(operation))}' "
+        + $"(revision {RevisionOf(operation)}, {operation.Invoked / 1000} to {operation.Answered / 1000} ms)";
 
-    private static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
+    private RegisterOperation? FirstAttemptOf(ClientRequest request) =>
+        request is Put put ? _operations.Find(first => first.Request is Put other && other.Value.Span.SequenceEqual(put.Value.Span)) : null;
 
     private string? LostBy(RegisterOperation read)
     {
         if (read.Request is not Get || read.Reply is null) return null;
-        var shown = (read.Reply as Found)?.Versions.Select(version => Text(version.Value)).ToHashSet() ?? [];
-        var writers = _operations.Where(operation => operation.Request is Put put && shown.Contains(Text(put.Value))).ToList();
-        var lost = _operations.Find(write => write.Reply is Written && write.Answered < read.Invoked
-            && (_complete.Contains(read) || !MayBeMissed(write))
-            && !writers.Exists(other => other == write || other.Answered > write.Invoked));
-        return lost is null ? null : $"'{Text(((Put)lost.Request).Value)}' was acknowledged at {lost.Answered / 1000} ms, and a read at {read.Invoked / 1000} ms shows {string.Join(", ", shown)}.";
+        var shown = ValuesOf(read).ToHashSet();
+        var writers = _operations.FindAll(write => write.Request is Put && shown.Overlaps(ValuesOf(write)));
+        var lost = _operations.Find(write => write.Reply is Written && write.Answered < read.Invoked && !MayMiss(read, write)
+            && !writers.Exists(other => other.Answered > write.Invoked));
+        return lost is null ? null : $"Lost write: {Describe(read)} misses {Describe(lost)}.";
     }
 
-    private bool IsLinearizable()
+    /// <summary>Nodes that still treat the key as strong may miss an ordinary write that has reached only a minority.</summary>
+    private bool MayMiss(RegisterOperation read, RegisterOperation write) =>
+        !_finalReads.Contains(read) && !IsStrong(write) && ((Put)write.Request).W != Consistency.Quorum
+        && _ordinary.Exists(period => write.Answered > period.From && read.Invoked < period.Until);
+
+    private string? RetryFault(RegisterOperation retry)
     {
-        var strong = _operations.Where(operation => IsStrong(operation) || (operation is { Reply: null, Request: Put })).ToList();
-        // The search has no room for more. Such a seed is one among very many.
-        if (strong.Count >= RegisterChecker.OperationLimit) return true;
-        var before = new RegisterOperation(new Put("", Inherited), -2).Told(new Written(default, ETagOf(1), ""), -1);
-        return RegisterChecker.IsLinearizable(strong.Select(AfterInherited).Prepend(before));
+        if (retry.Reply is not Written again || FirstAttemptOf(retry.Request) is not { Reply: Written original } first) return null;
+        // A value from before the key became strong has a hash as its ETag.
+        if (again.ETag != Register.ETagOf(RevisionOf(retry)!.Value)) return null;
+        if (again.Version != original.Version) return $"Applied twice: {Describe(first)} and {Describe(retry)}.";
+        return again.Context.Span.SequenceEqual(original.Context.Span) ? null : $"Wrong context: {Describe(retry)}.";
     }
 
-    /// <summary>The operation as it would be if the key's first revision had been what it held before.</summary>
-    private static RegisterOperation AfterInherited(RegisterOperation operation)
+    private string? RevisionFault(RegisterOperation later)
     {
-        var copy = new RegisterOperation(operation.Request, operation.Invoked);
-        return operation.Reply switch
+        if (RevisionOf(later) is not { } revision) return null;
+        foreach (var earlier in _operations.Where(earlier => earlier.Answered <= later.Answered))
         {
-            Written written => copy.Told(written with { ETag = Next(written) }, operation.Answered),
-            Found { Version: "0" } found => copy.Told(found with { ETag = ETagOf(1), Versions = [found.Versions[0] with { Value = Encoding.UTF8.GetBytes(Inherited) }] }, operation.Answered),
-            Found found => copy.Told(found with { ETag = ETagOf(RevisionOf(found.Version) + 1) }, operation.Answered),
-            _ => copy,
-        };
+            if (RevisionOf(earlier) is not { } previous) continue;
+            var isSameValue = ValuesOf(earlier).SequenceEqual(ValuesOf(later));
+            var spansChange = _ordinary.Exists(period => Math.Min(earlier.Invoked, later.Invoked) < period.Until && period.From < later.Answered);
+            var fault = earlier.Answered < later.Invoked && previous > revision ? "Revision decreased"
+                : previous == revision && !isSameValue ? "Revision reused"
+                : previous != revision && isSameValue && !spansChange ? "One value with two revisions"
+                : null;
+            if (fault is not null) return $"{fault}: {Describe(earlier)}, then {Describe(later)}.";
+        }
 
-        static string Next(WriteDone done) => ETagOf(RevisionOf(done.Version) + 1);
+        return null;
     }
-
-    private static ulong RevisionOf(string version) => ulong.Parse(version, CultureInfo.InvariantCulture);
-
-    private static string ETagOf(ulong revision) => revision.ToString("x16", CultureInfo.InvariantCulture);
 }

@@ -5,14 +5,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seed of a key that becomes strong and ordinary again, while clients write and read it through the nodes' real routers and coordinators, and
+/// One seed of a key that becomes strong and ordinary twice, while clients write and read it through the nodes' real routers and coordinators, and
 /// members come and go. <see cref="RuleHistory"/> judges what the clients are told.
 /// </summary>
 internal sealed class RuleRun : IStrongRun
 {
     private const string Key = "key";
-    private const int StrongRequests = 40;
-    private const int OrdinaryRequests = 60;
+    private const int RequestsPerPhase = 40;
 
     private static readonly TimeSpan CompareInterval = TimeSpan.FromMilliseconds(500);
 
@@ -26,6 +25,10 @@ internal sealed class RuleRun : IStrongRun
     private readonly RuleHistory _history = new();
     private readonly StrongMoves _moves;
     private readonly RuleBug _bug;
+    private readonly WriterPool _writers;
+    private readonly Dictionary<ulong, Ballot> _proposed = [];
+    private FaultSchedule _faults = null!;
+    private int _requestsLeft = RequestsPerPhase;
     private int _lastValue;
     private int _working;
     private bool _isOver;
@@ -40,7 +43,17 @@ internal sealed class RuleRun : IStrongRun
         var replicas = shape.OneOf([3, 3, 5]);
         var spares = shape.Between(0, 2);
         _editEvery = spares > 0 ? shape.Between(50, 400) : 0;
-        Simulation = Simulation.With(StrongShape.DrawFaults(shape), seed, nodes: shape.Between(replicas, 6), replicas, isTraced: isTraced, spares: spares, isModelled: false);
+        var faults = StrongShape.DrawFaults(shape) with { HasSimilarProposers = shape.Of(0.5) };
+        Simulation = Simulation.With(
+            faults, seed, nodes: shape.Between(replicas, 6), replicas, isTraced: isTraced, spares: spares, isModelled: false);
+        // Recognizing a retry across a rule change requires a client clock that is not ahead of the nodes.
+        var clock = new NodeClock(Simulation.Events) { Lead = TimeSpan.FromMilliseconds(-faults.ClockLagMilliseconds) };
+        _writers = new WriterPool(new WriteIdSource(Chance.Guid()) { Time = clock });
+        Simulation.Network.Drops = (_, _, message) =>
+        {
+            if (message is RegisterAccept accept) CheckUnique(accept);
+            return false;
+        };
         _moves = new StrongMoves(this);
         (Simulation.Moves.PullWith, Simulation.Moves.StoreWith, Simulation.Moves.IsCompared) = (_moves.Pull, _moves.Store, IsCompared);
         _settlers = Simulation.Nodes.ToDictionary(node => node, node => new CoordinatorSettler(node));
@@ -74,7 +87,7 @@ internal sealed class RuleRun : IStrongRun
 
     private void Run()
     {
-        var faults = Faulty();
+        _faults = Faulty();
         _working = Chance.Between(2, 4);
         for (var client = 0; client < _working; client++) Next();
         Every(() => 15, Simulation.Moves.Step);
@@ -83,35 +96,25 @@ internal sealed class RuleRun : IStrongRun
         Every(() => 20, () => Compare(Chance.OneOf(Simulation.Nodes)));
         Every(() => _editEvery, Simulation.Moves.Edit);
         Wait(0, 200);
-        var changed = RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Strong)]);
-        Simulation.Moves.Decide(_bug == RuleBug.StrongAtOnce ? AtOnce(changed) : changed);
-        // Members that come and go all the time would keep it from becoming strong.
         var edits = _editEvery;
-        if (Chance.Of(0.7)) _editEvery = 0;
-        Wait(0, 300);
-        _editEvery = 0;
-        // Nodes that crash all the time never get to compare what they hold.
-        Wait(0, 2_000, () => IsStrong);
-        if (!IsStrong)
+        for (var cycle = 0; cycle < 2; cycle++)
         {
-            var drawn = Simulation.Faults;
-            Simulation.Faults = Faults.None;
-            faults.End();
-            Simulation.RunUntil(() => IsStrong, "the key became strong");
-            Simulation.Faults = drawn;
-            faults = Faulty();
+            MakeStrong();
+            _history.BecameStrong(Simulation.Events.Now);
+            (_editEvery, _requestsLeft) = (edits, RequestsPerPhase);
+            Wait(50, 500);
+            _editEvery = 0;
+            Simulation.RunUntil(IsOrdinaryAgain, "the key could become ordinary again");
+            // With few requests, some owners still hold the register when the key becomes strong again.
+            _requestsLeft = Chance.OneOf([0, 0, 2, RequestsPerPhase]);
+            Wait(0, 200);
         }
 
-        _editEvery = edits;
-        Wait(50, 500);
-        _editEvery = 0;
-        Simulation.RunUntil(IsOrdinaryAgain, "the key could become ordinary again");
-        Wait(0, 200);
         _isOver = true;
         Simulation.RunUntil(() => _working == 0, "all clients were done");
 
         Simulation.Faults = Faults.None;
-        faults.End();
+        _faults.End();
         Simulation.Settle();
         Simulation.RunUntil(() => Simulation.Nodes.All(node => node.HoldsOnlyItsOwn), "all was handed over");
         for (var read = 0; read < 2; read++)
@@ -130,6 +133,36 @@ internal sealed class RuleRun : IStrongRun
         throw new SimulationFault(fault);
     }
 
+    private void MakeStrong()
+    {
+        var changed = RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Strong)]);
+        Simulation.Moves.Decide(_bug == RuleBug.StrongAtOnce ? AtOnce(changed) : changed);
+        // Constant membership changes would keep the key from becoming strong.
+        if (Chance.Of(0.7)) _editEvery = 0;
+        Wait(0, 300, () => IsStrong);
+        _editEvery = 0;
+        _requestsLeft += Chance.OneOf([2, RequestsPerPhase]);
+        Wait(0, 2_000, () => IsStrong);
+        if (IsStrong) return;
+
+        // Nodes that keep crashing never finish comparing their partitions.
+        var drawn = Simulation.Faults;
+        Simulation.Faults = Faults.None;
+        _faults.End();
+        Simulation.RunUntil(() => IsStrong, "the key became strong");
+        Simulation.Faults = drawn;
+        _faults = Faulty();
+    }
+
+    /// <summary>Once the key is ordinary, replicas treat equal dots as the same value.</summary>
+    private void CheckUnique(RegisterAccept accept)
+    {
+        var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
+        var counter = RecordCodec.Decode(accept.Record).Vector.CounterOf(VersionActor.Agreement);
+        if (!_proposed.TryAdd(counter, ballot) && _proposed[counter] != ballot)
+            throw new SimulationFault($"Same dot: {ballot} and {_proposed[counter]}.");
+    }
+
     private static RingDocument AtOnce(RingDocument ring) => ring with
     {
         ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)],
@@ -140,7 +173,8 @@ internal sealed class RuleRun : IStrongRun
     private bool IsOrdinaryAgain()
     {
         if (Simulation.Ring.IsMoving) return false;
-        _history.OrdinaryAgainAt = Simulation.Events.Now;
+        _history.BecameOrdinary(Simulation.Events.Now);
+        _proposed.Clear();
         Simulation.Moves.Decide(RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Siblings)]));
         return true;
     }
@@ -177,10 +211,33 @@ internal sealed class RuleRun : IStrongRun
 
         Simulation.Events.After(Chance.Between(1_000, 40_000), () =>
         {
-            // More of them would make the check of the history long.
-            if (IsStrong ? _history.Strong > StrongRequests : _history.Operations.Count - _history.Strong > OrdinaryRequests) Next();
-            else Ask(Chance.Of(0.5) ? new Get(Key) { R = Level() } : new Put(Key, string.Create(CultureInfo.InvariantCulture, $"v{++_lastValue}")) { W = Level() }, Next);
+            if (_requestsLeft == 0)
+            {
+                Next();
+                return;
+            }
+
+            _requestsLeft--;
+            if (Chance.Of(0.5)) Ask(new Get(Key) { R = Level() }, Next);
+            else Write(new Put(Key, string.Create(CultureInfo.InvariantCulture, $"v{++_lastValue}")) { W = Level() });
         });
+    }
+
+    /// <summary>Sends a put. Some are retried later, as if the response had been lost.</summary>
+    private void Write(Put put)
+    {
+        if (Chance.Of(0.6))
+        {
+            Ask(put, Next);
+            return;
+        }
+
+        var id = _writers.Take(default);
+        Ask(put with { WriteId = id }, () => Simulation.Events.After(Chance.Between(1_000, 150_000), () =>
+        {
+            Sight("retried");
+            Ask(put with { WriteId = (_bug == RuleBug.RetryGetsNewId ? _writers.Take(default) : id).AsRetry() }, Next);
+        }));
     }
 
     private Consistency Level() => Chance.OneOf([Consistency.Default, Consistency.One, Consistency.Quorum]);
@@ -188,7 +245,7 @@ internal sealed class RuleRun : IStrongRun
     /// <summary>Asks some node, and gives up if no answer comes.</summary>
     private void Ask(ClientRequest request, Action then)
     {
-        var operation = _history.Begin(request, Simulation.Events.Now, isComplete: _working == 0);
+        var operation = _history.Begin(request, Simulation.Events.Now, isFinal: _working == 0);
         Simulation.Submit(Chance.OneOf(Simulation.Members), new Call { Request = request }, reply =>
         {
             if (operation.IsOver) return;

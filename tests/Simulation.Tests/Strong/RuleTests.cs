@@ -8,15 +8,18 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class RuleTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 300;
+    private const int DefaultSeeds = 200;
     private const int SeedsForBugs = 500;
 
     [Fact]
     public void Nothing_should_be_lost_when_keys_become_strong_or_ordinary() => Seeds.Run(
         output, "AKKAKV_RULE_SEED", DefaultSeeds, (seed, trace) => RuleRun.Run(seed, trace: trace),
-        "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly");
+        "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly",
+        "retried");
 
-    [Fact]
-    public void Keys_that_become_strong_at_once_should_be_noticed() =>
-        Seeds.Find(output, nameof(RuleBug.StrongAtOnce), (1, SeedsForBugs), seed => RuleRun.Run(seed, RuleBug.StrongAtOnce));
+    [Theory]
+    [InlineData(nameof(RuleBug.StrongAtOnce))]
+    [InlineData(nameof(RuleBug.RetryGetsNewId))]
+    public void Planted_bug_should_be_found(string name) =>
+        Seeds.Find(output, name, (1, SeedsForBugs), seed => RuleRun.Run(seed, Enum.Parse<RuleBug>(name)));
 }

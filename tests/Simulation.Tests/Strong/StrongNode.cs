@@ -24,11 +24,11 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
             if (_coordinator is null || _incarnation != node.Incarnation)
             {
                 (_incarnation, _sweepAt) = (node.Incarnation, long.MaxValue);
-                // So small that all ballots of a round look alike to repairs (RegisterCodec.NumberOf), as one pair in a million does.
+                // So small that all ballots of a round share a counter (RegisterCodec.CounterOf), as one pair in a million does.
                 var (process, seed) = (Simulation.Chance.Between(1, int.MaxValue - 1), Simulation.Chance.Between(0, int.MaxValue - 1));
                 _coordinator = Begin(new RegisterEnvironment(node.Id, (ulong)process, node.Time, node.Clocks, new Random(seed))
                 {
-                    QuestionMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
+                    ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
                     PromisedBytesLimit = Simulation.Chance.OneOf([0, 1_000_000]),
                 });
             }

@@ -11,10 +11,16 @@ internal sealed record Faults
 
     public double LossChance { get; init; }
 
+    /// <summary>Proposer ids differ only in their low bits, which version vectors do not store.</summary>
+    public bool HasSimilarProposers { get; init; }
+
     public double DuplicateChance { get; init; }
 
     /// <summary>Chance of a message to take up to <see cref="SlowMicroseconds"/>.</summary>
     public double SlowChance { get; init; }
+
+    /// <summary>Added to the delay of every message between nodes.</summary>
+    public int LatencyMicroseconds { get; init; }
 
     public int SlowMicroseconds { get; init; } = 400_000;
 

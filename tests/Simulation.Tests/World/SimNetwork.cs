@@ -72,5 +72,6 @@ internal sealed class SimNetwork
         }
     }
 
-    private long Delay() => Chance.Of(Faults.SlowChance) ? Chance.Between(1_000, Faults.SlowMicroseconds) : Chance.Between(200, 2_000);
+    private long Delay() =>
+        Faults.LatencyMicroseconds + (Chance.Of(Faults.SlowChance) ? Chance.Between(1_000, Faults.SlowMicroseconds) : Chance.Between(200, 2_000));
 }

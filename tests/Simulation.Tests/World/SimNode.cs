@@ -107,7 +107,7 @@ internal sealed class SimNode : ICoordinatorPort
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Replica.Purges.Adopt(token, number),
                 // Different in all processes, and in their first bits, as random numbers are.
-                Process = ((Id.Value << 32) + (ulong)Incarnation + 1) * 0x9E37_79B9_7F4A_7C15,
+                Process = ((Id.Value << 32) + (ulong)Incarnation + 1) * (Simulation.Faults.HasSimilarProposers ? 1 : 0x9E37_79B9_7F4A_7C15),
                 Random = new Random(((int)Id.Value * 1_000) + Incarnation),
             },
             this)

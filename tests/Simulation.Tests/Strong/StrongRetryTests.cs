@@ -1,0 +1,99 @@
+using AkkaKv.Protocol;
+using static AkkaKv.Simulation.Tests.StrongCluster;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>A retried write of a strong key takes effect once and returns its original result.</summary>
+public sealed class StrongRetryTests
+{
+    private readonly StrongCluster _cluster = new();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Context_from_a_retry_should_not_overwrite_a_later_write(bool isPut)
+    {
+        WriteRequest write = isPut ? _cluster.StampedPut("a") : new Delete(Key) { WriteId = _cluster.Stamps.NextStamp() };
+        WriteDone first = isPut ? _cluster.Send<Written>(write) : _cluster.Send<Deleted>(write);
+        _cluster.Send<Written>(new Put(Key, "b"));
+
+        WriteDone again = isPut ? _cluster.Retry<Written>(write) : _cluster.Retry<Deleted>(write);
+
+        Assert.Equal(first.Version, again.Version);
+        _cluster.Send<PreconditionFailed>(new Put(Key, "c") { Context = again.Context });
+    }
+
+    [Theory]
+    [InlineData(true, Register.RecentLimit + 10)]
+    [InlineData(false, 3 * Register.RememberedLimit)]
+    public void Retry_on_a_busy_counter_should_return_its_original_sum(bool reusesWriters, int laterWrites)
+    {
+        var pool = new WriterPool(_cluster.Stamps);
+        var add = new Add(Key, 1) { WriteId = pool.Take(default) };
+        _cluster.Send<Added>(add);
+        for (var i = 0; i < laterWrites; i++)
+        {
+            var id = pool.Take(default);
+            var added = _cluster.Send<Added>(add with { WriteId = id });
+            if (reusesWriters) pool.Complete(default, id, added);
+        }
+
+        Assert.Equal(1, _cluster.Retry<Added>(add).Number);
+        Assert.Equal($"{laterWrites + 1}", _cluster.Read());
+    }
+
+    [Fact]
+    public void Stale_write_should_name_a_stamp_that_stays_valid_while_a_fast_clock_keeps_writing()
+    {
+        const long Now = 1_800_000_000_000;
+        var (register, ahead) = (new Register(), Now + TimeSpan.MillisecondsPerHour);
+        WriteAhead(Register.RecentLimit + 1);
+        Assert.Equal(Register.RecentLimit, register.Remembered.Length);
+
+        var stale = Assert.IsType<StaleWrite>(Write(HybridTimestamp.Of(Now).Value));
+        WriteAhead(100);
+
+        Assert.IsType<Added>(Write(stale.Stamp + 1));
+
+        void WriteAhead(int count)
+        {
+            for (var i = 0; i < count; i++) Assert.IsType<Added>(Write(HybridTimestamp.Of(ahead++).Value));
+        }
+
+        ClientReply Write(ulong stamp)
+        {
+            var add = new Add(Key, 1) { WriteId = new WriteId(Guid.Empty, stamp).Alias };
+            (register, var reply) = new RegisterCall(add, _ => { }).Apply(register, Now);
+            return reply;
+        }
+    }
+
+    [Fact]
+    public void Retry_after_the_key_became_strong_should_not_replace_a_later_write()
+    {
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        var (replaced, current) = (_cluster.StampedPut("a"), _cluster.StampedPut("b"));
+        _cluster.Send<Written>(replaced);
+        var written = _cluster.Send<Written>(current);
+        _cluster.SetRule(ConflictPolicy.Strong);
+
+        _cluster.Retry<RequestTimeout>(replaced);
+
+        Assert.Equal(written.ETag, _cluster.Retry<Written>(current).ETag);
+        Assert.Equal("b", _cluster.Read());
+    }
+
+    [Fact]
+    public void Retry_after_the_key_became_ordinary_should_be_applied_only_if_it_is_new()
+    {
+        var (applied, lost) = (_cluster.StampedPut("a"), _cluster.StampedPut("c"));
+        var written = _cluster.Send<Written>(applied);
+        _cluster.Send<Written>(new Put(Key, "b"));
+        _cluster.SetRule(ConflictPolicy.Siblings);
+
+        Assert.Equal(written.Version, _cluster.Retry<Written>(applied).Version);
+        Assert.Equal("b", _cluster.Read());
+        _cluster.Retry<Written>(lost);
+        Assert.Equal("c", _cluster.Read());
+    }
+}
