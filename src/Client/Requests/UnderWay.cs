@@ -64,7 +64,8 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     /// <summary>True if the caller does not wait any more.</summary>
     public abstract bool IsCompleted { get; }
 
-    private bool IsWrite => Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.Acquire or MessageKind.Release;
+    private bool IsWrite =>
+        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release;
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
     /// <param name="cancelled">Called on cancellation, on any thread.</param>
