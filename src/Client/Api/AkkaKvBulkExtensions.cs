@@ -31,7 +31,7 @@ public static class AkkaKvBulkExtensions
         [OverloadResolutionPriority(1)]
         public Task<long> PutManyAsync<T>(
             IEnumerable<KeyValuePair<string, T>> values, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            client.PutManyAsync(values.ToAsyncEnumerable(), options, cancellationToken);
+            client.PutManyAsync(AsAsync(values), options, cancellationToken);
 
         /// <inheritdoc cref="PutManyAsync{T}(IAkkaKvClient, IEnumerable{KeyValuePair{string, T}}, CancellationToken)"/>
         public Task<long> PutManyAsync<T>(IAsyncEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default) =>
@@ -59,5 +59,11 @@ public static class AkkaKvBulkExtensions
                 throw new ArgumentException("A scan always reads as many owners as the cluster's default. Set only the timeout.", nameof(options));
             return BulkRead.ScanAsync<T>(client, prefix, options, cancellationToken);
         }
+    }
+
+    // .NET 8 has no ToAsyncEnumerable, and the package that adds it conflicts with System.Linq.Async in applications.
+    private static async IAsyncEnumerable<T> AsAsync<T>(IEnumerable<T> values)
+    {
+        foreach (var value in values) yield return value;
     }
 }

@@ -16,5 +16,7 @@ internal static class KeyText
 
     /// <summary>The text of a key; bytes that are none appear as hexadecimal digits.</summary>
     public static string Of(ReadOnlyMemory<byte> key) =>
-        System.Text.Unicode.Utf8.IsValid(key.Span) ? Encoding.UTF8.GetString(key.Span) : "0x" + Convert.ToHexStringLower(key.Span);
+        System.Text.Unicode.Utf8.IsValid(key.Span)
+            ? Encoding.UTF8.GetString(key.Span)
+            : "0x" + Convert.ToHexString(key.Span).ToLowerInvariant();
 }

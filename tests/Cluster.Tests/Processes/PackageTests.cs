@@ -6,6 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The packages, made from what was built for the tests, and installed elsewhere as their users do.</summary>
+[Trait("Category", "Slow")]
 public sealed class PackageTests
 {
     [Fact]
@@ -14,6 +15,9 @@ public sealed class PackageTests
         using var folder = new TemporaryFolder();
         var configuration = typeof(PackageTests).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         var packages = folder["packages"];
+        // The tests reference only the newest target framework.
+        foreach (var project in (string[])["src/Protocol", "src/Testing", "src/DistributedLock"])
+            await Command.RunAsync(Command.Repository, "dotnet", "build", project, "-c", configuration, "-f", "net8.0", "--no-restore");
         await Command.RunAsync(Command.Repository, "dotnet", "pack", "AkkaKv.sln", "-c", configuration, "--no-build", "-o", packages, "-nologo", "-v", "quiet");
         Assert.Equal(
             ["AkkaKv.Cli", "AkkaKv.Client", "AkkaKv.DistributedLock", "AkkaKv.Hosting", "AkkaKv.Node", "AkkaKv.Storage", "AkkaKv.Testing"],
@@ -23,7 +27,7 @@ public sealed class PackageTests
         Assert.StartsWith("0.", await Command.RunAsync(folder.Path, folder["tool/akkakv"], "--version"), StringComparison.Ordinal);
 
         // Servers: the engine alone, a node in a host, the clients with and without Akka.
-        Assert.StartsWith("red blue", await RunAsync(folder, "server", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
+        Assert.StartsWith("red blue", await RunAsync(folder, "server", "net10.0", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
             using System.Text;
             using AkkaKv;
             using AkkaKv.Node;
@@ -56,7 +60,7 @@ public sealed class PackageTests
             """", LoopbackPorts.Reserve().ToString(CultureInfo.InvariantCulture)), StringComparison.Ordinal);
 
         // An application without Akka, and its tests.
-        Assert.Equal("2 siblings", await RunAsync(folder, "application", ["AkkaKv.Testing"], """
+        Assert.Equal("2 siblings", await RunAsync(folder, "application", "net10.0", ["AkkaKv.Testing"], """
             using AkkaKv;
             using AkkaKv.Testing;
             using Microsoft.Extensions.DependencyInjection;
@@ -67,10 +71,28 @@ public sealed class PackageTests
             Console.Write($"{(await kv.GetEntryAsync<string>("name")).Siblings.Count} siblings");
             """));
         Assert.Empty(Directory.EnumerateFiles(folder["application"], "Akka.dll", SearchOption.AllDirectories));
+
+        // A .NET 8 application in C# 12, on the .NET 8 runtime.
+        await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
+        string[] clientPackages = ["AkkaKv.Hosting", "AkkaKv.DistributedLock", "AkkaKv.Testing"];
+        Assert.Equal(".NET 8: (1, a) john locked", await RunAsync(folder, "previous", "net8.0", clientPackages, """
+            using AkkaKv;
+            using AkkaKv.DistributedLock;
+            using AkkaKv.Protocol;
+
+            var timeout = TimeSpan.FromMinutes(1);
+            await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [args[1]], Timeout = timeout });
+            await kv.PutAsync("pair", (1, "a"), new AkkaKvWriteOptions { Timeout = timeout });
+            await kv.PutManyAsync(new Dictionary<string, string> { ["name"] = "john" });
+            await using var akka = AkkaKvClient.Connect([args[2]], new AkkaKvClientOptions { Timeout = timeout });
+            Console.Write($".NET {Environment.Version.Major}: {await kv.GetAsync<(int, string)>("pair")} {await akka.GetAsync<string>("name")}");
+            await using (await new AkkaKvLockProvider(kv, "lock/").CreateLock("job").AcquireAsync()) Console.Write(" locked");
+            """, cluster.AddressOf(0).ToString(), cluster.Contacts[0]));
     }
 
     /// <summary>Runs a program over installed packages, and returns what it printed. Its first argument is a folder for its data.</summary>
-    private static async Task<string> RunAsync(TemporaryFolder folder, string name, string[] packages, string program, params string[] arguments)
+    private static async Task<string> RunAsync(
+        TemporaryFolder folder, string name, string framework, string[] packages, string program, params string[] arguments)
     {
         // What these packages need is taken from the machine's cache; the new ones must not stay there.
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
@@ -79,7 +101,8 @@ public sealed class PackageTests
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>{framework}</TargetFramework>
+                <SelfContained Condition="'{framework}' == 'net8.0'">true</SelfContained>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <RestoreAdditionalProjectSources>{folder["packages"]}</RestoreAdditionalProjectSources>
                 <RestorePackagesPath>{folder["cache"]}</RestorePackagesPath>
