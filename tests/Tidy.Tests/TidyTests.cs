@@ -98,8 +98,8 @@ public partial class TidyTests
     {
         var left = Repository.Files("src", ".cs").Concat(Repository.Files("tests", ".cs"))
             .Where(path => !path.EndsWith("TidyTests.cs", StringComparison.Ordinal))
-            // They leave heavy runs out, and tests where no networks can be made, which no test can know before it runs.
-            .Where(path => !path.EndsWith("FactAttribute.cs", StringComparison.Ordinal))
+            // Test attributes skip soak runs, and tests whose programs are missing.
+            .Where(path => !path.EndsWith("Attribute.cs", StringComparison.Ordinal))
             .SelectMany(path => File.ReadLines(path).Select((line, at) => (Where: $"{Repository.Relative(path)}:{at + 1}", line)))
             .Where(line => Leftover().IsMatch(line.line));
         Assert.Empty(left);

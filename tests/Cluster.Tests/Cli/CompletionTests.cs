@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -48,7 +49,7 @@ public sealed class CompletionTests
     }
 
     /// <summary>Bash ends words at "=" and ":", which setting and address have.</summary>
-    [Theory]
+    [ProgramTheory("bash")]
     [InlineData("status", "akkakv", "sta")]
     [InlineData("akkakv.http.port=", "akkakv", "node", "--set", "akkakv.http.po")]
     [InlineData("first", "akkakv", "export", "x", "--siblings", "=", "f")]

@@ -8,6 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>
 /// Clusters of processes that start for the first time, in any order and some seconds apart, while three of ten packets are lost.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class FirstStartTests(ITestOutputHelper output)
 {
     private const string Starts = "AKKAKV_FIRST_STARTS";

@@ -8,6 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>
 /// Real processes on hosts of their own whose network is cut: both sides go on, nobody stops itself, and when it heals nothing is left of it.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes on hosts of their own: a large change of the ring, and everything that can go wrong during it.</summary>
+[Trait("Category", "Slow")]
 public sealed class RingChangeTests(ITestOutputHelper output)
 {
     private const int Racks = 3;

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Strong keys on real processes that are killed, paused and cut off from each other: every history must be linearizable.</summary>
+[Trait("Category", "Slow")]
 public sealed class StrongFaultTests(ITestOutputHelper output)
 {
     private const string Seconds = "AKKAKV_STRONG_SECONDS";

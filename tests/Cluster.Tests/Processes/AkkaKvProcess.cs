@@ -125,7 +125,8 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
 
     private void Signal(string signal)
     {
-        using var kill = Process.Start("kill", [signal, _process.Id.ToString(CultureInfo.InvariantCulture)]);
+        // Minimal systems have kill only as a shell builtin.
+        using var kill = Process.Start("/bin/sh", ["-c", FormattableString.Invariant($"kill {signal} {_process.Id}")]);
         kill.WaitForExit();
     }
 

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A local cluster that goes by its load: node processes come and go, and clients notice none of it.</summary>
+[Trait("Category", "Slow")]
 public sealed class AutoscaleTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

@@ -20,6 +20,15 @@ internal static class Command
             : throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' ended with {process.ExitCode}.\n{await said}\n{await complained}");
     }
 
+    /// <summary>Runs a quiet program in the repository, and returns whether it exited with 0.</summary>
+    public static bool Succeeds(string program, params string[] arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = Repository, RedirectStandardError = true };
+        using var process = Process.Start(start)!;
+        process.WaitForExit();
+        return process.ExitCode == 0;
+    }
+
     private static string FindRepository()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);

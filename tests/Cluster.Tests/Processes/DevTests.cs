@@ -6,6 +6,7 @@ using AkkaKv.Cli.Tests;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The README's first command.</summary>
+[Trait("Category", "Slow")]
 public class DevTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes whose data folder is gone, old, or another's: recognised, and whole again without a command.</summary>
+[Trait("Category", "Slow")]
 public class DiskTests
 {
     private const int Keys = 300;

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes: nodes join, leave and are killed in the middle of that, and the data follows. Clients notice none of it.</summary>
+[Trait("Category", "Slow")]
 public sealed partial class ElasticityTests(ITestOutputHelper output)
 {
     private const int Partitions = 64;

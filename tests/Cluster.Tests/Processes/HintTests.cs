@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes: one that is killed under writes and started again gets what it missed.</summary>
+[Trait("Category", "Slow")]
 public sealed class HintTests(ITestOutputHelper output)
 {
     private const int Keys = 300;

@@ -7,6 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>What an import loads, which only a process of its own can show.</summary>
+[Trait("Category", "Slow")]
 public sealed class ImportProcessTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

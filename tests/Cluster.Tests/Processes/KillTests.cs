@@ -1,8 +1,10 @@
 using AkkaKv.Protocol;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes, killed with -9: nothing that was acknowledged is lost, nothing is refused that W nodes can take.</summary>
+[Trait("Category", "Slow")]
 public class KillTests
 {
     private static readonly TimeSpan ImportLimit = TimeSpan.FromMinutes(5);
@@ -10,7 +12,7 @@ public class KillTests
     /// <summary>Debian's package unicode-data: over 34,000 real records, keyed by code point.</summary>
     private const string UnicodeData = "/usr/share/unicode/UnicodeData.txt";
 
-    [Fact]
+    [ProgramFact(UnicodeData)]
     public async Task Import_should_lose_nothing_while_a_node_is_killed_and_again_when_all_are()
     {
         var whole = await File.ReadAllLinesAsync(UnicodeData);

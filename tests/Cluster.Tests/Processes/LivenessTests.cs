@@ -5,6 +5,7 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes that are held up: routed around, removed, and back.</summary>
+[Trait("Category", "Slow")]
 public sealed class LivenessTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

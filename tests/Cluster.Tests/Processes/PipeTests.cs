@@ -1,16 +1,18 @@
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
+using AkkaKv.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The output of a command goes to another program, which ends first.</summary>
+[Trait("Category", "Slow")]
 public sealed class PipeTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    [Theory]
+    [ProgramTheory("bash", "head")]
     [InlineData("export")]
     [InlineData("cluster", "tail")]
     public async Task Command_should_end_with_head(params string[] command)

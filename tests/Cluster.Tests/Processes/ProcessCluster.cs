@@ -45,11 +45,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Starts three nodes of the release (<see cref="ReleasedBuild"/>) and waits until they serve.</summary>
-    public static async Task<ProcessCluster> StartReleasedAsync(string hocon = "")
+    /// <summary>Starts three nodes of a release (<see cref="ReleasedBuild"/>) and waits until they serve.</summary>
+    public static async Task<ProcessCluster> StartReleasedAsync(string release, string hocon = "")
     {
         var cluster = new ProcessCluster(3);
-        Array.Fill(cluster._programs, await ReleasedBuild.ProgramAsync());
+        Array.Fill(cluster._programs, await ReleasedBuild.ProgramAsync(release));
         for (var node = 0; node < 3; node++) cluster.WriteConfiguration(node, hocon);
         await cluster.StartAsync(0, 1, 2);
         return cluster;

@@ -5,6 +5,7 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes: a node that missed writes gets them by comparing trees, although no client reads.</summary>
+[Trait("Category", "Slow")]
 public class RepairTests
 {
     private const int Keys = 300;

@@ -10,6 +10,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Every node of a cluster is restarted in turn by the signal that Kubernetes sends, under load, as soon as the one before says that it is ready. The
 /// load stands for a service: it goes to nodes that say that they are ready, and asks nothing twice.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class RollingRestartTests
 {
     private const int Nodes = 3;

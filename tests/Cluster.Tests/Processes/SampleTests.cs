@@ -6,6 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The programs in <c>samples/</c>, each run as a user runs it, on a cluster of three nodes.</summary>
+[Trait("Category", "Slow")]
 public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleTests.Nodes>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

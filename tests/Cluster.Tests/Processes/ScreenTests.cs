@@ -6,6 +6,7 @@ using AkkaKv.Cli.Tests;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>What a person sees of a real cluster, healthy and broken: the whole text, but for what differs from run to run.</summary>
+[Trait("Category", "Slow")]
 public sealed partial class ScreenTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

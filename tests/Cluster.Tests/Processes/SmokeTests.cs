@@ -1,14 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The smoke test of <c>docker/</c> on what was built, in the layout and with the configuration of the image.</summary>
+[Trait("Category", "Slow")]
 public sealed class SmokeTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
-    [Fact]
+    [ProgramFact("bash", "curl")]
     public async Task Smoke_test_should_pass_on_what_was_built()
     {
         var start = new ProcessStartInfo("bash", [Path.Combine(Root(), "docker", "smoke.sh"), "published", AppContext.BaseDirectory])

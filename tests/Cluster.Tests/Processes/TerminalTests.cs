@@ -1,10 +1,12 @@
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Every command as a person runs it: on a terminal, where it draws tables, bars and lines that change.</summary>
+[Trait("Category", "Slow")]
 public sealed class TerminalTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -13,7 +15,7 @@ public sealed class TerminalTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [ProgramFact("script")]
     public async Task Every_command_should_work_on_a_terminal()
     {
         var (http, akka) = DevPorts.Find(1);

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Stations of <c>akkakv tour</c>, without a reader who presses keys.</summary>
+[Trait("Category", "Slow")]
 public sealed class TourTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);

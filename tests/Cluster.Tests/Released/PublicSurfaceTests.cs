@@ -15,8 +15,6 @@ public sealed partial class PublicSurfaceTests
     private static readonly Assembly[] Packages =
         [typeof(IAkkaKvClient).Assembly, typeof(AkkaKvClient).Assembly, typeof(LsmStore).Assembly, typeof(Node.AkkaKvNode).Assembly, typeof(InMemoryAkkaKv).Assembly, typeof(AkkaKvLock).Assembly];
 
-    private static readonly string[] Released = ["AkkaKv.Protocol", "AkkaKv.Storage", "AkkaKv.Node"];
-
     public static TheoryData<string> Names => [.. Packages.Select(package => package.GetName().Name!)];
 
     /// <summary>After a wanted change, <c>AKKAKV_WRITE_API=1</c> writes the files anew.</summary>
@@ -30,12 +28,16 @@ public sealed partial class PublicSurfaceTests
         Assert.Equal(File.ReadAllText(file), surface);
     }
 
-    [Fact]
-    public async Task Everything_public_of_the_release_should_still_be_there()
+    [ReleaseTheory]
+    [InlineData(ReleasedBuild.First)]
+    [InlineData(ReleasedBuild.Second)]
+    [Trait("Category", "Slow")]
+    public async Task Everything_public_of_the_release_should_still_be_there(string release)
     {
-        var released = Path.GetDirectoryName(await ReleasedBuild.ProgramAsync())!;
+        var released = await ReleasedBuild.FolderAsync(release);
         var context = new AssemblyLoadContext("released");
-        var before = Released.SelectMany(name => MembersOf(SurfaceOf(context.LoadFromAssemblyPath(Path.Combine(released, $"{name}.dll"))))).ToList();
+        var assemblies = Directory.GetFiles(released, "AkkaKv.*.dll").Select(context.LoadFromAssemblyPath).ToList();
+        var before = assemblies.SelectMany(assembly => MembersOf(SurfaceOf(assembly))).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))));
         Assert.Empty(gone);

@@ -1,64 +1,64 @@
+using System.Collections.Concurrent;
+using System.Formats.Tar;
+using AkkaKv.Testing;
+
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The command line of the release, built from the repository's history, so that its nodes and clients can meet today's.</summary>
-/// <remarks>
-/// Building takes a minute. The result is kept in the user's cache folder under the commit's name, so only the first run on a machine waits for it.
-/// </remarks>
+/// <summary>Builds the releases from the repository's history, so that tests can run their nodes and clients beside the current ones.</summary>
+/// <remarks>Builds are cached by commit in the user's local application data, so only the first run on a machine waits for them.</remarks>
 internal static class ReleasedBuild
 {
-    /// <summary>Whose programs and data every later version works with.</summary>
-    private const string Commit = "72dfee180b61c309f680838130dbaf7ceedb9623";
+    /// <summary>The original release.</summary>
+    public const string First = "72dfee180b61c309f680838130dbaf7ceedb9623";
 
-    private static readonly Lazy<Task<string>> Folder = new(MakeAsync);
+    /// <summary>The release that added strong keys, prefix rules and the client without Akka.</summary>
+    public const string Second = "3e6d0d7fdb112215d60cba5b40b5bb468ae4354f";
 
-    /// <summary>Its <c>akkakv.dll</c>, beside everything that it uses.</summary>
-    public static async Task<string> ProgramAsync() => Path.Combine(await Folder.Value, "akkakv.dll");
+    private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 
-    private static async Task<string> MakeAsync()
+    /// <summary>Why the releases cannot be built in this checkout, or null if they can.</summary>
+    public static string? SkipReason { get; } = ExternalPrograms.SkipReason("git")
+        ?? (Command.Succeeds("git", "cat-file", "-e", First) ? null : ExternalPrograms.Missing("the releases (git fetch --unshallow)"));
+
+    /// <summary>The folder with a release's assemblies and their dependencies.</summary>
+    public static Task<string> FolderAsync(string commit) => Folders.GetOrAdd(commit, _ => new(() => BuildAsync(commit))).Value;
+
+    /// <summary>The path of a release's <c>akkakv.dll</c>.</summary>
+    public static async Task<string> ProgramAsync(string commit) => Path.Combine(await FolderAsync(commit), "akkakv.dll");
+
+    private static async Task<string> BuildAsync(string commit)
     {
-        var cache = Path.Combine(
-            Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create), "akkakv-released");
-        var built = Path.Combine(cache, Commit);
+        var applicationData = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create);
+        var built = Path.Combine(applicationData, "akkakv-released", commit);
         if (Directory.Exists(built)) return built;
 
-        var work = Path.Combine(cache, $"{Commit}-{Guid.NewGuid():N}");
+        var work = $"{built}-{Guid.NewGuid():N}";
         var (source, output) = (Path.Combine(work, "source"), Path.Combine(work, "output"));
         Directory.CreateDirectory(source);
         try
         {
             var archive = Path.Combine(work, "source.tar");
-            await ArchiveAsync(archive);
-            await Command.RunAsync(source, "tar", "-xf", archive);
-            // It passed its own checks when it was released.
-            await Command.RunAsync(
-                source, "dotnet", "build", Path.Combine("src", "Cli"), "-c", "Release", "-o", output, "-nologo", "-v", "quiet",
-                "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", "-p:TreatWarningsAsErrors=false", "-p:UseSharedCompilation=false", "-nodeReuse:false");
-            try
+            await Command.RunAsync(Command.Repository, "git", "-c", "core.autocrlf=false", "archive", "--output", archive, commit);
+            await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
+            string[] projects = commit == First ? ["Cli"] : ["Testing", "DistributedLock", "Cli"];
+            foreach (var project in projects)
             {
-                Directory.Move(output, built);
-            }
-            catch (IOException) when (Directory.Exists(built))
-            {
-                // Another run was first.
+                await Command.RunAsync(
+                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-o", output, "-nologo", "-v", "quiet",
+                    "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false");
             }
 
-            return built;
+            Directory.Move(output, built);
+        }
+        catch (IOException) when (Directory.Exists(built))
+        {
+            // A concurrent test run finished the same build first.
         }
         finally
         {
             Directory.Delete(work, recursive: true);
         }
-    }
 
-    private static async Task ArchiveAsync(string archive)
-    {
-        try
-        {
-            await Command.RunAsync(Command.Repository, "git", "archive", "--output", archive, Commit);
-        }
-        catch (InvalidOperationException e)
-        {
-            throw new InvalidOperationException("The released version cannot be built. It needs the whole history (git fetch --unshallow).", e);
-        }
+        return built;
     }
 }

@@ -12,9 +12,9 @@ internal sealed class ReleasedClient : IAsyncDisposable
     private ReleasedClient(object client) => _client = client;
 
     /// <summary>As <c>AkkaKvClient.Connect(contacts)</c>.</summary>
-    public static async Task<ReleasedClient> ConnectAsync(params string[] contacts)
+    public static async Task<ReleasedClient> ConnectAsync(string release, params string[] contacts)
     {
-        var protocol = new ReleasedAssemblies(Path.GetDirectoryName(await ReleasedBuild.ProgramAsync())!).LoadFromAssemblyName(new AssemblyName("AkkaKv.Protocol"));
+        var protocol = new ReleasedAssemblies(await ReleasedBuild.FolderAsync(release)).LoadFromAssemblyName(new AssemblyName("AkkaKv.Protocol"));
         var client = protocol.GetType("AkkaKv.Protocol.AkkaKvClient", throwOnError: true)!;
         var connect = client.GetMethod("Connect", BindingFlags.Public | BindingFlags.Static, [typeof(string[])])!;
         return new ReleasedClient(connect.Invoke(null, [contacts])!);

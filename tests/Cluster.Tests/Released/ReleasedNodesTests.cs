@@ -7,16 +7,19 @@ namespace AkkaKv.Cluster.Tests;
 /// Nodes of the release beside nodes of this build, as while a cluster is upgraded one node after the other; then the data that it wrote, and its
 /// clients, with new nodes alone. Whatever changes the ring, the wire or the disk has to pass this.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class ReleasedNodesTests
 {
     private const int Nodes = 3;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
-    [Fact]
-    public async Task Released_nodes_data_and_clients_should_work_with_new_ones()
+    [ReleaseTheory]
+    [InlineData(ReleasedBuild.First)]
+    [InlineData(ReleasedBuild.Second)]
+    public async Task Released_nodes_data_and_clients_should_work_with_new_ones(string release)
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync("akkakv.cluster.partitions = 32");
+        await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
@@ -35,9 +38,13 @@ public sealed class ReleasedNodesTests
         await cluster.UntilReadyAsync(0, 1, 2);
         await AllAreThereAsync();
         await WeighAsync(planner: 0, "n1", 2);
-        // What released nodes could not go by is not begun beside them.
-        using (var refused = await http.PostAsync(cluster.HttpOf(0, "/cluster/plan:replicas?count=2"), null))
+        if (release == ReleasedBuild.First)
+        {
+            // A change that the remaining released nodes do not support is refused.
+            using var refused = await http.PostAsync(cluster.HttpOf(0, "/cluster/plan:replicas?count=2"), null);
             Assert.Contains("upgrade it", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+
         await WriteEverywhereAsync("moved-by-new");
 
         // Two new ones beside the last released one.
@@ -59,11 +66,11 @@ public sealed class ReleasedNodesTests
         using (var siblings = await http.GetAsync(cluster.HttpOf(1, "/kv/siblings?r=all")))
             Assert.Equal(HttpStatusCode.MultipleChoices, siblings.StatusCode);
 
-        await using var client = await ReleasedClient.ConnectAsync(cluster.Contacts);
+        await using var client = await ReleasedClient.ConnectAsync(release, cluster.Contacts);
         await client.PutAsync("by-released-client", "john");
         Assert.Equal("john", await client.GetAsync("by-released-client"));
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
-        await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(), ["status", .. cluster.ServerOptions]);
+        await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
 
         // Each of these nodes coordinates a write, and every node reads it from all owners.

@@ -4,11 +4,12 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The release kept the state of repair jobs among the users' keys. This build leaves it where it is, and out of their sight.</summary>
+[Trait("Category", "Slow")]
 public sealed class ReleasedStateTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
-    [Fact]
+    [ReleaseFact]
     public async Task State_of_the_releases_repair_jobs_should_go_on_and_be_no_users_data()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-");
@@ -28,7 +29,7 @@ public sealed class ReleasedStateTests
                 """));
             using var http = new HttpClient { Timeout = Limit };
 
-            await using (var released = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(), "node", "--config", configuration))
+            await using (var released = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(ReleasedBuild.First), "node", "--config", configuration))
             {
                 await released.WaitForLineAsync("n1 serves", Limit);
                 using var put = await http.PutAsync(new Uri(door + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine"), null);

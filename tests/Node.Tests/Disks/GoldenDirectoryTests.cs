@@ -1,0 +1,85 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Net;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using AkkaKv.Hosting;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Opens data directories of earlier format versions. The archives in <c>testdata</c> never change.</summary>
+/// <remarks>Each one comes from a single node that was restarted once and then killed, so it has rows in a table and in the log.</remarks>
+public sealed class GoldenDirectoryTests
+{
+    private const string SingleNode = "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, partitions = 8 }";
+
+    [Theory]
+    [InlineData("3e6d0d7")]
+    public async Task Node_should_serve_everything_in_the_directory(string commit)
+    {
+        using var directory = new TempDirectory();
+        Extract(commit, directory.Path);
+        var port = LoopbackPorts.Reserve();
+        await using var node = new TestNode("n1", directory.Path, port, [port], SingleNode);
+        await node.StartAndServeAsync();
+        await using var kv = AkkaKvCluster.Connect(
+            new AkkaKvOptions { Endpoints = [node.Http.Address.ToString()], Timeout = Eventually.Limit });
+
+        await CheckOrdinaryKeysAsync(kv);
+        await CheckStrongKeysAsync(kv, node.Http);
+        await CheckTagIndexAsync(port);
+    }
+
+    private static async Task CheckOrdinaryKeysAsync(IAkkaKvClient kv)
+    {
+        for (var user = 0; user < 100; user++) Assert.Equal($"name-{user}", await kv.GetAsync<string>($"user/{user}"));
+        Assert.Null(await kv.GetAsync<string>("deleted"));
+        Assert.Null(await kv.GetAsync<string>("expired"));
+
+        // The stored keep-concurrent rule still applies.
+        await kv.PutAsync("cart/1", "plum");
+        Assert.Equal(3, (await kv.GetEntryAsync<string>("cart/1")).Siblings.Count);
+    }
+
+    private static async Task CheckStrongKeysAsync(IAkkaKvClient kv, KvHttp http)
+    {
+        Assert.Equal("second", await kv.GetAsync<string>("strong/document"));
+        Assert.Null(await kv.GetAsync<string>("strong/deleted"));
+        Assert.Equal(43, await kv.AddAsync("strong/counter"));
+        var replaced = await http.PutAsync("/kv/strong/document", "third", ("If-Match", "\"0000000000000002\""));
+        Assert.Equal((HttpStatusCode.NoContent, "3"), (replaced.Status, replaced.Version));
+
+        Assert.Null(await kv.TryAcquireAsync("strong/held", Eventually.Limit));
+        await using var lease = await kv.TryAcquireAsync("strong/released", Eventually.Limit);
+        Assert.True(lease?.FencingToken > 1, "The fencing token must exceed that of the stored lease.");
+    }
+
+    private static async Task CheckTagIndexAsync(int port)
+    {
+        var types = ConfigurationFactory.ParseString($"""
+            akka.loglevel = OFF
+            akka.persistence.akkakv.types.item-added = "{typeof(ItemAdded).AssemblyQualifiedName}"
+            """);
+        using var system = ActorSystem.Create("shop", types.WithFallback(AkkaKvPersistence.ConfigFor($"127.0.0.1:{port}")));
+        var materializer = system.Materializer();
+        var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
+        var events = await journal.CurrentEventsByTag("order", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), materializer);
+        Assert.Equal(
+            [("order-7", 1, new ItemAdded("apple")), ("order-7", 2, new ItemAdded("apple"))],
+            events.Select(stored => (stored.PersistenceId, stored.SequenceNr, stored.Event)));
+    }
+
+    private static void Extract(string commit, string target, [CallerFilePath] string source = "")
+    {
+        var archive = Path.Combine(Path.GetDirectoryName(source)!, "..", "testdata", $"node-{commit}.tar.gz");
+        using var stream = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(stream, target, overwriteFiles: false);
+    }
+
+    public sealed record ItemAdded(string Item);
+}
