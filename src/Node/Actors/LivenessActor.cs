@@ -79,7 +79,9 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             foreach (var sender in _path.Senders) sender.Tell(new PeerLost(changed.Replica));
         }
 
-        var heard = _liveness.Standings.Select(standing => (standing.Replica, standing.Kind == StandingKind.Up));
+        // Lane traffic keeps a member up even if its Akka association is broken, but ring changes need the association.
+        var heard = _liveness.Standings.Select(standing =>
+            (standing.Replica, standing.Kind == StandingKind.Up && _liveness.ExchangesHeartbeats(standing.Replica, now)));
         foreach (var replica in _silent.Due(heard, now)) Reconnect(ring, replica);
         foreach (var (peer, other) in _others) other.Tell(Sign(peer, akka, now));
         _ = _life.MissingToBeReady();
@@ -90,8 +92,8 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     {
         if (ring.MemberOf(replica) is not { } member) return;
         var at = _peers.Addresses.Of(member);
-        if (OutgoingConnections.Of(Context.System).Close(at.Host, at.Port))
-            _log.Info("{0} has not been heard for long, so Akka's connection to it is closed and opened again", member.Name);
+        if (OutgoingConnections.Of(Context.System).CloseUnlessNew(at.Host, at.Port))
+            _log.Info("{0} is not responding to heartbeats; reopening the Akka connection to it", member.Name);
     }
 
     private SignOfLife Sign(ReplicaId peer, AkkaView akka, long now) => _liveness.SignFor(peer, now) with

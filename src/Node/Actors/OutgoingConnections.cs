@@ -19,7 +19,13 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
     /// </summary>
     private const int Limit = 4096;
 
-    private readonly ConcurrentDictionary<(string? Host, int? Port), AssociationHandle> _latest = new();
+    /// <summary>How long a new connection is given to complete its handshake and carry heartbeats.</summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<(string? Host, int? Port), (AssociationHandle Handle, long OpenedAt)> _latest = new();
+
+    /// <summary>The clock that measures the age of connections.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>The connections of an actor system.</summary>
     public static OutgoingConnections Of(ActorSystem system) => system.WithExtension<OutgoingConnections, Provider>();
@@ -29,9 +35,20 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
     public bool Close(string? host, int? port)
     {
         if (!_latest.TryRemove((host, port), out var connection)) return false;
-        connection.Disassociate("the other node has not been heard for long", Log);
+        connection.Handle.Disassociate("the other node is not responding", Log);
         return true;
     }
+
+    /// <summary>Closes the latest connection to a silent node, unless it was just opened.</summary>
+    /// <remarks>
+    /// A new connection means that the node has just returned. Closing it during the handshake can itself break the association: the
+    /// peer stops reading its own connection in favor of this one, while this node falls back to writing on the peer's.
+    /// </remarks>
+    /// <returns>False if no connection was closed.</returns>
+    public bool CloseUnlessNew(string? host, int? port) =>
+        _latest.TryGetValue((host, port), out var connection)
+        && Time.GetElapsedTime(connection.OpenedAt) >= GracePeriod
+        && Close(host, port);
 
     private ILoggingAdapter Log => Logging.GetLogger(system, typeof(OutgoingConnections));
 
@@ -50,7 +67,7 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
     private void Add(Address remote, AssociationHandle connection)
     {
         if (_latest.Count >= Limit) _latest.Clear();
-        _latest[(remote.Host, remote.Port)] = connection;
+        _latest[(remote.Host, remote.Port)] = (connection, Time.GetTimestamp());
     }
 
     private sealed class Provider : ExtensionIdProvider<OutgoingConnections>

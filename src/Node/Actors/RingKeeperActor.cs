@@ -118,7 +118,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (_node.Ring is null)
         {
             foreach (var address in _silent.Due(others.Select(address => (address, _heard.Contains(address))), now))
-                OutgoingConnections.Of(Context.System).Close(address.Host, address.Port);
+                OutgoingConnections.Of(Context.System).CloseUnlessNew(address.Host, address.Port);
         }
 
         _heard.Clear();

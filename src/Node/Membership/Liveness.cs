@@ -152,6 +152,15 @@ internal sealed class Liveness
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.SignAt : null;
     }
 
+    /// <summary>
+    /// True if heartbeats, and therefore Akka messages, pass to and from a member. A member can be up without this, because lanes have
+    /// their own connections.
+    /// </summary>
+    public bool ExchangesHeartbeats(ReplicaId peer, long now)
+    {
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.ExchangesHeartbeats(now);
+    }
+
     /// <summary>The latest sign of life of a member; null if there was none.</summary>
     public SignOfLife? LatestOf(ReplicaId peer)
     {

@@ -34,6 +34,7 @@ internal sealed class PeerEvidence
     private bool _wasLaneOpen;
     private long _closedAt;
     private long? _wellSince;
+    private long? _echoChangedAt;
 
     /// <summary>Starts without evidence. The member counts as up until something is overdue.</summary>
     public PeerEvidence(LivenessSettings settings, long now)
@@ -69,6 +70,9 @@ internal sealed class PeerEvidence
     /// <summary>True if the member was heard recently enough for its reports to count.</summary>
     public bool IsHeard(long now) => now - HeardAt <= _settings.SuspectAfter;
 
+    /// <summary>True if a recent heartbeat echoed a new heartbeat of this node. Lane traffic does not count.</summary>
+    public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter;
+
     /// <summary>True if a message of the member, or its echo, is late. The member may not be suspected yet.</summary>
     public bool IsLate(long now) => now - Math.Min(HeardAt, AnsweredAt) > _settings.LateAfter;
 
@@ -95,6 +99,7 @@ internal sealed class PeerEvidence
             if (_systems.Count > SystemLimit) _systems.RemoveAt(0);
         }
 
+        if (sign.Echo != Sign?.Echo) _echoChangedAt = now;
         (Known, Echo, Sign, SignAt) = (sign.Incarnation, sign.SentAt, sign, now);
         Heard(now);
         // The echo may be of a clock reading from before this machine was restarted, and then lie in the future.

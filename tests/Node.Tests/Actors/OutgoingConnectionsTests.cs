@@ -1,13 +1,14 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
 public sealed class OutgoingConnectionsTests
 {
     [Fact]
-    public async Task Closed_connection_should_be_noticed_and_made_anew()
+    public async Task Connection_should_be_closed_only_after_its_grace_period_and_then_reopen()
     {
         using var one = System("one");
         using var other = System("other");
@@ -18,11 +19,15 @@ public sealed class OutgoingConnectionsTests
         var lost = new Inbox();
         one.EventStream.Subscribe(one.ActorOf(Props.Create(() => new Listener(lost))), typeof(DisassociatedEvent));
         var connections = OutgoingConnections.Of(one);
+        var time = new FakeTimeProvider();
+        connections.Time = time;
         Assert.False(connections.Close(address.Host, address.Port));
         listener.Tell("first");
         await Eventually.HoldsAsync(() => heard.Last is "first", "the first message has come");
 
-        Assert.True(connections.Close(address.Host, address.Port));
+        Assert.False(connections.CloseUnlessNew(address.Host, address.Port));
+        time.Advance(TimeSpan.FromSeconds(5));
+        Assert.True(connections.CloseUnlessNew(address.Host, address.Port));
 
         await Eventually.HoldsAsync(() => lost.Last is DisassociatedEvent, "the loss of the connection is known");
         await Eventually.HoldsAsync(

@@ -28,6 +28,27 @@ public sealed class LivenessTests : IDisposable
         Assert.Equal(StandingKind.Down, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void Lane_traffic_should_not_hide_lost_heartbeats(bool arrive, bool areEchoed)
+    {
+        var liveness = _node.Parts.Peers.Liveness;
+        _node.Reaches(LoneNode.Second);
+        var first = Sign(LoneNode.Second, new Incarnation(1, 0));
+        liveness.Take(first, Now);
+        for (var tick = 0; tick < 20; tick++)
+        {
+            liveness.Answered(LoneNode.Second, Now);
+            if (arrive) liveness.Take(areEchoed ? first with { Echo = Now } : first, Now);
+            Tick(TimeSpan.FromMilliseconds(250));
+        }
+
+        Assert.Equal(StandingKind.Up, liveness.StandingOf(LoneNode.Second)!.Kind);
+        Assert.Equal(areEchoed, liveness.ExchangesHeartbeats(LoneNode.Second, Now));
+    }
+
     [Fact]
     public void Hint_of_akka_should_be_shown_and_never_be_the_second_witness()
     {
