@@ -10,9 +10,12 @@ public abstract class AkkaKvSerializer
     public abstract string ContentType { get; }
 
     /// <summary>JSON with the settings that a generated <see cref="System.Text.Json.Serialization.JsonSerializerContext"/> has too.</summary>
-    internal static AkkaKvSerializer Default { get; } = new JsonValueSerializer(JsonValueSerializer.DefaultOptions);
+    internal static AkkaKvSerializer Default { get; } = new JsonValueSerializer(new JsonSerializerOptions());
 
     /// <summary>JSON. A trimmed application passes the options of a generated context: <c>MyContext.Default.Options</c>.</summary>
+    /// <remarks>
+    /// Public fields are always included. A value that would lose data is rejected with <see cref="NotSupportedException"/>.
+    /// </remarks>
     public static AkkaKvSerializer Json(JsonSerializerOptions options) => new JsonValueSerializer(options);
 
     /// <summary>Writes a value.</summary>

@@ -1,19 +1,14 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
 /// <summary>Values as JSON.</summary>
 internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaKvSerializer
 {
-    /// <summary>The settings of a client that was given none. In a trimmed application they know no types.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Where trimming has removed reflection, its switch is off.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Where there is no code generation, reflection's switch is off.")]
-    public static JsonSerializerOptions DefaultOptions => JsonSerializer.IsReflectionEnabledByDefault
-        ? JsonSerializerOptions.Default
-        : new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine() };
+    private readonly LosslessJson _json = new(options);
 
     /// <inheritdoc/>
     public override string ContentType => "application/json";
@@ -21,14 +16,16 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaK
     /// <inheritdoc/>
     public override void Serialize<T>(IBufferWriter<byte> target, T value)
     {
-        using var json = new Utf8JsonWriter(target, new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented, SkipValidation = true });
-        JsonSerializer.Serialize(json, value, InfoOf<T>());
+        var write = _json.WriteOptions;
+        using var json = new Utf8JsonWriter(
+            target, new JsonWriterOptions { Encoder = write.Encoder, Indented = write.WriteIndented, SkipValidation = true });
+        JsonSerializer.Serialize(json, value, InfoOf<T>(write));
     }
 
     /// <inheritdoc/>
-    public override T Deserialize<T>(ReadOnlySpan<byte> source) => JsonSerializer.Deserialize(source, InfoOf<T>())!;
+    public override T Deserialize<T>(ReadOnlySpan<byte> source) => JsonSerializer.Deserialize(source, InfoOf<T>(_json.ReadOptions))!;
 
-    private JsonTypeInfo<T> InfoOf<T>()
+    private static JsonTypeInfo<T> InfoOf<T>(JsonSerializerOptions options)
     {
         try
         {
