@@ -8,11 +8,12 @@ public static class AkkaKvUpdateExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Reads a key, changes its value and writes it back; again, if somebody else was faster. Keeps the expiry.</summary>
+        /// <summary>Reads a key, changes its value and writes it back, keeping the expiry. Retries conflicts until the timeout.</summary>
+        /// <remarks>A client applies its concurrent updates of one key in call order, and may store several in one write.</remarks>
         /// <param name="key">The key.</param>
         /// <param name="change">Gets the value, or default if there is none, and returns the new one. It may run more than once.</param>
         /// <param name="cancellationToken">Ends the wait, not a write.</param>
-        /// <returns>The value that was written.</returns>
+        /// <returns>The value after this update.</returns>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken = default)
             where T : IMergeable<T> =>
@@ -22,14 +23,14 @@ public static class AkkaKvUpdateExtensions
         [OverloadResolutionPriority(1)]
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
             where T : IMergeable<T> =>
-            ValueUpdate.RunAsync(client, key, change, static (older, newer) => older.Merge(newer), options, cancellationToken);
+            UpdateQueue.Of(client).UpdateAsync(key, change, static (older, newer) => older.Merge(newer), options, cancellationToken);
 
         /// <summary>The same for a type that does not say how concurrent values become one.</summary>
         /// <param name="key">The key.</param>
         /// <param name="change">Gets the value, or default if there is none, and returns the new one. It may run more than once.</param>
         /// <param name="merge">Makes one of two concurrent values, the older one first. With <c>(_, newer) => newer</c> the last write wins.</param>
         /// <param name="cancellationToken">Ends the wait, not a write.</param>
-        /// <returns>The value that was written.</returns>
+        /// <returns>The value after this update.</returns>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, Func<T, T, T> merge, CancellationToken cancellationToken = default) =>
             client.UpdateAsync(key, change, merge, null, cancellationToken);
@@ -38,6 +39,6 @@ public static class AkkaKvUpdateExtensions
         [OverloadResolutionPriority(1)]
         public Task<T> UpdateAsync<T>(
             string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            ValueUpdate.RunAsync(client, key, change, merge, options, cancellationToken);
+            UpdateQueue.Of(client).UpdateAsync(key, change, merge, options, cancellationToken);
     }
 }

@@ -15,7 +15,7 @@ public class AkkaKvException : Exception
     /// <param name="key">The key; null if the request had none.</param>
     /// <param name="innerException">What has caused the failure here, if it was not a node that answered it.</param>
     public AkkaKvException(RequestFailure failure, string? key, Exception? innerException = null)
-        : base($"{failure.Error}: {failure.Message}{(key is null ? "" : $" The key is {Printed(key)}.")}", innerException) => (Failure, Key) = (failure, key);
+        : base($"{failure.Error}: {failure.Message}{KeySuffix(key)}", innerException) => (Failure, Key) = (failure, key);
 
     /// <summary>The failure that the node or the client answered.</summary>
     public RequestFailure Failure { get; }
@@ -25,6 +25,14 @@ public class AkkaKvException : Exception
 
     /// <summary>True if the same request may succeed later.</summary>
     public bool IsTransient => Failure.IsTransient;
+
+    /// <inheritdoc/>
+    public override string Message => Detail is null ? base.Message : $"{Failure.Error}: {Detail}{KeySuffix(Key)}";
+
+    /// <summary>Replaces the failure's message when the client knows the cause better than the node does.</summary>
+    internal string? Detail { get; init; }
+
+    private static string KeySuffix(string? key) => key is null ? "" : $" The key is {Printed(key)}.";
 
     /// <summary>In quotes, short, and without control characters: messages go to terminals and logs.</summary>
     private static string Printed(string key)

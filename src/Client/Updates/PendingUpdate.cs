@@ -1,0 +1,37 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>One call of <c>UpdateAsync</c>. The queue's lock guards the settable properties.</summary>
+/// <param name="options">The caller's options.</param>
+/// <param name="apply">Runs the caller's function on the previous update's put or, if that is null, on the reply to the read.</param>
+internal sealed class PendingUpdate(AkkaKvWriteOptions options, Func<ClientReply, Put?, Put> apply)
+{
+    private readonly ExecutionContext? _callerContext = ExecutionContext.Capture();
+
+    public AkkaKvWriteOptions Options => options;
+
+    /// <summary>True once the update is stored; false if it was removed from the queue without being stored.</summary>
+    public TaskCompletionSource<bool> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>True while the update is part of a running attempt, and so cannot be withdrawn.</summary>
+    public bool IsInFlight { get; set; }
+
+    /// <summary>True after a timeout or cancellation: the update gets no further attempt.</summary>
+    public bool IsWithdrawn { get; set; }
+
+    /// <summary>The conflict with another writer that ended the latest attempt, if any.</summary>
+    public PreconditionFailed? Conflict { get; set; }
+
+    /// <summary>True if one read and one write can serve both updates.</summary>
+    public bool CanBatchWith(PendingUpdate other) =>
+        (options.Consistency, options.IsStrict, options.Timeout)
+        == (other.Options.Consistency, other.Options.IsStrict, other.Options.Timeout);
+
+    /// <summary>Computes the new value, with the caller's culture and async-local state.</summary>
+    public Put Apply(ClientReply read, Put? previous)
+    {
+        if (_callerContext is null) return apply(read, previous);
+        Put put = null!;
+        ExecutionContext.Run(_callerContext, _ => put = apply(read, previous), null);
+        return put;
+    }
+}

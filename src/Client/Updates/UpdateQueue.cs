@@ -1,0 +1,164 @@
+using System.Runtime.CompilerServices;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>Queues a client's <c>UpdateAsync</c> calls per key, so that they conflict only with other writers. Thread-safe.</summary>
+/// <remarks>
+/// <para>A key has a queue exactly while one task drains it. That task stores the waiting updates in batches (<see cref="UpdateBatch"/>);
+/// with a write per update, a burst of a few thousand would outlast its timeout.</para>
+/// <para>The client's request limits bound the number of updates. An update that times out while it waits is removed and never
+/// written. One that is in flight finishes its attempt, so that the caller learns the outcome.</para>
+/// </remarks>
+internal sealed class UpdateQueue(IAkkaKvClient client)
+{
+    private const int MaximumBatchSize = 1024;
+    private const int MaximumBackoffMilliseconds = 100;
+
+    private static readonly ConditionalWeakTable<IAkkaKvClient, UpdateQueue> ByClient = [];
+
+    // Also the lock for the queues, their updates and _count.
+    private readonly Dictionary<string, LinkedList<PendingUpdate>> _queues = new(StringComparer.Ordinal);
+    private int _count;
+
+    /// <summary>The queue of a client.</summary>
+    public static UpdateQueue Of(IAkkaKvClient client) => ByClient.GetValue(client, static owner => new UpdateQueue(owner));
+
+    /// <summary>Applies an update after the earlier updates of its key, and returns the value that it produced.</summary>
+    /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+    public async Task<T> UpdateAsync<T>(
+        string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        ArgumentNullException.ThrowIfNull(merge);
+        if (options is { IfMatch: not null } or { Context.Length: > 0 })
+            throw new ArgumentException("UpdateAsync uses the context and ETag that it reads. Omit IfMatch and Context.", nameof(options));
+        cancellationToken.ThrowIfCancellationRequested();
+
+        var (keyBytes, serializer) = (KeyText.ToBytes(key), client.Options.Serializer);
+        T result = default!;
+        await RunAsync(key, new PendingUpdate(options ?? new(), Apply), cancellationToken).ConfigureAwait(false);
+        return result;
+
+        Put Apply(ClientReply read, Put? previous)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            // Each function gets its own decoded copy, so that it cannot modify another caller's result.
+            result = change(previous is not null ? ValueCodec.Decode<T>(serializer, keyBytes, previous.Value)
+                : read is Found found ? SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)
+                : default);
+            return RequestMaker.Put(client, keyBytes, result, options);
+        }
+    }
+
+    private async Task RunAsync(string key, PendingUpdate update, CancellationToken cancellationToken)
+    {
+        var timeoutMilliseconds = (int)Math.Clamp((update.Options.Timeout ?? client.Options.Timeout).TotalMilliseconds, 0, int.MaxValue);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(timeoutMilliseconds), client.Options.TimeProvider);
+        var entry = Enqueue(key, update);
+        using var onTimeout = deadline.Token.Register(() => Withdraw(entry));
+        try
+        {
+            if (await update.Outcome.Task.WaitAsync(cancellationToken).ConfigureAwait(false)) return;
+        }
+        catch (OperationCanceledException)
+        {
+            Withdraw(entry);
+            throw;
+        }
+
+        var timedOut = FormattableString.Invariant($"The update timed out after {timeoutMilliseconds} ms and was not applied");
+        const string advice = "Try again, or increase the timeout.";
+        if (update.Conflict is not { } conflict) throw Overload(key, $"{timedOut}: earlier updates had not finished. {advice}");
+        throw new AkkaKvPreconditionException(conflict, key) { Detail = $"{timedOut}: other writers kept changing the key. {advice}" };
+    }
+
+    private LinkedListNode<PendingUpdate> Enqueue(string key, PendingUpdate update)
+    {
+        LinkedList<PendingUpdate>? queue;
+        LinkedListNode<PendingUpdate> entry;
+        lock (_queues)
+        {
+            if (_count - client.Options.RequestsInFlight >= client.Options.RequestsWaiting)
+                throw Overload(key, "The client has too many pending updates. Start fewer at a time, or increase RequestsWaiting.");
+            _count++;
+            if (_queues.TryGetValue(key, out queue)) return queue.AddLast(update);
+            _queues.Add(key, queue = new LinkedList<PendingUpdate>());
+            entry = queue.AddLast(update);
+        }
+
+        _ = DrainAsync(key, queue);
+        return entry;
+    }
+
+    private async Task DrainAsync(string key, LinkedList<PendingUpdate> queue)
+    {
+        var (batchSize, backoffMilliseconds) = (MaximumBatchSize, 0);
+        var batch = BeginAttempt(key, queue, batchSize);
+        while (batch.Count > 0)
+        {
+            var failure = await UpdateBatch.RunAsync(client, key, batch).ConfigureAwait(false);
+            var conflict = failure as PreconditionFailed;
+            EndAttempt(queue, conflict);
+            if (conflict is null)
+            {
+                backoffMilliseconds = 0;
+                batchSize = failure is null ? Math.Min(2 * batchSize, MaximumBatchSize) : batch.Count / 2;
+            }
+            else
+            {
+                // Jitter keeps conflicting writers from retrying at the same moment.
+                backoffMilliseconds = Math.Clamp(2 * backoffMilliseconds, 1, MaximumBackoffMilliseconds);
+                await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(backoffMilliseconds)), client.Options.TimeProvider)
+                    .ConfigureAwait(false);
+            }
+
+            batch = BeginAttempt(key, queue, batchSize);
+            // If the client responds synchronously, this is still the first caller's thread, which must not serve all later callers.
+            if (batch.Count > 0) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    /// <summary>Marks the first updates as in flight and returns them. Removes the queue if it is empty.</summary>
+    private List<PendingUpdate> BeginAttempt(string key, LinkedList<PendingUpdate> queue, int batchSize)
+    {
+        lock (_queues)
+        {
+            if (queue.Count == 0) _queues.Remove(key);
+            var batch = queue.TakeWhile(update => update.CanBatchWith(queue.First!.Value)).Take(batchSize).ToList();
+            foreach (var update in batch) update.IsInFlight = true;
+            return batch;
+        }
+    }
+
+    private void EndAttempt(LinkedList<PendingUpdate> queue, PreconditionFailed? conflict)
+    {
+        lock (_queues)
+        {
+            for (var next = queue.First; next is { Value: { IsInFlight: true } update } entry;)
+            {
+                next = entry.Next;
+                (update.IsInFlight, update.Conflict) = (false, conflict);
+                if (update.IsWithdrawn || update.Outcome.Task.IsCompleted) Remove(entry);
+            }
+        }
+    }
+
+    private void Withdraw(LinkedListNode<PendingUpdate> entry)
+    {
+        lock (_queues)
+        {
+            entry.Value.IsWithdrawn = true;
+            if (entry.List is not null && !entry.Value.IsInFlight) Remove(entry);
+        }
+    }
+
+    private void Remove(LinkedListNode<PendingUpdate> entry)
+    {
+        entry.List!.Remove(entry);
+        _count--;
+        entry.Value.Outcome.TrySetResult(false);
+    }
+
+    private static AkkaKvUnavailableException Overload(string key, string detail) =>
+        new(new Overloaded(TimeSpan.FromMilliseconds(MaximumBackoffMilliseconds)), key) { Detail = detail };
+}
