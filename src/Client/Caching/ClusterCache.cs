@@ -34,7 +34,7 @@ internal sealed class ClusterCache : IDistributedCache
 
     /// <summary>A cache in a cluster.</summary>
     /// <param name="client">The client; not disposed with the cache.</param>
-    /// <param name="prefix">Prepended to every key; together they have at most 1,024 bytes of UTF-8.</param>
+    /// <param name="prefix">Prepended to every key. A key that then exceeds 1,024 bytes of UTF-8 is shortened with a hash.</param>
     /// <param name="time">The clock for expirations; null for the system's.</param>
     public ClusterCache(IAkkaKvClient client, string prefix, TimeProvider? time)
     {
@@ -142,7 +142,7 @@ internal sealed class ClusterCache : IDistributedCache
             : null,
     };
 
-    private ReadOnlyMemory<byte> Id(string key) => UnicodeText.ToUtf8(_prefix + key, "key");
+    private ReadOnlyMemory<byte> Id(string key) => CacheKey.Encode(_prefix + key);
 
     private static long After(long now, TimeSpan span) => now + (long)span.TotalMilliseconds;
 }

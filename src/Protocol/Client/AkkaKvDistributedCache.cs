@@ -19,7 +19,7 @@ public sealed class AkkaKvDistributedCache : IDistributedCache
 
     /// <summary>A cache in a cluster.</summary>
     /// <param name="client">The client; not disposed with the cache.</param>
-    /// <param name="prefix">Prepended to every key; together they have at most 1,024 bytes of UTF-8.</param>
+    /// <param name="prefix">Prepended to every key. A key that then exceeds 1,024 bytes of UTF-8 is shortened with a hash.</param>
     /// <param name="time">The clock for expirations; null for the system's.</param>
     public AkkaKvDistributedCache(AkkaKvClient client, string prefix = "", TimeProvider? time = null)
         : this((IAkkaKvClient)client, prefix, time)
