@@ -43,7 +43,8 @@ internal static class ClientTelemetry
         try
         {
             var reply = await send(span).ConfigureAwait(false);
-            if (reply is RequestFailure failure) Fail(failure.Error, isError: failure is not (PreconditionFailed or VersionMismatch));
+            if (reply is RequestFailure failure)
+                Fail(failure.Error, isError: failure is not (PreconditionFailed or VersionMismatch or LeaseHeld));
             return reply;
         }
         catch (Exception e)
@@ -56,7 +57,7 @@ internal static class ClientTelemetry
             Duration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
         }
 
-        // A condition that does not hold is an answer, not an error: UpdateAsync and TryAddAsync go on with it.
+        // A failed condition or a held lock is an expected outcome, not an error.
         void Fail(string name, bool isError)
         {
             span?.SetTag("db.response.status_code", name);

@@ -1,4 +1,5 @@
 using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
 
 namespace AkkaKv.Node;
 
@@ -20,6 +21,9 @@ internal static class NodeTelemetry
         if (!telemetry.HasPrometheus && telemetry.OtlpEndpoint is null) return;
         services.AddOpenTelemetry().WithMetrics(metrics =>
         {
+            // Collectors turn these into the job and instance labels. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override them.
+            metrics.ConfigureResource(resource =>
+                resource.AddService("akkakv", serviceInstanceId: settings.Name).AddEnvironmentVariableDetector());
             metrics.AddMeter(NodeMeters.Name, StorageMeter, RuntimeMeter);
             if (telemetry.HasPrometheus) metrics.AddPrometheusExporter();
             if (telemetry.OtlpEndpoint is { } endpoint)

@@ -15,7 +15,7 @@ public sealed class OtlpTests
     [Fact]
     public async Task Metrics_should_be_sent_to_a_collector_that_takes_otlp()
     {
-        var received = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var received = new TaskCompletionSource<(string Path, string Body)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
@@ -26,7 +26,8 @@ public sealed class OtlpTests
             using var body = new MemoryStream();
             await http.Request.Body.CopyToAsync(body);
             // The runtime's come first: the node's are there once its stores are open.
-            if (Encoding.Latin1.GetString(body.ToArray()).Contains("akkakv.requests.active", StringComparison.Ordinal)) received.TrySetResult(http.Request.Path);
+            var text = Encoding.Latin1.GetString(body.ToArray());
+            if (text.Contains("akkakv.requests.active", StringComparison.Ordinal)) received.TrySetResult((http.Request.Path, text));
             http.Response.ContentType = "application/grpc";
             http.Response.AppendTrailer("grpc-status", "0");
         });
@@ -44,8 +45,11 @@ public sealed class OtlpTests
             akkakv.metrics.otlp-interval = 100ms
             """);
 
-        Assert.Equal(
-            "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", await Eventually.CompletesAsync(received.Task, "the collector is told of the node"));
+        var export = await Eventually.CompletesAsync(received.Task, "the collector receives the node's metrics");
+        Assert.Equal("/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", export.Path);
+        // Protobuf tags and lengths separate an attribute's name from its value.
+        Assert.Matches(@"(?s)service\.name.{4,10}akkakv", export.Body);
+        Assert.Matches(@"(?s)service\.instance\.id.{4,10}n1", export.Body);
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Http.GetAsync("/metrics")).Status);
     }
 }
