@@ -162,7 +162,7 @@ public static partial class AkkaKvHosting
         // The supervisor answers once it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);
         registry.Register<KvRouter>(router);
-        registry.Register<AkkaKvActor>(router);
+        registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(new NodeClient(node), router), "akkakv-node-client"));
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(router);
     }

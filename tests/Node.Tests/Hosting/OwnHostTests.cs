@@ -26,6 +26,9 @@ public sealed class OwnHostTests
         Assert.Equal(["1", "2"], (await kv.GetManyAsync<string>(["a", "b", "c"])).Values.Order(StringComparer.Ordinal));
         var actor = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
         Assert.Equal("john"u8.ToArray(), (await actor.Ask<Found>(new Get("name"), Eventually.Limit)).Value.ToArray());
+        var correlated = await actor.Ask<CorrelatedReply>(new CorrelatedRequest(new Get("name"), 7), Eventually.Limit);
+        Assert.Equal(7, correlated.CorrelationId);
+        Assert.IsType<Found>(correlated.Reply);
         await host.StopAsync();
     }
 

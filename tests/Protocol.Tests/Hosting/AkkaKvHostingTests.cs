@@ -36,6 +36,29 @@ public sealed class AkkaKvHostingTests : IDisposable
     }
 
     [Fact]
+    public async Task Correlated_replies_should_identify_their_requests()
+    {
+        using var host = await StartAsync(akka => akka.WithAkkaKvClient());
+        var kv = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
+        using var inbox = Inbox.Create(SystemOf(host));
+        IClientRequest[] requests = [new Get("a"), new Put("b", "1"), new Get("c")];
+        _kv.FailNext(new NotEnoughReplicas(2, 1));
+
+        for (var id = 0; id < requests.Length; id++) inbox.Send(kv, new CorrelatedRequest(requests[id], id));
+
+        var replies = new CorrelatedReply[requests.Length];
+        foreach (var _ in requests)
+        {
+            var reply = Assert.IsType<CorrelatedReply>(await inbox.ReceiveAsync(Limit));
+            replies[(int)reply.CorrelationId!] = reply;
+        }
+
+        Assert.Equal(requests, replies.Select(reply => reply.Request));
+        Assert.Equal([typeof(NotEnoughReplicas), typeof(Written), typeof(NotFound)], replies.Select(reply => reply.Reply.GetType()));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Host_without_a_client_should_say_what_to_add()
     {
         using var host = HostOf(_ => { }, akka => akka.WithAkkaKvClient());
