@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaKv.Protocol;
 using PersistenceSettings = AkkaKv.Protocol.PersistenceSettings;
@@ -48,7 +49,6 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         _refresh = Interval(config, "refresh-interval", TimeSpan.FromSeconds(1));
         _idsRefresh = Interval(config, "ids-refresh-interval", TimeSpan.FromSeconds(30));
         var journal = config.GetString("write-plugin", AkkaKvPersistence.JournalId);
-        // This loads the serializers anew, so it has to come before those that AkkaKvPersistence adds.
         _adapters = Persistence.Instance.Apply(system).AdaptersFor(journal);
         var settings = PersistenceSettings.From(system.Settings.Config.GetConfig(journal), system.Settings.Config);
         var requests = new PersistenceRequests(
@@ -66,7 +66,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     public Source<string, NotUsed> PersistenceIds() => Source.From(() => _ids.ReadAsync(_idsRefresh, default));
 
     /// <summary>The ids of all persistent actors that have persisted something, in no order. Reads the keys of the whole cluster.</summary>
-    public Source<string, NotUsed> CurrentPersistenceIds() => Source.From(() => _ids.ReadAsync(null, default));
+    public Source<string, NotUsed> CurrentPersistenceIds() => WithLookahead(Source.From(() => _ids.ReadAsync(null, default)));
 
     /// <summary>The events of a persistent actor, both numbers inclusive. Ends only after the last of them was there.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
@@ -76,13 +76,13 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         Envelopes(() => ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr, null));
 
-    /// <summary>The events with a tag, behind an offset. Never ends.</summary>
+    /// <summary>The events with a tag, after an offset (null for all events). Never completes.</summary>
     /// <exception cref="ArgumentException">The offset is of another kind.</exception>
-    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => ByTag(tag, offset, _refresh);
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset) => ByTag(tag, offset, _refresh);
 
-    /// <summary>The present events with a tag, behind an offset.</summary>
+    /// <summary>The current events with a tag, after an offset (null for all events).</summary>
     /// <exception cref="ArgumentException">The offset is of another kind.</exception>
-    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(tag, offset, null);
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset) => ByTag(tag, offset, null);
 
     private static TimeSpan Interval(Config config, string key, TimeSpan byDefault)
     {
@@ -92,13 +92,15 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
             : throw new ConfigurationException($"{Identifier}.{key} is {interval.TotalMilliseconds} ms; it must be from 10 ms to 1 day.");
     }
 
-    private Source<EventEnvelope, NotUsed> ByTag(string tag, Offset offset, TimeSpan? refresh)
+    private Source<EventEnvelope, NotUsed> ByTag(string tag, Offset? offset, TimeSpan? refresh)
     {
         var after = offset switch
         {
-            Sequence sequence => Math.Max(0, sequence.Value),
-            NoOffset => 0,
-            _ => throw new ArgumentException($"{offset} is no offset of this journal. Use that of an event, Offset.Sequence(n), or Offset.NoOffset().", nameof(offset)),
+            Sequence sequence => Math.Clamp(sequence.Value, 0, long.MaxValue - 1),
+            NoOffset or null => 0,
+            _ => throw new ArgumentException(
+                $"{offset.GetType().Name} offsets are not supported. Use an event's offset, Offset.Sequence(n), or Offset.NoOffset().",
+                nameof(offset)),
         };
         return Envelopes(() => _tags.ReadAsync(UnicodeText.Checked(tag, "tag"), after, refresh, default));
     }
@@ -115,13 +117,19 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         }
     }
 
-    private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> events) => Source.From(events).SelectMany(found =>
+    private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> events) =>
+        WithLookahead(Source.From(events).SelectMany(Decode));
+
+    /// <summary>Reads one element ahead, so that a stream completes after its last element without waiting for more demand.</summary>
+    private static Source<T, NotUsed> WithLookahead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
+
+    private IEnumerable<EventEnvelope> Decode(FoundEvent found)
     {
         var payload = _payloads.Decode(found.Event.Payload);
         // An adapter may make several events of one, or none.
         return _adapters.Get(payload.GetType()).FromJournal(payload, found.Event.Manifest).Events.Select(adapted => new EventEnvelope(
             Offset.Sequence(found.Offset), found.PersistenceId, found.Event.SequenceNr, adapted, found.Event.Timestamp, [.. found.Event.Tags]));
-    });
+    }
 }
 
 /// <summary>Creates the read journal of an actor system. Called by Akka.</summary>

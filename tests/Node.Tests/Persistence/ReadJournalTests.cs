@@ -202,6 +202,47 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
         live.Cancel();
     }
 
+    [Fact]
+    public async Task Finite_queries_should_complete_without_demand_beyond_the_last_event()
+    {
+        await WriteAsync("a", 1, 2, Tag);
+        Source<EventEnvelope, NotUsed>[] queries =
+        [
+            _reader.CurrentEventsByPersistenceId(Id("a"), 0, long.MaxValue),
+            _reader.EventsByPersistenceId(Id("a"), 0, 2),
+            _reader.CurrentEventsByTag(Tag, Offset.NoOffset()),
+        ];
+        foreach (var probe in queries.Select(Follow))
+        {
+            await ExpectAsync(probe, 2, "a-1", "a-2");
+            await probe.ExpectCompleteAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Null_offset_should_select_all_events_and_the_largest_offset_none()
+    {
+        await WriteAsync("a", 1, 2, Tag);
+        await ExpectAsync(Follow(_reader.EventsByTag(Tag, null)), 2, "a-1", "a-2");
+        Assert.Equal(2, (await AllAsync(_reader.CurrentEventsByTag(Tag, null))).Length);
+        Assert.Empty(await AllAsync(_reader.CurrentEventsByTag(Tag, Offset.Sequence(long.MaxValue))));
+    }
+
+    [Fact]
+    public async Task Current_persistence_ids_should_exclude_ids_created_after_the_first_was_emitted()
+    {
+        for (var actor = 0; actor < 10; actor++) await WriteAsync($"early{actor}", 1, 1);
+        var probe = Own(_reader.CurrentPersistenceIds()).RunWith(this.SinkProbe<string>(), _materializer);
+        await probe.RequestAsync(1);
+        await probe.ExpectNextAsync();
+
+        for (var actor = 0; actor < 10; actor++) await WriteAsync($"late{actor}", 1, 1);
+
+        await probe.RequestAsync(100);
+        for (var actor = 1; actor < 10; actor++) Assert.StartsWith("early", await probe.ExpectNextAsync(), StringComparison.Ordinal);
+        await probe.ExpectCompleteAsync();
+    }
+
     private static (long, object) Numbered(EventEnvelope one) => (one.SequenceNr, one.Event);
 
     private string Id(string actor) => $"{actor}-{_run}";

@@ -16,6 +16,8 @@ internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings
         var known = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
+            // Finish the scan before emitting: a slow consumer must not see ids that were created after it received the first one.
+            var added = new List<string>();
             ReadOnlyMemory<byte> cursor = default;
             do
             {
@@ -26,13 +28,14 @@ internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings
                     if (!row.Key.Span.StartsWith(prefix)) continue;
                     var key = row.Key.Span[prefix.Length..];
                     var id = Encoding.UTF8.GetString(key[..key.LastIndexOf((byte)'/')]);
-                    if (known.Add(id)) yield return id;
+                    if (known.Add(id)) added.Add(id);
                 }
 
                 cursor = page.Cursor;
             }
             while (!cursor.IsEmpty);
 
+            foreach (var id in added) yield return id;
             if (refresh is not { } interval) yield break;
             await requests.WaitAsync(interval, cancellationToken).ConfigureAwait(false);
         }
