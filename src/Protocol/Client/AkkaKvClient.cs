@@ -37,9 +37,7 @@ public sealed partial class AkkaKvClient : IAkkaKvClient
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsInFlight, 1, nameof(options));
         ArgumentOutOfRangeException.ThrowIfNegative(options.RequestsWaiting, nameof(options));
         _options = options.ToOptions(contacts);
-        var serializer = new ProtocolSerializer((ExtendedActorSystem)system);
-        system.Serialization.AddSerializer("akkakv-protocol", serializer);
-        system.Serialization.AddSerializationMap(typeof(IProtocolMessage), serializer);
+        ProtocolSerializer.AddTo(system);
         _dialer = new AkkaDialer(system, options.Tls);
         _loop = new ClientLoop(contacts, options.ToSettings(), _dialer);
         _requests = new RequestSender(_loop);

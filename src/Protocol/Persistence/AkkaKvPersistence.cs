@@ -30,11 +30,7 @@ public sealed class AkkaKvPersistence : IExtension
     {
         _system = system;
         Types = NamedTypes.From(system.Settings.Config);
-        // The actor system of a node has the serializer in its configuration already.
-        if (system.Settings.Config.HasPath($"akka.actor.serializers.{NamedTypeSerializer.Alias}")) return;
-        var serializer = new NamedTypeSerializer(system, Types);
-        system.Serialization.AddSerializer(NamedTypeSerializer.Alias, serializer);
-        foreach (var type in Types.All) system.Serialization.AddSerializationMap(type.Type, serializer);
+        system.Settings.InjectTopLevelFallback(Types.Bindings());
     }
 
     /// <summary>The application's types that are stored by name.</summary>

@@ -18,21 +18,15 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     public const string Alias = "akkakv-types";
 
     private readonly NamedTypes _types;
-    private readonly JsonSerializerOptions _options;
-    private readonly ConcurrentDictionary<Type, bool> _proven = [];
+    private readonly LosslessJson _json;
+    private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
-    /// <summary>Called by Akka in a node, whose configuration lists this serializer.</summary>
+    /// <summary>Called by Akka.</summary>
     public NamedTypeSerializer(ExtendedActorSystem system)
-        : this(system, NamedTypes.From(system.Settings.Config))
-    {
-    }
-
-    /// <summary>A serializer for the given types.</summary>
-    public NamedTypeSerializer(ExtendedActorSystem system, NamedTypes types)
         : base(system)
     {
-        _types = types;
-        _options = new JsonSerializerOptions { IncludeFields = true, Converters = { new ActorRefConverter(system) } };
+        _types = NamedTypes.From(system.Settings.Config);
+        _json = new LosslessJson(new JsonSerializerOptions { Converters = { new ActorRefConverter(system) } });
     }
 
     /// <summary>The id is in every stored row and message, so it must never be given to another serializer.</summary>
@@ -44,9 +38,24 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj)
     {
-        var type = EntryOf(obj).Type;
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(obj, type, _options);
-        if (!_proven.ContainsKey(obj.GetType())) Prove(obj, type, bytes);
+        var entry = EntryOf(obj);
+        byte[] bytes;
+        try
+        {
+            bytes = JsonSerializer.SerializeToUtf8Bytes(obj, entry.Type, _json.WriteOptions);
+        }
+        catch (NotSupportedException e)
+        {
+            throw new SerializationException(e.Message, e);
+        }
+
+        if (!_readableTypes.ContainsKey(obj.GetType()))
+        {
+            // A type that cannot be deserialized must fail now, not during a recovery.
+            FromBinary(bytes, entry.Name);
+            _readableTypes[obj.GetType()] = true;
+        }
+
         return bytes;
     }
 
@@ -57,7 +66,8 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
             throw new SerializationException($"'{manifest}' is not a name in {NamedTypes.Path}. Add it there, with its type.");
         try
         {
-            return JsonSerializer.Deserialize(bytes, entry.Type, _options) ?? throw new SerializationException($"'{manifest}' has no content.");
+            return JsonSerializer.Deserialize(bytes, entry.Type, _json.ReadOptions)
+                ?? throw new SerializationException($"'{manifest}' has no content.");
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
@@ -66,23 +76,6 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     }
 
     private NamedType EntryOf(object o) => _types.Of(o.GetType()) ?? throw new SerializationException(NamedTypes.AdviceFor(o.GetType()));
-
-    /// <summary>
-    /// Checks that JSON can restore an object completely. A type for which it cannot fails before its first object is stored, and not when the object
-    /// is needed.
-    /// </summary>
-    private void Prove(object obj, Type type, byte[] bytes)
-    {
-        var again = JsonSerializer.SerializeToUtf8Bytes(FromBinary(bytes, EntryOf(obj).Name), type, _options);
-        // A type whose JSON differs each time, for example because it contains the present time, cannot be checked this way.
-        if (!again.AsSpan().SequenceEqual(bytes) && JsonSerializer.SerializeToUtf8Bytes(obj, type, _options).AsSpan().SequenceEqual(bytes))
-        {
-            throw new SerializationException(
-                $"{obj.GetType()} loses some of its content as JSON. Each public property needs a setter, or a parameter of the constructor.");
-        }
-
-        _proven[obj.GetType()] = true;
-    }
 
     private sealed class ActorRefConverter(ExtendedActorSystem system) : JsonConverter<IActorRef>
     {

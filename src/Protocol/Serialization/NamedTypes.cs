@@ -28,9 +28,6 @@ internal sealed class NamedTypes
         _byName = all.ToImmutableDictionary(one => one.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>All types in the list.</summary>
-    public IEnumerable<NamedType> All => _byType.Values;
-
     /// <summary>Reads the list from the configuration.</summary>
     /// <exception cref="ConfigurationException">A type does not exist or is listed twice; the message names it.</exception>
     public static NamedTypes From(Config system)
@@ -46,8 +43,8 @@ internal sealed class NamedTypes
             : new NamedTypes(all);
     }
 
-    /// <summary>The serialization bindings of all types, as configuration for a new actor system.</summary>
-    public string Bindings() => $"akka.actor.serialization-bindings {{\n{string.Join('\n', All.Select(one => $"\"{NameOf(one.Type)}\" = {NamedTypeSerializer.Alias}"))}\n}}";
+    /// <summary>The configuration that binds all listed types to <see cref="NamedTypeSerializer"/>.</summary>
+    public Config Bindings() => SerializerRegistration.ConfigFor<NamedTypeSerializer>(NamedTypeSerializer.Alias, _byType.Keys);
 
     /// <summary>The type with a name; null if there is none.</summary>
     public NamedType? Of(string name) => _byName.GetValueOrDefault(name);
@@ -62,9 +59,8 @@ internal sealed class NamedTypes
 
     /// <summary>An error message that says which setting gives a type a name.</summary>
     public static string AdviceFor(Type type) =>
-        $"{type} has no name here. Give it one in the settings of every node: {Path} {{ {NameFor(type)} = \"{NameOf(type)}\" }}";
-
-    private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
+        $"{type} has no name here. Give it one in the settings of every node: "
+        + $"{Path} {{ {NameFor(type)} = \"{SerializerRegistration.TypeName(type)}\" }}";
 
     private static string NameFor(Type type) => string.Concat(type.Name.TakeWhile(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
@@ -74,6 +70,6 @@ internal sealed class NamedTypes
         var tag = value.IsObject() ? value.GetObject().GetKey("tag")?.GetString() : null;
         return Type.GetType(typeName ?? "") is { } type
             ? new NamedType(UnicodeText.Checked(name), type, tag)
-            : throw new ConfigurationException($"{Path}.{name} names '{typeName}', which is no type here. Write \"Namespace.Type, Assembly\".");
+            : throw new ConfigurationException($"{Path}.{name} names '{typeName}', but that type was not found. Write \"Namespace.Type, Assembly\".");
     }
 }

@@ -45,6 +45,10 @@ public sealed class ProtocolSerializer : SerializerWithStringManifest
         }
     }
 
+    /// <summary>Adds the serializer to a running actor system.</summary>
+    internal static void AddTo(ActorSystem system) =>
+        SerializerRegistration.Add<ProtocolSerializer>(system, "akkakv-protocol", typeof(IProtocolMessage));
+
     private static IProtocolMessage Message(object o) =>
         o as IProtocolMessage ?? throw new SerializationException($"{o.GetType()} is not a message of the AkkaKv protocol.");
 }

@@ -23,8 +23,8 @@ public sealed class NamedTypeTests : IDisposable
 
     public NamedTypeTests()
     {
-        var types = AkkaKvPersistence.Of(_system).Types;
-        _serializer = new NamedTypeSerializer((ExtendedActorSystem)_system, types);
+        AkkaKvPersistence.Of(_system);
+        _serializer = new NamedTypeSerializer((ExtendedActorSystem)_system);
     }
 
     public void Dispose() => _system.Dispose();
@@ -53,6 +53,8 @@ public sealed class NamedTypeTests : IDisposable
     [Fact]
     public void Type_that_would_not_come_back_whole_should_be_refused_before_it_is_stored()
     {
+        // A first object with default values must not exempt later ones from the check.
+        Assert.NotEmpty(_serializer.ToBinary(Lossy.With(0)));
         Assert.Contains("loses", Assert.Throws<SerializationException>(() => _serializer.ToBinary(Lossy.With(3))).Message, StringComparison.Ordinal);
         Assert.NotEmpty(_serializer.ToBinary(new Timed()));
     }
@@ -66,7 +68,7 @@ public sealed class NamedTypeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a = \"Shop.Nothing, Shop\"", "a names 'Shop.Nothing, Shop', which is no type here")]
+    [InlineData("a = \"Shop.Nothing, Shop\"", "a names 'Shop.Nothing, Shop', but that type was not found")]
     [InlineData("a = \"System.Version\", b = \"System.Version\"", "System.Version 2 names")]
     public void Configuration_that_cannot_be_meant_should_be_refused(string types, string why) => Assert.Contains(
         why, Assert.Throws<ConfigurationException>(() => NamedTypes.From(ConfigurationFactory.ParseString($"{NamedTypes.Path} {{ {types} }}"))).Message,
@@ -83,9 +85,11 @@ public sealed class NamedTypeTests : IDisposable
 
     public sealed class Lossy
     {
-        public int Amount { get; private set; }
+        private int _amount;
 
-        public static Lossy With(int amount) => new() { Amount = amount };
+        public int Amount => _amount;
+
+        public static Lossy With(int amount) => new() { _amount = amount };
     }
 
     /// <summary>Prints another number each time; nothing is lost with it.</summary>

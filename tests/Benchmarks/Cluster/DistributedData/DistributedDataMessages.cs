@@ -71,12 +71,8 @@ internal sealed class DataMessageSerializer(ExtendedActorSystem system) : Serial
     }
 
     /// <summary>Makes an actor system use it.</summary>
-    public static void AddTo(ActorSystem system)
-    {
-        var serializer = new DataMessageSerializer((ExtendedActorSystem)system);
-        system.Serialization.AddSerializer("benchmark-data", serializer);
-        system.Serialization.AddSerializationMap(typeof(DataMessage), serializer);
-    }
+    public static void AddTo(ActorSystem system) =>
+        Protocol.SerializerRegistration.Add<DataMessageSerializer>(system, "benchmark-data", typeof(DataMessage));
 
     private static byte[] Bytes(long number, byte copies, string text, byte[] value)
     {

@@ -50,9 +50,7 @@ internal sealed class RawLanesTarget : OfferTarget
                       }
                     }
                     """));
-                var serializer = new ProtocolSerializer((ExtendedActorSystem)system);
-                system.Serialization.AddSerializer("akkakv-protocol", serializer);
-                system.Serialization.AddSerializationMap(typeof(IProtocolMessage), serializer);
+                ProtocolSerializer.AddTo(system);
                 var intake = new RawLanesActor.Intake();
                 target._systems.Add((system, system.ActorOf(RawLanesActor.Props(servers.Contacts, rows, intake, deadline)), intake));
                 await intake.Connected.WaitAsync(ConnectLimit);
