@@ -61,8 +61,9 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Acks} of {Required} replicas{Level.In(DataCenter)} answered in time. A write may have taken effect: send it again with the same write id, marked as a retry.");
+    public override string Message =>
+        (Required == 0 ? "The outcome of the request is unknown." : Text($"{Acks} of {Required} replicas{Level.In(DataCenter)} answered in time."))
+        + " A write may have taken effect: send it again with the same write id, marked as a retry.";
 }
 
 /// <summary>The node has reached its limit of requests. Nothing was written.</summary>

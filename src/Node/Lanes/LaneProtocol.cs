@@ -47,6 +47,7 @@ internal sealed class LaneProtocol
     private readonly Func<Ring?> _ring;
     private readonly LaneInbox _inbox = new();
     private readonly Queue<HeldRequest> _held = new();
+    private readonly FrameDelay _delay = new();
     private bool _isSendingSoon;
 
     /// <summary>A lane without a session.</summary>
@@ -84,7 +85,8 @@ internal sealed class LaneProtocol
     {
         var ack = _inbox.Accept(frame, out var messages);
         if (frame.RingEpoch > RingEpoch) _port.IsBehind(frame.RingEpoch);
-        foreach (var item in messages) Take(item, frame.RingEpoch);
+        var delay = _delay.Observe(frame.PhysicalMilliseconds, Now);
+        foreach (var item in messages) Take(item, frame.RingEpoch, delay);
         return frame.NeedsAck ? ack : null;
     }
 
@@ -140,7 +142,7 @@ internal sealed class LaneProtocol
         while (_held.TryPeek(out var held) && held.Deadline <= Now) _held.Dequeue();
     }
 
-    private void Take(LaneItem item, long ringEpoch)
+    private void Take(LaneItem item, long ringEpoch, long delayMilliseconds)
     {
         IProtocolMessage message;
         try
@@ -154,6 +156,8 @@ internal sealed class LaneProtocol
         }
 
         var deadline = item.Remaining == TimeSpan.Zero ? long.MaxValue : Now + (long)item.Remaining.TotalMilliseconds;
+        // A strong write that timed out in transit must not overwrite what its client has written since.
+        if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true) deadline -= delayMilliseconds;
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);

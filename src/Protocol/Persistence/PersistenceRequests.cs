@@ -16,6 +16,8 @@ internal sealed class PersistenceRequests(
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(640);
 
+    private readonly WriterPool _writers = new(writeIds);
+
     /// <summary>True if reads ask as many owners as must have a write. What such a read finds at all of them is as good as written.</summary>
     public bool ReadsWhereItWrites => settings.Read == settings.Write;
 
@@ -85,14 +87,13 @@ internal sealed class PersistenceRequests(
             IsStrict = true,
             Context = context,
             Condition = context.IsEmpty ? new WriteCondition(WriteConditionKind.DoesNotExist) : default,
-            WriteId = writeIds.Next(),
         };
         return await WriteAsync(put, operation).ConfigureAwait(false) is not PreconditionFailed;
     }
 
     /// <summary>Deletes exactly the versions of a context. Throws <see cref="AkkaKvException"/> if that fails.</summary>
     public Task DeleteAsync(byte[] key, ReadOnlyMemory<byte> context, PersistenceOperation operation) =>
-        WriteAsync(new Delete(key) { W = settings.Write, IsStrict = true, Context = context, WriteId = writeIds.Next() }, operation);
+        WriteAsync(new Delete(key) { W = settings.Write, IsStrict = true, Context = context }, operation);
 
     /// <summary>Waits for a task, but no longer than the operation may take: then throws <see cref="TimeoutException"/>.</summary>
     public Task<T> WithinAsync<T>(Task<T> task, PersistenceOperation operation) => task.WaitAsync(Left(operation), time, operation.Cancelled);
@@ -112,11 +113,22 @@ internal sealed class PersistenceRequests(
 
     private async Task<ClientReply> WriteAsync(WriteRequest write, PersistenceOperation operation)
     {
-        var reply = await RetryAsync(
-            (turn, timeout) => store.SendAsync(
-                write with { Timeout = timeout, WriteId = turn == 0 ? write.WriteId : write.WriteId!.Value.AsRetry() }, operation.Cancelled),
-            operation).ConfigureAwait(false);
+        var key = Token.Of(write.Key.Span);
+        var id = _writers.Take(key);
+        var reply = await RetryAsync(SendAsync, operation).ConfigureAwait(false);
+        _writers.Complete(key, id, reply);
         return reply is RequestFailure failure and not PreconditionFailed ? throw new AkkaKvException(failure) : reply;
+
+        async Task<ClientReply> SendAsync(int turn, TimeSpan timeout)
+        {
+            while (true)
+            {
+                var attempt = write with { Timeout = timeout, WriteId = turn == 0 ? id : id.AsRetry() };
+                var result = await store.SendAsync(attempt, operation.Cancelled).ConfigureAwait(false);
+                if (result is not StaleWrite stale || turn > 0 || IsOver(operation)) return result;
+                id = _writers.Restamp(id, stale);
+            }
+        }
     }
 
     private Get Read(byte[] key, TimeSpan? timeout) => new(key) { R = settings.Read, IsStrict = true, Timeout = timeout };

@@ -28,7 +28,8 @@ internal sealed class LogWriter
         _left = lives;
         _time = new SimTime(simulation.Events);
         var requests = new PersistenceRequests(
-            new SimStore(simulation), settings, new WriteIdSource(simulation.Chance.Guid()), _time, () => simulation.Chance.Between(0, 1000) / 1000.0);
+            new SimStore(simulation), settings, new WriteIdSource(simulation.Chance.Guid()) { Time = _time }, _time,
+            () => simulation.Chance.Between(0, 1000) / 1000.0);
         _log = new EventLog(requests, settings, simulation.Chance.Guid);
         Done = LiveAsync();
     }

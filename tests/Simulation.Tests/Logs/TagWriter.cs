@@ -44,7 +44,8 @@ internal sealed class TagWriter
         {
             var store = new MortalStore(new SimStore(_simulation), _simulation.Chance.Between(5, 120));
             var requests = new PersistenceRequests(
-                store, _settings, new WriteIdSource(_simulation.Chance.Guid()), _time, () => _simulation.Chance.Between(0, 1000) / 1000.0);
+                store, _settings, new WriteIdSource(_simulation.Chance.Guid()) { Time = _time }, _time,
+                () => _simulation.Chance.Between(0, 1000) / 1000.0);
             var log = new EventLog(requests, _settings, _simulation.Chance.Guid);
             var actors = Task.WhenAll(_ids.Select(id => ActAsync(log, id, () => !store.Death.IsCompleted)));
             if (await Task.WhenAny(actors, store.Death).ConfigureAwait(false) == actors) await actors.ConfigureAwait(false);

@@ -1,0 +1,34 @@
+namespace AkkaKv.Node;
+
+/// <summary>Estimates how much longer than usual a peer's frame was in transit, for example in the socket buffer of a paused process.</summary>
+/// <remarks>
+/// The clocks need not agree: only changes of their offset count. A delay that persists becomes the new baseline, because it cannot be told
+/// from a clock that was set back.
+/// </remarks>
+internal sealed class FrameDelay
+{
+    private const long JitterMilliseconds = 20;
+    private const long PersistentMilliseconds = 2_000;
+
+    /// <summary>The most that one gap between frames adds to <see cref="_delayedFor"/>, so that a pause alone does not move the baseline.</summary>
+    private const long GapLimitMilliseconds = 250;
+
+    private long? _baseline;
+    private long _lastReceivedAt;
+    private long _delayedFor;
+
+    /// <summary>Records a frame, and returns its extra delay in milliseconds.</summary>
+    /// <param name="sentAt">The peer's wall clock in the frame, in milliseconds; 0 if the frame has none.</param>
+    /// <param name="now">Monotonic milliseconds.</param>
+    public long Observe(long sentAt, long now)
+    {
+        if (sentAt <= 0) return 0;
+        var offset = now - sentAt;
+        var delay = offset - (_baseline ?? offset);
+        _delayedFor += Math.Min(now - _lastReceivedAt, GapLimitMilliseconds);
+        _lastReceivedAt = now;
+        if (delay > JitterMilliseconds && _delayedFor < PersistentMilliseconds) return delay;
+        (_baseline, _delayedFor) = (offset, 0);
+        return 0;
+    }
+}
