@@ -21,7 +21,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
         ArgumentNullException.ThrowIfNull(request);
         lock (_gate)
         {
-            if (_isClosed) return new NotReady("the client was closed");
+            if (_isClosed) return NotReady.ClientDisposed;
             if (request is MultiRequest several) return several.Fault() ?? (ClientReply)new MultiReply([.. several.Requests.Select(AnswerOne)]);
             return AnswerOne(request);
         }

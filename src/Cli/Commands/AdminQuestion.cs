@@ -47,7 +47,7 @@ internal static class AdminQuestion
     public static CliException Refusal(KvAnswer answer)
     {
         var (error, message) = answer.Error;
-        return answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+        return answer.IsNodeError && answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             ? new CliException(ExitCode.Failed, message, $"Give the token with --token or {Access.TokenVariable}.", error)
             : answer.ToException();
     }

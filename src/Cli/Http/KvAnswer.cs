@@ -33,6 +33,9 @@ internal sealed class KvAnswer
     /// <summary>True if an earlier attempt of this request got no answer, but may have been executed.</summary>
     public bool IsRetried { get; init; }
 
+    /// <summary>True for an error that a node has sent, rather than a proxy or another server.</summary>
+    public bool IsNodeError => ReadError() is not null;
+
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
     /// <summary>True if another server, or the same one later, may execute the request.</summary>
@@ -82,13 +85,15 @@ internal sealed class KvAnswer
         var exitCode = (Status, error.Error) switch
         {
             _ when IsWorthRetrying => ExitCode.Unavailable,
-            _ when ReadError() is null => ExitCode.Failed,
+            _ when !IsNodeError => ExitCode.Failed,
             (_, "UnknownPath") => ExitCode.Failed,
             (HttpStatusCode.NotFound, _) => ExitCode.NotFound,
             (HttpStatusCode.PreconditionFailed, _) or (HttpStatusCode.Conflict, "VersionMismatch") => ExitCode.ConditionFailed,
             (HttpStatusCode.BadRequest, _) or (_, "ValueTooLarge") => ExitCode.Usage,
             _ => ExitCode.Failed,
         };
+        if (error.Error == "UnknownPath")
+            return new CliException(exitCode, error.Message, "Check the path in --server, and the version of the node.", error.Error);
         var nextStep = exitCode == ExitCode.ConditionFailed && IsRetried
             ? "An earlier attempt of this command got no answer, and may have written the value already: read the key first."
             : null;

@@ -181,6 +181,7 @@ internal sealed class ClientDispatcher
             reply = new NotReady(e.Message);
         }
 
+        (link as HttpLink)?.AdaptWindow(reply);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_underWay.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
     }

@@ -12,6 +12,8 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     /// <summary>During an outage, the longest time that a request waits for a probe to find that the cluster is back.</summary>
     private const int RecheckMilliseconds = 400;
 
+    private const int SmallestWindow = 128;
+    private const int LargestWindow = 1024;
     private const int FailureThreshold = 3;
     private const int ShortestProbeIntervalMilliseconds = 50;
     private const int LongestProbeIntervalMilliseconds = 2000;
@@ -21,6 +23,9 @@ internal sealed class HttpLink(string address) : NodeLink(address)
 
     /// <summary>Starts well below the default body limit of nginx. A larger request travels alone.</summary>
     private int _batchLimitBytes = 256 * 1024;
+
+    /// <summary>The limit of requests in flight. A lane gets this backpressure from its acknowledgements; HTTP has none.</summary>
+    private double _window = 2 * SmallestWindow;
     private int _batchBytes;
     private int _batchesInFlight;
     private int _failures;
@@ -41,7 +46,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     {
         var bytes = BatchFormat.HeaderBytes + body.Length;
         if (_batch.Count == BatchFormat.MaximumItems || _batchBytes + bytes > _batchLimitBytes) Seal();
-        if (!_isOpen || _batchesInFlight + _sealed.Count >= MaximumBatches) return false;
+        if (!_isOpen || RequestsInFlight >= _window || _batchesInFlight + _sealed.Count >= MaximumBatches) return false;
         var remaining = Math.Clamp(deadline - now, 1, RequestLimits.MaximumTimeout.TotalMilliseconds);
         _batch.Add(new LaneItem(number, kind, TimeSpan.FromMilliseconds(remaining), body));
         _batchBytes += bytes;
@@ -57,6 +62,10 @@ internal sealed class HttpLink(string address) : NodeLink(address)
             port.Post(this, batch);
         }
     }
+
+    /// <summary>Halves the window when the node is overloaded, and grows it slowly otherwise.</summary>
+    public void AdaptWindow(ClientReply reply) =>
+        _window = Math.Clamp(reply is Overloaded ? _window / 2 : _window + (16 / _window), SmallestWindow, LargestWindow);
 
     public void EndBatch(IReadOnlyList<LaneItem> batch, BatchResult result)
     {

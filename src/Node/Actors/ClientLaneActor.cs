@@ -328,11 +328,16 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        // If there is no room, the answer is dropped. The client's own deadline ends the request.
+        // A response that can be neither queued nor refused is dropped. The client's own deadline ends the request.
         if (!isFull && _outbox.TryEnqueue(number, kind, reply, long.MaxValue))
         {
             CountUnread();
             SchedulePump();
+        }
+        else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage)
+        {
+            // A burst of large reads has filled the queue. The client retries a refusal much sooner than a missing response.
+            SendAnswer(number, MessageKind.Failure, Refusal);
         }
         else if (Now - _lastWarning > WarningMilliseconds)
         {

@@ -75,6 +75,11 @@ public sealed class TlsClusterTests : IAsyncLifetime
         });
         Assert.Equal("john", await light.GetAsync<string>("name"));
 
+        // HTTPS is enough for a client that has no certificate for the lanes.
+        await using var anonymous = AkkaKvCluster.Connect(
+            new AkkaKvOptions { Endpoints = light.Options.Endpoints, Timeout = Eventually.Limit, Tls = handler.SslOptions });
+        Assert.Equal("john", await anonymous.GetAsync<string>("name"));
+
         // Over HTTP/2 the name that a page has travels as :authority.
         using var rebound = new HttpRequestMessage(HttpMethod.Get, new Uri(_cluster[1].Running.HttpAddress, "/kv/name"))
         {

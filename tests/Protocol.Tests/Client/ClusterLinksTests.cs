@@ -107,6 +107,17 @@ public sealed class ClusterLinksTests
     }
 
     [Fact]
+    public void Burst_should_wait_in_the_client_and_slow_down_on_overload()
+    {
+        Connect();
+        for (var count = 0; count < 2000; count++) _ = _nodes.Put(0, 2);
+        for (var count = 0; count < HttpLink.MaximumBatches; count++) _nodes.AnswerBatch(Done);
+        Assert.InRange(_nodes.Batches.Sum(batch => batch.Items.Count), 256, 270);
+        for (var count = _nodes.Batches.Count; count > 0; count--) _nodes.AnswerBatch(new Overloaded(TimeSpan.Zero));
+        Assert.Equal(128, _nodes.Batches.Sum(batch => batch.Items.Count));
+    }
+
+    [Fact]
     public void Outage_shorter_than_the_timeout_should_fail_no_request()
     {
         _nodes.RefusesProbes = true;
