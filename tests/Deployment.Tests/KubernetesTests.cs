@@ -75,7 +75,8 @@ public sealed class KubernetesTests
         var open = rules.Where(rule => rule.FromProperty.Any(peer => peer.NamespaceSelector is not null && peer.PodSelector is null));
         Assert.Equal(["metrics"], open.SelectMany(rule => rule.Ports).Select(allowed => allowed.Port.Value));
         Assert.Equal(
-            ["akka lanes", "http lanes", "metrics"], rules.Select(rule => string.Join(' ', rule.Ports.Select(allowed => allowed.Port.Value))));
+            ["akka lanes", "http lanes", "metrics"],
+            rules.Select(rule => string.Join(' ', rule.Ports.Select(allowed => allowed.Port.Value))));
     }
 
     [Fact]

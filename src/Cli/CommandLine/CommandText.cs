@@ -30,7 +30,8 @@ internal sealed partial class CommandText
             .Select(parsed.GetResult)
             .OfType<OptionResult>()
             .Where(given => !given.Implicit)
-            .SelectMany(given => given.Tokens.Select(token => $" {given.IdentifierToken?.Value ?? given.Option.Name} {Quote(ArgumentSecrets.Mask(token.Value))}"))
+            .SelectMany(given => given.Tokens.Select(token =>
+                $" {given.IdentifierToken?.Value ?? given.Option.Name} {Quote(ArgumentSecrets.Mask(token.Value))}"))
             ?? []);
     }
 

@@ -54,5 +54,6 @@ internal static class ServerAddress
 
     /// <summary>.NET completes and converts numbers that are no whole IPv4 address.</summary>
     private static bool IsAsTyped(Uri server) =>
-        server.HostNameType != UriHostNameType.IPv4 || server.OriginalString.Split("://")[1].Split('@')[^1].Split(':', '/')[0] == server.Host;
+        server.HostNameType != UriHostNameType.IPv4
+            || server.OriginalString.Split("://")[1].Split('@')[^1].Split(':', '/')[0] == server.Host;
 }

@@ -26,7 +26,9 @@ public sealed class AkkaKvOptions
     /// <summary>True to leave out the health check that <c>AddAkkaKvClient</c> adds.</summary>
     public bool DisableHealthChecks { get; set => Set(out field, value); }
 
-    /// <summary>True to send every request to the <see cref="Endpoints"/>, and never connect to the addresses that nodes advertise.</summary>
+    /// <summary>
+    /// True to send every request to the <see cref="Endpoints"/>, and never connect to the addresses that nodes advertise.
+    /// </summary>
     public bool DisableDirectConnections { get; set => Set(out field, value); }
 
     /// <summary>How the client authenticates itself and the nodes; null for the system's rules, and no certificate of its own.</summary>

@@ -89,11 +89,13 @@ internal sealed class HttpTransport : IDisposable
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
                 .ConfigureAwait(false);
             if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
-            if (response.IsSuccessStatusCode) return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
+            if (response.IsSuccessStatusCode)
+                return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
             // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
             var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
-            var wasRejected = (int)response.StatusCode < 500 || (response.StatusCode == HttpStatusCode.ServiceUnavailable && error is not null);
+            var wasRejected = (int)response.StatusCode < 500
+                || (response.StatusCode == HttpStatusCode.ServiceUnavailable && error is not null);
             return new BatchResult.Failed(Describe(address, response, error), MayHaveExecuted: !wasRejected);
         }
         catch (Exception e) when (IsTransportError(e))

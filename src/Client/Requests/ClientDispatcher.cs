@@ -11,7 +11,8 @@ namespace AkkaKv.Protocol;
 /// <para>A refusal that says that nothing was done is retried with back-off until the deadline, on another node if there is one. Refusals for
 /// overload are retried only as often as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late answer to an earlier
 /// attempt is ignored.</para>
-/// <para>Only the loss of a link or an outage iterates over all requests. If regular work did, a client that falls behind would never catch up.</para>
+/// <para>Only the loss of a link or an outage iterates over all requests. If regular work did, a client that falls behind
+/// would never catch up.</para>
 /// <para>Single-threaded code without a network: time and randomness are passed in, so that tests control them. Bounds:
 /// <see cref="ClientSettings.RequestsInFlight"/> requests are sent at a time; the caller bounds how many wait.</para>
 /// </remarks>
@@ -220,7 +221,9 @@ internal sealed class ClientDispatcher
         _delayed.Enqueue(request, time);
     }
 
-    /// <summary>Takes back the requests of a closed link. Those that a lane had sent may have been executed; batches end by themselves.</summary>
+    /// <summary>
+    /// Takes back the requests of a closed link. Those that a lane had sent may have been executed; batches end by themselves.
+    /// </summary>
     private void Requeue(NodeLink link, IReadOnlyList<ulong> dropped)
     {
         if (link is LaneLink)

@@ -118,7 +118,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) => _ = Task.Run(async () =>
     {
-        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item))).ConfigureAwait(false);
+        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item)))
+            .ConfigureAwait(false);
         Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
     });
 

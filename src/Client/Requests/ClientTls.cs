@@ -6,7 +6,8 @@ namespace AkkaKv.Protocol;
 internal static class ClientTls
 {
     public static bool HasCertificate(SslClientAuthenticationOptions? tls) =>
-        tls is { ClientCertificates.Count: > 0 } or { ClientCertificateContext: not null } or { LocalCertificateSelectionCallback: not null };
+        tls is { ClientCertificates.Count: > 0 } or { ClientCertificateContext: not null }
+            or { LocalCertificateSelectionCallback: not null };
 
     /// <summary>The options for one host; each connection needs its own copy.</summary>
     public static SslClientAuthenticationOptions Copy(SslClientAuthenticationOptions? tls, string? host) =>

@@ -39,7 +39,8 @@ internal sealed class ClusterLinks
     /// <param name="random">Draws session numbers.</param>
     /// <param name="closed">Called when a link has closed, with the numbers of the requests that it has dropped unsent.</param>
     public ClusterLinks(
-        IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random, Action<NodeLink, IReadOnlyList<ulong>> closed)
+        IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random,
+        Action<NodeLink, IReadOnlyList<ulong>> closed)
     {
         (_settings, _port, _random, _closed) = (settings, port, random, closed);
         var byIsUrl = contacts.ToLookup(NodeLink.IsUrl);
@@ -284,7 +285,8 @@ internal sealed class ClusterLinks
     private void Connect(LaneLink lane, long now)
     {
         lane.BeginConnect((ulong)_random.NextInt64(1, long.MaxValue), now);
-        _port.Hello(lane.Address, new LaneHello(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] });
+        _port.Hello(
+            lane.Address, new LaneHello(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] });
     }
 
     private void Close(LaneLink lane, long now)

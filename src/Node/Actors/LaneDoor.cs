@@ -67,7 +67,9 @@ internal sealed class LaneDoor : IDisposable
         _listener.Dispose();
     }
 
-    /// <summary>The same port in the dynamic range after every restart, so that the addresses that clients have learned stay valid.</summary>
+    /// <summary>
+    /// The same port in the dynamic range after every restart, so that the addresses that clients have learned stay valid.
+    /// </summary>
     private static int PreferredPort(ReplicaId self) => 49_152 + (int)(self.Value % 11_000);
 
     private static Socket Listen(IPAddress address, int port)

@@ -27,7 +27,8 @@ internal static class AdminGate
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
         {
             if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route || !IsGuarded(route.RoutePattern.RawText)) return;
-            route.RequestDelegate = http => WhyNot(http) is { } failure ? RefuseAsync(http, failure) : NodeAffinity.HandleAsync(http, inner);
+            route.RequestDelegate = http =>
+                WhyNot(http) is { } failure ? RefuseAsync(http, failure) : NodeAffinity.HandleAsync(http, inner);
         });
         return group;
     }
@@ -67,8 +68,8 @@ internal static class AdminGate
             ? (StatusCodes.Status401Unauthorized,
                 $"This takes the {(hasAdmin ? "admin" : "viewer")} token: send 'Authorization: Bearer ...' (akkakv: AKKAKV_ADMIN_TOKEN).")
             : (StatusCodes.Status403Forbidden,
-                "This node has no admin token, so it accepts this request only from its own machine, and not through a proxy or over HTTP/1.0. "
-                + "For remote access, set akkakv.http.admin-token on the nodes.");
+                "This node has no admin token, so it accepts this request only from its own machine, and not through a proxy "
+                + "or over HTTP/1.0. For remote access, set akkakv.http.admin-token on the nodes.");
     }
 
     private static bool IsOnThisMachine(HttpContext http) =>

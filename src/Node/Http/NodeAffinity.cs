@@ -1,6 +1,8 @@
 namespace AkkaKv.Node;
 
-/// <summary>Lets a caller behind a load balancer insist on one node, as it must for staged ring changes, which each node keeps locally.</summary>
+/// <summary>
+/// Lets a caller behind a load balancer insist on one node, as it must for staged ring changes, which each node keeps locally.
+/// </summary>
 /// <remarks>
 /// The request names a node, or <c>*</c> for the member whose name sorts first. Any other node rejects it and closes the connection, so
 /// that the caller's next attempt is balanced again.

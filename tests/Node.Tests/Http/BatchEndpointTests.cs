@@ -16,9 +16,11 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     [InlineData(12, 1024 * 1024)]
     public async Task Client_should_work_over_http_alone(int count, int valueBytes)
     {
-        await using var cluster = await TestCluster.StartAsync(1, "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }");
+        await using var cluster = await TestCluster.StartAsync(
+            1, "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }");
+        var address = cluster.Http.Address.Authority;
         await using var kv = AkkaKvCluster.Connect(
-            new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit, DisableDirectConnections = true });
+            new AkkaKvOptions { Endpoints = [address], Timeout = Eventually.Limit, DisableDirectConnections = true });
         var values = Enumerable.Range(0, count).ToDictionary(number => $"k{number}", number => $"{number}".PadRight(valueBytes));
         await kv.PutManyAsync(values);
         var read = await Task.WhenAll(values.Keys.Take(200).Select(key => kv.GetAsync<string>(key)));
@@ -29,7 +31,8 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     [Fact]
     public async Task Only_client_requests_should_be_executed()
     {
-        IProtocolMessage[] messages = [new LaneHello(Guid.Empty, new ReplicaId(1), "n9", 1, 1, 1), new LaneAck(1, 1), new Get("batch/none")];
+        IProtocolMessage[] messages =
+            [new LaneHello(Guid.Empty, new ReplicaId(1), "n9", 1, 1, 1), new LaneAck(1, 1), new Get("batch/none")];
         var (status, body) = await PostAsync(Encode(messages));
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Equal(
@@ -42,7 +45,8 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     {
         foreach (var kinds in Enum.GetValues<MessageKind>().Chunk(BatchFormat.MaximumItems))
         {
-            var (_, body) = await PostAsync(BatchFormat.Encode([.. kinds.Select(kind => new LaneItem((ulong)kind, kind, default, default))]));
+            var (_, body) = await PostAsync(
+                BatchFormat.Encode([.. kinds.Select(kind => new LaneItem((ulong)kind, kind, default, default))]));
             var replies = BatchFormat.Decode(body);
             Assert.Equal(kinds.Length, replies.Count);
             Assert.All(
@@ -64,7 +68,8 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     }
 
     private static ReadOnlyMemory<byte> Encode(IEnumerable<IProtocolMessage> messages) => BatchFormat.Encode(
-        [.. messages.Select((message, at) => new LaneItem((ulong)at, ProtocolCodec.KindOf(message), Eventually.Limit, ProtocolCodec.Encode(message)))]);
+        [.. messages.Select((message, at) =>
+            new LaneItem((ulong)at, ProtocolCodec.KindOf(message), Eventually.Limit, ProtocolCodec.Encode(message)))]);
 
     private async Task<(HttpStatusCode Status, byte[] Body)> PostAsync(
         ReadOnlyMemory<byte> body, string contentType = BatchFormat.ContentType, string? origin = null)

@@ -145,7 +145,8 @@ public sealed class ClusterLinksTests
     public void Health_check_should_not_wait_for_a_restart()
     {
         _nodes.RefusesProbes = true;
-        var check = new UnderWay<ClientReply>(MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false) { FailsFast = true };
+        var check = new UnderWay<ClientReply>(
+            MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false) { FailsFast = true };
         _nodes.Dispatcher.Take(check);
         _nodes.Advance(2 * Moment);
         Assert.IsType<NotReady>(FakeNodes.ReplyOf(check.Task));

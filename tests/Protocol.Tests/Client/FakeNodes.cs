@@ -137,7 +137,8 @@ internal sealed class FakeNodes : IClientPort
     public void AnswerBatch(ClientReply reply)
     {
         var (link, items) = Batches.Peek();
-        foreach (var item in items) Dispatcher.Received(link, item with { Kind = ProtocolCodec.KindOf(reply), Body = ProtocolCodec.Encode(reply) });
+        foreach (var item in items)
+            Dispatcher.Received(link, item with { Kind = ProtocolCodec.KindOf(reply), Body = ProtocolCodec.Encode(reply) });
         EndBatch(new BatchResult.Completed(ClusterId, Epoch));
     }
 
@@ -162,7 +163,8 @@ internal sealed class FakeNodes : IClientPort
             Time.Advance(TimeSpan.FromMilliseconds(20));
             foreach (var (session, _, _) in _lanes.Values) Dispatcher.Acknowledged(new LaneAck(session, 0));
             Do(Dispatcher.Tick);
-            while (RefusesProbes && Probes.TryDequeue(out var link)) Dispatcher.Links.ProbeFailed(link, "connection refused", Dispatcher.Now);
+            while (RefusesProbes && Probes.TryDequeue(out var link))
+                Dispatcher.Links.ProbeFailed(link, "connection refused", Dispatcher.Now);
         }
     }
 

@@ -21,7 +21,8 @@ public sealed class HttpEndpointTests
     [InlineData("http://ann:hunter#two@host")]
     [InlineData("host:8080,password=hunter")]
     public void Invalid_address_should_be_refused_without_showing_its_password(string address) =>
-        Assert.DoesNotContain("hunter", Assert.Throws<ArgumentException>(() => HttpEndpoint.Parse([address])).Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "hunter", Assert.Throws<ArgumentException>(() => HttpEndpoint.Parse([address])).Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task Disposed_client_should_say_so_and_not_suggest_a_retry()
