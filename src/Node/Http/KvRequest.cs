@@ -22,8 +22,6 @@ internal sealed class KvRequest
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
     private static readonly string[] ScanParameters = ["prefix", "values", "limit", "cursor", "timeout"];
 
-    private const long MaximumTtlSeconds = 36_500L * 24 * 60 * 60;
-
     private readonly HttpRequest _http;
     private readonly RequestTarget _target;
 
@@ -208,12 +206,7 @@ internal sealed class KvRequest
         : Consistency.TryParse(text, out var level) ? level
         : throw new BadHttpInput($"{name} is '{text}'; it must be {Consistency.Choices}.");
 
-    /// <summary>Reads <c>ttl</c>: seconds, with up to three decimals.</summary>
-    private TimeSpan? TimeToLive() => _target.TextOf("ttl") is not { } text ? null
-        : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-            && seconds >= 0.001m && seconds <= MaximumTtlSeconds && decimal.Round(seconds, 3) == seconds
-            ? TimeSpan.FromMilliseconds((long)(seconds * 1000))
-            : throw new BadHttpInput($"ttl is '{text}'; it must be seconds from 0.001 to {MaximumTtlSeconds}, with at most three decimals.");
+    private TimeSpan? TimeToLive() => TtlParameter.Parse(_target.TextOf("ttl"));
 
     private WriteId? WriteIdOf() => HeaderOf(WriteIdHeader) is not { } text ? null
         : WriteId.TryParse(text, out var id) ? id

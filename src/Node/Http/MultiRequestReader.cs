@@ -18,11 +18,11 @@ internal sealed class MultiRequestReader
     private const int BodyLimit = 2 * MultiRequest.MaximumBytes;
 
     private static readonly string[] GetParameters = ["r", "strict", "timeout"];
-    private static readonly string[] PutParameters = ["w", "timeout"];
+    private static readonly string[] PutParameters = ["w", "timeout", "ttl"];
     private static readonly string[] KeyNames = ["key", "key64", "context"];
-    private static readonly string[] ValueNames = ["value", "value64", "contentType"];
+    private static readonly string[] ValueNames = ["value", "value64", "contentType", "ttl"];
     private static readonly string[] WriteNames =
-        ["key", "key64", "context", "value", "value64", "delete", "contentType", "ifMatch", "ifNoneMatch", "version", "writeId"];
+        ["key", "key64", "context", "value", "value64", "delete", "contentType", "ifMatch", "ifNoneMatch", "version", "writeId", "ttl"];
 
     private readonly HttpRequest _http;
     private readonly RequestTarget _target;
@@ -47,11 +47,12 @@ internal sealed class MultiRequestReader
     public async Task<MultiPut> ReadPutAsync()
     {
         var w = Level("w", PutParameters);
-        var writes = await ReadAsync("writes", entry => Write(Checked(entry, WriteNames), w)).ConfigureAwait(false);
+        var defaultTtl = TtlParameter.Parse(_target.TextOf("ttl"));
+        var writes = await ReadAsync("writes", entry => Write(Checked(entry, WriteNames), w, defaultTtl)).ConfigureAwait(false);
         return new MultiPut(writes) { Timeout = Timeout() };
     }
 
-    private static WriteRequest Write(JsonElement entry, Consistency w)
+    private static WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
     {
         var key = BytesOf(entry, "key");
         var id = TextOf(entry, "writeId") is not { } text ? null
@@ -68,6 +69,7 @@ internal sealed class MultiRequestReader
             return new Put(key, BytesOf(entry, "value"))
             {
                 ContentType = TextOf(entry, "contentType") ?? "",
+                TimeToLive = entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : defaultTtl,
                 W = w,
                 WriteId = id,
                 Context = ContextOf(entry),
