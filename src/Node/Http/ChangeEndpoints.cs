@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
@@ -131,12 +132,23 @@ internal static class ChangeEndpoints
         }
 
         body.WriteEndArray();
+        WritePendingRules(body, ring.Document);
     })));
+
+    /// <summary>Lists the prefixes whose strong rule is committed but not yet in effect.</summary>
+    private static void WritePendingRules(Utf8JsonWriter body, RingDocument ring)
+    {
+        body.WriteStartArray("pendingRules");
+        foreach (var rule in ring.ConflictRules.Where(rule => ConflictPolicies.IsBecoming(rule.Policy)))
+            body.WriteStringValue(Encoding.UTF8.GetString(rule.Prefix.AsSpan()));
+        body.WriteEndArray();
+    }
 
     private static Task AnswerAsync(HttpContext http, RingDocument ring) => HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(body =>
     {
         body.WriteNumber("ringEpoch", ring.Epoch);
         body.WriteNumber("moves", ring.Partitions.Sum(partition => RingMoves.ArrivalsOf(partition).Count()));
+        WritePendingRules(body, ring);
     }));
 
     private static Task GuardAsync(HttpContext http, Func<NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, async () =>
