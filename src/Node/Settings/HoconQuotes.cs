@@ -18,8 +18,14 @@ internal sealed class HoconQuotes(HoconCursor text, SettingProblems problems, Ac
         if (text.Sees(Quotes))
         {
             text.Take(Quotes.Length);
-            if (text.TakeUntil(Quotes) is { } lines) return Utf8(lines);
-            problems.AddStructural($"The three quotes in line {opening.Line} are never closed", opening);
+            if (text.TakeUntil(Quotes) is { } lines)
+            {
+                // In a longer run of quotes, the last three close the string and the others belong to it.
+                var extra = text.RestOfLine.Length - text.RestOfLine.TrimStart('"').Length;
+                return Utf8(lines + text.Take(extra));
+            }
+
+            problems.AddStructural($"Unterminated triple-quoted string", opening);
             text.Take(int.MaxValue);
             return "";
         }
@@ -31,7 +37,7 @@ internal sealed class HoconQuotes(HoconCursor text, SettingProblems problems, Ac
         {
             if (text.IsAtLineEnd)
             {
-                fail("has a quote that is not closed in its line; a text of several lines stands between three quotes", opening);
+                fail("has an unterminated string; use triple quotes for multi-line strings", opening);
                 text.Return(from);
                 return text.Take(text.RestOfLine.IndexOfAny(',', ']', '}') is >= 0 and var end ? end : text.RestOfLine.Length).Trim();
             }
@@ -62,7 +68,7 @@ internal sealed class HoconQuotes(HoconCursor text, SettingProblems problems, Ac
                 text.Take(5);
                 break;
             default:
-                fail("has a single backslash in quotes; write it twice", start);
+                fail("has an invalid escape sequence; double the backslash", start);
                 read.Append('\\');
                 break;
         }

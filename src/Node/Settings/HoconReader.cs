@@ -52,7 +52,7 @@ internal sealed partial class HoconReader
         if (cursor.Next == '{') reader.ReadSection(root);
         while (!reader.ReadSettings(root))
         {
-            problems.AddStructural("The '}' closes nothing: an opening brace is missing before it, or it is one too many", cursor.Here);
+            problems.AddStructural("Unmatched '}'; remove it or add the missing opening brace", cursor.Here);
             cursor.Take();
         }
 
@@ -119,6 +119,13 @@ internal sealed partial class HoconReader
     private void ReadSetting(SettingTree section)
     {
         var start = _text.Here;
+        if (Include().IsMatch(_text.RestOfLine))
+        {
+            _problems.Add(null, "include is not supported; copy the included settings into this file", start);
+            _text.Take(_text.RestOfLine.IndexOfAny(',', '}') is >= 0 and var end ? end : _text.RestOfLine.Length);
+            return;
+        }
+
         var names = ReadNames();
         var behind = _text.At;
         // A brace may stand in the next line.
@@ -158,17 +165,27 @@ internal sealed partial class HoconReader
         {
             if (names.Count > 0) _text.Take();
             _text.TakeBlanks();
-            var name = new StringBuilder();
-            var isQuoted = _text.Next == '"';
-            while (_text.Next == '"') name.Append(_quotes.Read());
-            while (!_text.IsAtLineEnd && !_text.IsAtComment && _text.Next != '.' && !Reserved.Contains(_text.Next, StringComparison.Ordinal) && !_text.Sees("+="))
-                name.Append(_text.Take());
-            var read = isQuoted ? name.ToString().TrimEnd() : _quotes.Utf8(name.ToString().Trim());
-            if (read.Length == 0 && !isQuoted) return [];
-            names.Add(read);
+            if (ReadName() is not { } name) return [];
+            names.Add(name);
         }
         while (_text.Next == '.');
         return names;
+    }
+
+    // Reads one path element, which may mix quoted and unquoted parts. Returns null if there is none.
+    private string? ReadName()
+    {
+        var name = new StringBuilder();
+        var isQuoted = false;
+        while (!_text.IsAtLineEnd && !_text.IsAtComment && _text.Next != '.' && !_text.Sees("+="))
+        {
+            isQuoted |= _text.Next == '"';
+            if (_text.Next == '"') name.Append(_quotes.Read());
+            else if (Reserved.Contains(_text.Next, StringComparison.Ordinal)) break;
+            else name.Append(_text.Take());
+        }
+
+        return name.Length > 0 || isQuoted ? _quotes.Utf8(name.ToString().TrimEnd()) : null;
     }
 
     private SettingValue ReadAssigned(SettingOrigin start)
@@ -195,7 +212,7 @@ internal sealed partial class HoconReader
             if (parts is [.., (_, SettingTree)] && _text.Next is not ('{' or '$')) break;
             if (_text.Next is '=' or ':' && IsNextSetting(parts))
             {
-                Fail("has another setting behind it in the same line; put a comma or a line end between the two", start);
+                Fail("is followed by another setting on the same line; separate them with a comma or a newline", start);
                 parts.RemoveRange(parts.Count - 2, 2);
                 break;
             }
@@ -322,14 +339,14 @@ internal sealed partial class HoconReader
     private bool Enter(SettingOrigin opening)
     {
         if (++_nested <= MostNested) return true;
-        _problems.AddStructural($"Sections and lists lie more than {MostNested} deep", opening);
+        _problems.AddStructural($"Sections and lists are nested more than {MostNested} deep", opening);
         _text.Take(int.MaxValue);
         return false;
     }
 
     private void FailToClose(string bracket, SettingOrigin opening)
     {
-        var message = $"The '{bracket}' in line {opening.Line} is never closed: is the file whole?";
+        var message = $"The '{bracket}' in line {opening.Line} is never closed: is the file truncated?";
         if (bracket == "[") _problems.Add(Key, message, opening);
         // The sections around this one are not closed either.
         else if (!_problems.HasStructural) _problems.AddStructural(message, opening);
@@ -345,10 +362,9 @@ internal sealed partial class HoconReader
             null,
             names switch
             {
-                ["include"] => "Other files cannot be included; put their settings into this one",
-                [var number, ..] when number.All(char.IsAsciiDigit) => "This is no setting; if it belongs to a number, write that without commas",
+                [var number, ..] when number.All(char.IsAsciiDigit) => "Expected a setting; write numbers without thousands separators",
                 _ when hasControl => "This line has control characters, perhaps from coloured output; take them out",
-                _ => "This is no setting; a setting is written as key = value",
+                _ => "Expected a setting in the form key = value",
             },
             start);
     }
@@ -359,6 +375,10 @@ internal sealed partial class HoconReader
     /// <summary>The start of a setting: its name and what follows that.</summary>
     [GeneratedRegex("""^\s*("[^"]*"|[\w-]+)(\.("[^"]*"|[\w-]+))*\s*(\+?=|\{|:(\s|$))""")]
     private static partial Regex SettingStart();
+
+    /// <summary>The start of an include statement in any of its forms.</summary>
+    [GeneratedRegex("""^include\s*("|(file|url|classpath|required)\s*\()""")]
+    private static partial Regex Include();
 
     /// <summary>An IPv6 address in brackets, perhaps with a port, which would otherwise be a list.</summary>
     [GeneratedRegex(@"^\[[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[\w.-]+)?\](:\d+)?")]

@@ -27,8 +27,11 @@ internal sealed class SettingReferences
     private readonly IReadOnlyDictionary<string, string> _environment;
     private readonly SettingProblems _problems;
 
-    /// <summary>The settings whose values are being found, with the index of the value. References inside that value may only use earlier ones.</summary>
-    private readonly Dictionary<(int Source, string Key), int> _underWay = [];
+    /// <summary>The value being resolved for each setting. A self-reference inside that value sees only earlier values.</summary>
+    private readonly Dictionary<(int Source, string Key), SettingValue> _resolving = [];
+
+    /// <summary>The references being followed. A lookup must not pass through them again.</summary>
+    private readonly HashSet<SettingValue> _following = new(ReferenceEqualityComparer.Instance);
 
     private int _steps;
     private int _work;
@@ -71,7 +74,7 @@ internal sealed class SettingReferences
                 var resolved = new SettingTree(section.Origin);
                 foreach (var (name, values) in section.Fields)
                 {
-                    if (LatestOf(values, values.Count, source, path.Add(name)) is { } latest) resolved.Add(name, latest);
+                    if (LatestOf(values, source, path.Add(name)) is { } latest) resolved.Add(name, latest);
                 }
 
                 return resolved;
@@ -86,19 +89,20 @@ internal sealed class SettingReferences
         }
     }
 
-    // The value of a setting from its first values, as many as count.
-    private SettingValue? LatestOf(IReadOnlyList<SettingValue> values, int count, int source, ImmutableArray<string> path)
+    // Resolves a setting from the values assigned to it, oldest first.
+    private SettingValue? LatestOf(IEnumerable<SettingValue> values, int source, ImmutableArray<string> path) =>
+        Merge(values.Reverse().Select(value => ResolvePart(value, value, source, path)));
+
+    // Resolves an assigned value, or one part of it if it is a concatenation.
+    private SettingValue? ResolvePart(SettingValue assigned, SettingValue part, int source, ImmutableArray<string> path)
     {
-        if (values.Count == 1 && values[0] is SettingText) return count == 0 ? null : values[0];
+        if (part is SettingText) return part;
         var place = (source, SettingPath.KeyOf(path));
-        var outer = _underWay.TryGetValue(place, out var index) ? index : (int?)null;
-        var found = Merge(Enumerable.Range(1, count).Select(back =>
-        {
-            _underWay[place] = count - back;
-            return ValueOf(values[count - back], source, path);
-        }));
-        if (outer is { } again) _underWay[place] = again;
-        else _underWay.Remove(place);
+        var outer = _resolving.GetValueOrDefault(place);
+        _resolving[place] = assigned;
+        var found = ValueOf(part, source, path);
+        if (outer is null) _resolving.Remove(place);
+        else _resolving[place] = outer;
         return found;
     }
 
@@ -118,9 +122,11 @@ internal sealed class SettingReferences
         }
 
         _steps++;
+        var isOutermost = _following.Add(reference);
         // A setting that refers to itself means what is weaker than it.
-        var others = Enumerable.Range(0, _sources.Count).Where(other => other != source && (other > source || !_underWay.ContainsKey((source, key))));
+        var others = Enumerable.Range(0, _sources.Count).Where(other => other != source && (other > source || !_resolving.ContainsKey((source, key))));
         var found = Merge(others.Prepend(source).Select(each => Find(each, reference.Path)));
+        if (isOutermost) _following.Remove(reference);
         _steps--;
         found ??= OfEnvironment(reference, key);
         if (found is null && !reference.IsOptional) FailToFind(reference, key, path);
@@ -132,25 +138,38 @@ internal sealed class SettingReferences
         // One message is enough for all that follows from it.
         if (_work > MostWork || _problems.Has(key))
             _problems.AddConsequence(SettingPath.KeyOf(path));
-        else if (_underWay.Keys.Any(place => place.Key == key))
+        else if (_resolving.Keys.Any(place => place.Key == key))
             Fail(path, $"refers to {key}, which itself needs this value", reference.Origin);
         else
             Fail(path, $"refers to {key}, which is neither a setting nor an environment variable of this process; write ${{?{key}}} if it may be missing", reference.Origin);
     }
 
-    // Finds a setting in a source. Sections on the way to it may themselves be references.
+    // Finds a setting in a source without resolving the sections around it, which may contain the reference being followed.
     private SettingValue? Find(int source, ImmutableArray<string> path)
     {
-        SettingValue? section = _sources[source];
-        for (var depth = 0; depth < path.Length; depth++)
-        {
-            if (section is not SettingTree tree || tree.ValuesOf(path[depth]) is not { Count: > 0 } values) return null;
-            var here = path[..(depth + 1)];
-            var count = _underWay.TryGetValue((source, SettingPath.KeyOf(here)), out var index) && depth == path.Length - 1 ? index : values.Count;
-            section = depth < path.Length - 1 && values is [SettingTree only] ? only : LatestOf(values, count, source, here);
-        }
+        var values = _sources[source].ValuesOf(path[0]);
+        for (var depth = 1; depth < path.Length; depth++)
+            values = [.. SectionsOf(values, source, path[..depth]).Reverse().SelectMany(section => section.ValuesOf(path[depth]))];
+        var current = _resolving.GetValueOrDefault((source, SettingPath.KeyOf(path)));
+        return LatestOf(values.TakeWhile(value => !ReferenceEquals(value, current)), source, path);
+    }
 
-        return section;
+    // The sections that merge into one setting, newest first. Any other kind of value hides the sections before it.
+    private IEnumerable<SettingTree> SectionsOf(IEnumerable<SettingValue> values, int source, ImmutableArray<string> path)
+    {
+        foreach (var value in values.Reverse())
+        {
+            IEnumerable<SettingValue> parts = value is SettingJoin join
+                ? join.Parts.Where(part => part is not SettingText text || !string.IsNullOrWhiteSpace(text.Text))
+                : [value];
+            foreach (var part in parts.Reverse().Where(part => !_following.Contains(part)))
+            {
+                if (IsTooMuch(1, part.Origin)) yield break;
+                var resolved = part is SettingReference ? ResolvePart(value, part, source, path) : part;
+                if (resolved is SettingTree section) yield return section;
+                else if (resolved is not null) yield break;
+            }
+        }
     }
 
     private SettingValue? OfEnvironment(SettingReference reference, string name)
