@@ -83,7 +83,9 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
 public sealed record KeyTooLarge(int Bytes, int Limit) : RequestFailure
 {
     /// <inheritdoc/>
-    public override string Message => Text($"The key has {Bytes} bytes; 1 to {Limit} are allowed.");
+    public override string Message => Bytes == 0
+        ? Text($"The key is empty; keys must be 1 to {Limit} bytes long.")
+        : Text($"The key has {Bytes} bytes; 1 to {Limit} are allowed.");
 }
 
 /// <summary>The value is longer than the limit.</summary>

@@ -187,7 +187,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         {
             _node.Meters.HintsHandedOver.Add(ended.Report.Records);
             _log.Info("{0} records that this node held for {1} were handed over", ended.Report.Records, name);
-            _node.Events.Add("hints-handed-over", $"{name} got the writes that {_node.Settings.Name} had kept for it");
+            _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {name}");
         }
 
         if (ended.Report.Withheld > 0)

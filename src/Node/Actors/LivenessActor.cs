@@ -140,11 +140,11 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
                 break;
             case StandingKind.Suspected:
                 _log.Warning("{0} is suspected, by this node alone: {1}", name, standing.Reason);
-                _node.Events.Add("member-suspected", $"{_node.Settings.Name} does not reach {name}");
+                _node.Events.Add("member-suspected", $"{_node.Settings.Name} cannot reach {name}");
                 break;
             case StandingKind.Down:
                 _log.Warning("{0} is down, according to {1}: {2}", name, witnesses, standing.Reason);
-                _node.Events.Add("member-down", witnesses.Length > 0 ? $"{name} is down, say {witnesses}" : $"{name} is down");
+                _node.Events.Add("member-down", witnesses.Length > 0 ? $"{name} is down (reported by {witnesses})" : $"{name} is down");
                 break;
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -24,7 +25,7 @@ internal sealed class NodeEvents
     public NodeEvents(string node, TimeProvider time)
     {
         _time = time;
-        Add("node-started", $"{node} was started");
+        Add("node-started", $"{node} started");
     }
 
     /// <summary>The events, the latest first.</summary>
@@ -44,10 +45,29 @@ internal sealed class NodeEvents
     public void Add(Ring before, Ring ring)
     {
         foreach (var member in ring.Members.Where(member => before.MemberOf(member.ReplicaId) is null))
-            Add("member-joined", $"{member.Name} has joined");
+            Add("member-joined", $"{member.Name} joined the ring");
         foreach (var member in before.Members.Where(member => ring.MemberOf(member.ReplicaId) is null))
-            Add("member-left", $"{member.Name} has left");
-        if (!before.IsMoving && ring.IsMoving) Add("moves-began", "Partitions have begun to move");
-        if (before.IsMoving && !ring.IsMoving) Add("moves-ended", "Every partition is where it belongs");
+            Add("member-left", $"{member.Name} left the ring");
+        if (!before.IsMoving && ring.IsMoving) Add("moves-began", "Partition moves started");
+        if (before.IsMoving && !ring.IsMoving) Add("moves-ended", "Partition moves finished");
+        AddRuleChanges(before.Document.ConflictRules, ring.Document.ConflictRules);
+    }
+
+    private void AddRuleChanges(ImmutableArray<ConflictRule> before, ImmutableArray<ConflictRule> after)
+    {
+        foreach (var rule in before.Where(rule => PolicyIn(after, rule) is null))
+            Add("rule-removed", $"Rule removed for {KeysOf(rule)}");
+        foreach (var rule in after.Where(rule => PolicyIn(before, rule) != ConflictPolicies.NameOf(rule.Policy)))
+        {
+            if (ConflictPolicies.IsBecoming(rule.Policy)) Add("rule-pending", $"Rule pending for {KeysOf(rule)}: strong");
+            else Add("rule-active", $"Rule in effect for {KeysOf(rule)}: {ConflictPolicies.NameOf(rule.Policy)}");
+        }
+
+        static string KeysOf(ConflictRule rule) => new RuleEdit(rule.Prefix, rule.Policy).Keys;
+
+        static string? PolicyIn(ImmutableArray<ConflictRule> rules, ConflictRule rule) => rules
+            .Where(other => other.Prefix.AsSpan().SequenceEqual(rule.Prefix.AsSpan()))
+            .Select(other => ConflictPolicies.NameOf(other.Policy))
+            .FirstOrDefault();
     }
 }

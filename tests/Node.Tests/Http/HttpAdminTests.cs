@@ -13,7 +13,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
     public async Task Events_should_begin_with_the_start_of_the_node()
     {
         var events = (await shared.Http.GetAsync("/cluster/events")).Json.GetProperty("events").EnumerateArray().ToList();
-        Assert.Equal(("node-started", "n1 was started"), (events[^1].GetProperty("kind").GetString(), events[^1].GetProperty("text").GetString()));
+        Assert.Equal(("node-started", "n1 started"), (events[^1].GetProperty("kind").GetString(), events[^1].GetProperty("text").GetString()));
         var latest = (await TestCluster.StatusAsync(shared.Cluster[0])).GetProperty("latestEvent").GetDateTimeOffset();
         Assert.InRange(latest, events[0].GetProperty("at").GetDateTimeOffset(), DateTimeOffset.MaxValue);
     }

@@ -9,6 +9,29 @@ public sealed class HttpMultiTests(SharedCluster shared)
     private KvHttp Http => shared.Http;
 
     [Fact]
+    public async Task Ttl_of_an_entry_should_override_the_ttl_in_the_query()
+    {
+        var put = await Http.PostAsync("/kv:put?ttl=3600", """
+            {"writes":[{"key":"multi-ttl-a","value":"1"},{"key":"multi-ttl-b","value":"2","ttl":86400.5},{"key":"multi-ttl-c","delete":true}]}
+            """);
+        Assert.Equal([204, 204, 204], Statuses(put));
+
+        var get = await Http.PostAsync("/kv:get", """{"keys":["multi-ttl-a","multi-ttl-b"]}""");
+        Assert.Equal([1.0, 24.0], Replies(get).Select(reply => Math.Round(reply.GetProperty("ttl").GetDouble() / 3600)));
+    }
+
+    [Theory]
+    [InlineData("""{"key":"multi-bad-ttl","value":"1","ttl":0}""")]
+    [InlineData("""{"key":"multi-bad-ttl","value":"1","ttl":"soon"}""")]
+    [InlineData("""{"key":"multi-bad-ttl","delete":true,"ttl":5}""")]
+    public async Task Invalid_ttl_should_be_rejected(string entry) =>
+        Assert.Equal(HttpStatusCode.BadRequest, (await Http.PostAsync("/kv:put", $$"""{"writes":[{{entry}}]}""")).Status);
+
+    [Fact]
+    public async Task Empty_key_should_be_reported_as_empty() =>
+        Assert.Contains("The key is empty", (await Http.PostAsync("/kv:get", """{"keys":[""]}""")).Text, StringComparison.Ordinal);
+
+    [Fact]
     public async Task Puts_deletes_and_gets_of_several_keys_should_be_one_call_each_answered_in_order()
     {
         await Http.PutAsync("/kv/multi-gone", "x");

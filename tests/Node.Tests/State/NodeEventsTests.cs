@@ -14,6 +14,23 @@ public sealed class NodeEventsTests
     private IEnumerable<string> Texts => _log.Latest.Select(happened => happened.Text);
 
     [Fact]
+    public void Rule_should_be_reported_once_when_pending_in_effect_and_removed()
+    {
+        var plain = new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)));
+        ConflictPolicy[] steps = [ConflictPolicy.BecomingStrong, ConflictPolicy.NearlyStrong, ConflictPolicy.Strong, ConflictPolicy.Strong];
+        var rings = steps.Select(policy => new Ring(plain.Document with { ConflictRules = [new([.. "lock/"u8], policy)] })).ToList();
+
+        foreach (var (before, after) in rings.Prepend(plain).Zip(rings.Append(plain)))
+        {
+            _time.Advance(TimeSpan.FromHours(1));
+            _log.Add(before, after);
+        }
+
+        Assert.Equal(["rule-removed", "rule-active", "rule-pending", "node-started"], _log.Latest.Select(entry => entry.Kind));
+        Assert.Contains("Rule in effect for keys that begin with 'lock/': strong", Texts);
+    }
+
+    [Fact]
     public void Ring_should_tell_who_came_and_went_and_that_partitions_move()
     {
         var before = new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)));
@@ -24,7 +41,7 @@ public sealed class NodeEventsTests
         _log.Add(ring, before);
 
         Assert.Equal(
-            ["Every partition is where it belongs", "n4 has left", "Partitions have begun to move", "n4 has joined", "n1 was started"],
+            ["Partition moves finished", "n4 left the ring", "Partition moves started", "n4 joined the ring", "n1 started"],
             Texts);
     }
 
@@ -35,11 +52,11 @@ public sealed class NodeEventsTests
         _log.Add("member-up", "n2 is up");
         _time.Advance(TimeSpan.FromSeconds(59));
         _log.Add("member-down", "n2 is down");
-        Assert.Equal(["n2 is down", "n2 is up", "n1 was started"], Texts);
+        Assert.Equal(["n2 is down", "n2 is up", "n1 started"], Texts);
 
         _time.Advance(TimeSpan.FromMinutes(1));
         _log.Add("member-down", "n2 is down");
-        Assert.Equal(["n2 is down", "n2 is down", "n2 is up", "n1 was started"], Texts);
+        Assert.Equal(["n2 is down", "n2 is down", "n2 is up", "n1 started"], Texts);
     }
 
     [Fact]
