@@ -1,14 +1,14 @@
-// Speaks with the node that served this page, and with nobody else.
+// The HTTP API of the node that served this page. The console contacts no other host.
 
 /** The node may stand behind a proxy, below a path of its own. */
 const ROOT = new URL('.', location.href);
-const PATIENCE = 15_000;
+const TIMEOUT = 15_000;
 const TOKEN = 'akkakv-admin-token';
 
 /** The node has answered, and refuses. The message names the next step. */
 export class Refusal extends Error {
   constructor(status, { error, message }) {
-    super(message ?? `The node answers with status ${status}.`);
+    super(message ?? `The node returned HTTP ${status}.`);
     this.status = status;
     this.error = error;
   }
@@ -17,7 +17,7 @@ export class Refusal extends Error {
 /** There is no answer. A write may have taken effect. */
 export class Silence extends Error {
   constructor() {
-    super('The node does not answer.');
+    super('The node is not responding.');
   }
 }
 
@@ -27,14 +27,14 @@ export const setToken = token => sessionStorage.setItem(TOKEN, token);
 export const dropToken = () => sessionStorage.removeItem(TOKEN);
 
 /** Sends a request. Returns the answer if its status is one of those expected, and throws a Refusal or Silence otherwise. */
-async function send(method, path, { query = {}, headers = {}, body, signal, patience = PATIENCE, expect = [200, 204] } = {}) {
+async function send(method, path, { query = {}, headers = {}, body, signal, timeout = TIMEOUT, expect = [200, 204] } = {}) {
   // Without the dot, "kv:get" would be an address with a scheme of its own.
   const url = new URL(`./${path}`, ROOT);
   // Not URLSearchParams: a node reads a plus as a plus, not as a space.
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
   // Not Authorization: the browser may need that header for a proxy's basic authentication.
   if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, 'X-AkkaKv-Token': sessionStorage.getItem(TOKEN) };
-  const limit = AbortSignal.timeout(patience);
+  const limit = AbortSignal.timeout(timeout);
   let answer;
   try {
     answer = await fetch(url, { method, headers, body, cache: 'no-cache', signal: signal ? AbortSignal.any([signal, limit]) : limit });
@@ -50,11 +50,11 @@ async function send(method, path, { query = {}, headers = {}, body, signal, pati
 const text = value => encodeURIComponent(String(value).toWellFormed());
 const texts = query => Object.fromEntries(Object.entries(query).map(([name, value]) => [name, value == null ? null : text(value)]));
 const ask = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
-const order = async (path, query = {}, patience) => (await send('POST', path, { query: texts(query), patience })).json();
+const order = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
 
 /** How the cluster is, with what each member says of itself. While there is no ring, the answer names what the node waits for. */
 export async function status(figures) {
-  const answer = await send('GET', 'cluster/status', { query: { figures }, patience: 5000, expect: [200, 503] });
+  const answer = await send('GET', 'cluster/status', { query: { figures }, timeout: 5000, expect: [200, 503] });
   const status = await answer.json();
   if (status.error) throw new Refusal(answer.status, status);
   return status;
@@ -69,7 +69,7 @@ export const plan = () => ask('cluster/plan', { ring: true });
 export const stage = (edit, parameters) => order(`cluster/plan:${edit}`, { ...parameters, ring: true });
 
 /** The members vote, and the node gives up after fifteen seconds without a majority. */
-const VOTE = 2 * PATIENCE;
+const VOTE = 2 * TIMEOUT;
 export const commit = () => order('cluster/commit', {}, VOTE);
 export const cancelMoves = () => order('cluster/moves:cancel', {}, VOTE);
 

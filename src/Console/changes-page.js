@@ -1,25 +1,23 @@
-// What would this move? A change is staged at the node, seen on the ring, and only then committed.
+// The Changes page: stage a ring change, preview it, then commit it.
 
 import * as api from './api.js';
 import { confirmed, h, patch, say, show, svg } from './dom.js';
 import { EditForm } from './edit-form.js';
-import { bytes, duration, list, number } from './format.js';
+import { bytes, count, duration, list, number } from './format.js';
 import { guarded } from './guard.js';
 import { awayNow, isAnswering, live, near, refresh } from './live.js';
 import { shares, survival } from './plan-figures.js';
 import { Ring } from './ring.js';
 import { RingView } from './ring-view.js';
 
-const VIEWS = { before: 'Before', moves: 'What moves', after: 'After' };
+const VIEWS = { before: 'Before', moves: 'Moves', after: 'After' };
 const SIGNS = {
-  moves: [['first', 'arrives'], ['stays', 'stays'], ['leaves', 'is given away']],
-  other: [['first', 'first owner'], ['further', 'further owner']],
+  moves: [['first', 'incoming'], ['stays', 'unchanged'], ['leaves', 'outgoing']],
+  other: [['first', 'first replica'], ['further', 'other replica']],
 };
 
-const copies = amount => amount === 1 ? 'one copy' : `${number(amount)} copies`;
-
 export class ChangesPage {
-  /** What is staged at the node, and what it comes to. */
+  /** The staged changes and their effect. */
   #plan = null;
   #loaded = Promise.resolve();
 
@@ -39,7 +37,7 @@ export class ChangesPage {
     Object.entries(VIEWS).map(([value, text]) =>
       h('label', {}, h('input', { type: 'radio', name: 'view', value, checked: value === this.#view }), text)));
   #progress = h('div');
-  #cancel = h('button', { class: 'after', type: 'button', onclick: () => this.#cancelMoves() }, 'Cancel what is left');
+  #cancel = h('button', { class: 'after', type: 'button', onclick: () => this.#cancelMoves() }, 'Cancel remaining moves');
   #moving = h('section', { hidden: true }, this.#progress, guarded(this.#cancel));
   #staged = h('div', { onclick: ({ target }) => target.dataset.edit && this.#stage('clear', { edit: target.dataset.edit }) });
   #form = new EditForm((kind, parameters) => this.#stage(kind, parameters), fault => show(this.#fault, fault));
@@ -78,7 +76,7 @@ export class ChangesPage {
     return this.#load(() => api.stage(kind, parameters));
   }
 
-  /** One request after the other: else an older answer could come last, and hide what was staged meanwhile. */
+  /** Serializes requests, so that a late response cannot overwrite a newer plan. */
   #load(ask) {
     this.#loaded = this.#loaded.then(() => this.#take(ask));
     return this.#loaded;
@@ -111,7 +109,7 @@ export class ChangesPage {
     patch(this.#sentence, this.#describe());
     this.#decision.hidden = !isStaged;
     patch(this.#staged, edits.map(edit => h('div', { class: 'edit' },
-      h('strong', {}, edit), h('button', { class: 'plain', type: 'button', 'data-edit': edit }, 'Take back'))));
+      h('strong', {}, edit), h('button', { class: 'plain', type: 'button', 'data-edit': edit }, 'Discard'))));
     this.#form.offer(waiting.filter(name => this.#ring.placeOf(name) < 0));
     this.#showProgress(this.#ring.isMoving && !isStaged);
     this.#survival.hidden = !isStaged;
@@ -130,22 +128,22 @@ export class ChangesPage {
 
   #describe() {
     const { bytes: size, edits, moves, seconds } = this.#plan;
-    const meanwhile = 'Keys are read and written all the while.';
-    const cost = `${copies(moves)} of partitions ${moves === 1 ? 'moves' : 'move'}: ${bytes(size)}, at least ${duration(seconds)}. ${meanwhile}`;
-    const [title, text] = this.#isStaged ? [list(edits), moves === 0 ? 'Nothing moves for that.' : cost]
+    const meanwhile = 'Reads and writes continue during the move.';
+    const cost = `Moving ${count(moves, 'partition replica')} (${bytes(size)}) will take at least ${duration(seconds)}. ${meanwhile}`;
+    const [title, text] = this.#isStaged ? [list(edits), moves === 0 ? 'No data needs to move.' : cost]
       : this.#ring.isMoving ? ['Partitions are moving', meanwhile]
-      : ['Grow, shrink, rebalance', 'See what a change does before it is made.'];
+      : ['Grow, shrink, rebalance', 'Stage a change to preview its effect before you commit it.'];
     return [h('h1', {}, title), h('p', {}, text)];
   }
 
   #middle() {
     if (this.#plan === null) return [];
     const { arrivals, before } = this.#ring;
-    if (arrivals === 0) return h('div', { class: 'caption' }, this.#isStaged ? 'Nothing moves' : 'Nothing is staged');
+    if (arrivals === 0) return h('div', { class: 'caption' }, this.#isStaged ? 'No data to move' : 'No staged changes');
     const all = before.reduce((sum, owners) => sum + owners.length, 0);
     return [
       h('div', { class: 'big' }, number(arrivals)),
-      h('div', { class: 'caption' }, `of ${number(all)} copies ${this.#isStaged ? 'move' : 'still move'}`),
+      h('div', { class: 'caption' }, `of ${number(all)} replicas ${this.#isStaged ? 'will move' : 'left to move'}`),
     ];
   }
 
@@ -155,7 +153,7 @@ export class ChangesPage {
     const done = this.#mostArrivals - this.#ring.arrivals;
     const bar = (className, width) => svg('rect', { class: className, width, height: 1 });
     patch(this.#progress,
-      h('h2', {}, 'Copies that have moved since this page was opened'),
+      h('h2', {}, 'Replicas moved since this page was opened'),
       svg('svg', { class: 'progress', viewBox: '0 0 100 1', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
         bar('track', 100), bar('done', 100 * done / this.#mostArrivals)),
       h('p', { class: 'dim' }, `${number(done)} of ${number(this.#mostArrivals)}`));
@@ -163,18 +161,18 @@ export class ChangesPage {
 
   async #commitPlan() {
     const { edits, moves } = this.#plan;
-    const explanation = `${list(edits)}. ${moves === 0 ? 'Nothing moves for that.' : 'What has not moved yet can be cancelled.'}`;
+    const explanation = `${list(edits)}. ${moves === 0 ? 'No data needs to move.' : 'You can cancel unfinished moves later.'}`;
     if (!await confirmed('Commit the change?', explanation, 'Commit')) return;
-    await this.#decide(api.commit, 'The members have decided the change. Its moves go on by themselves.');
+    await this.#decide(api.commit, 'Change committed. It continues in the background.');
   }
 
   async #cancelMoves() {
-    const explanation = 'Partitions that have moved stay where they are now. The others stay with their old owners.';
-    if (!await confirmed('Cancel what is left?', explanation, 'Cancel the moves')) return;
-    await this.#decide(api.cancelMoves, 'What had not moved stays where it is.');
+    const explanation = 'Completed moves are kept. All other partitions stay with their current owners.';
+    if (!await confirmed('Cancel remaining moves?', explanation, 'Cancel moves')) return;
+    await this.#decide(api.cancelMoves, 'Remaining moves canceled.');
   }
 
-  /** Has the members decide something, which may take seconds. */
+  /** Submits a change to a vote of the members, which may take seconds. */
   async #decide(order, done) {
     this.#commit.disabled = true;
     try {
@@ -182,7 +180,7 @@ export class ChangesPage {
       say(done);
     } catch (fault) {
       const isSilent = fault instanceof api.Silence;
-      say(isSilent ? 'There is no answer. The change may have been decided: look at the ring before you repeat it.' : fault.message);
+      say(isSilent ? 'No response. The change may have been committed; check the ring before retrying.' : fault.message);
     }
 
     await refresh();

@@ -1,4 +1,4 @@
-// Is the cluster well? The sentence first; then what to do about it, the ring, and the numbers.
+// The Cluster page: health summary, findings, ring and statistics.
 
 import * as api from './api.js';
 import { chart, Scale } from './charts.js';
@@ -10,14 +10,15 @@ import { awayNow, live, near } from './live.js';
 import { NodeTable } from './node-table.js';
 import { rackOf } from './ring.js';
 import { RingView } from './ring-view.js';
+import { showRules } from './rules.js';
 
 const EVENTS = 20;
 
 export class ClusterPage {
-  /** Who fails in thought: "node n1" or "rack r1"; empty for nobody. */
+  /** The simulated failure: "node n1", "rack r1", or empty for none. */
   #supposed = '';
 
-  /** The ring whose members are offered to fail, and how the cluster would be without those that do. */
+  /** The ring that the failure menu was built from, and the cluster's health under the simulated failure. */
   #offered = null;
   #health = null;
   #scales = { reads: new Scale(), writes: new Scale(), p99: new Scale() };
@@ -25,6 +26,7 @@ export class ClusterPage {
   #charts = h('div', { class: 'charts' });
   #findings = h('section', { class: 'findings', 'aria-label': 'Findings' });
   #upkeep = h('dl', { class: 'upkeep' });
+  #rules = h('section', { class: 'rules', 'aria-label': 'Consistency rules' });
   #events = h('section', { class: 'events', hidden: true });
   #legend = h('div', { class: 'legend' });
   #suppose = h('select', { onchange: ({ target }) => this.#letFail(target.value) });
@@ -41,11 +43,12 @@ export class ClusterPage {
           this.#legend,
           h('div', { class: 'tools' },
             h('form', { onsubmit: event => this.#findKey(event) }, h('label', {}, 'Find key ', this.#find)),
-            h('label', {}, 'What if ', this.#suppose, ' fails?'))),
+            h('label', {}, 'Simulate failure ', this.#suppose))),
         h('div', { class: 'right' },
           this.#findings,
           h('section', {}, this.#table.element),
-          h('section', { 'aria-label': 'Upkeep' }, this.#upkeep),
+          h('section', { 'aria-label': 'Maintenance' }, this.#upkeep),
+          this.#rules,
           this.#events)));
     this.go(parameters);
   }
@@ -66,8 +69,9 @@ export class ClusterPage {
     patch(this.#findings, showFindings(status));
     this.#table.update(this.#supposed.replace(/^node /, ''));
     patch(this.#upkeep, upkeep(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
+    patch(this.#rules, status.conflicts && showRules(status.conflicts));
     this.#events.hidden = live.events.length === 0;
-    patch(this.#events, h('h2', {}, 'Lately'),
+    patch(this.#events, h('h2', {}, 'Recent events'),
       h('ol', {}, live.events.slice(0, EVENTS).map(({ at, text }) => h('li', {}, h('time', {}, time(at)), text))));
   }
 
@@ -89,21 +93,21 @@ export class ClusterPage {
     const hueOf = rack => live.ring.hueOf(present.find(member => rackOf(member) === rack));
     return [
       racks.length > 1 && racks.length <= 6 && racks.map(rack => sign(`hue${hueOf(rack)}`, rack)),
-      sign('first', 'first owner'),
-      sign('further', 'further owner'),
-      this.#health.incomplete > this.#health.refusing && sign('missing', 'a copy is missing'),
-      this.#health.refusing > 0 && sign('refusing', 'requests are refused'),
+      sign('first', 'first replica'),
+      sign('further', 'other replica'),
+      this.#health.incomplete > this.#health.refusing && sign('missing', 'under-replicated'),
+      this.#health.refusing > 0 && sign('refusing', 'unavailable'),
     ];
   }
 
-  /** How many more nodes may fail, also without those that fail in thought. */
+  /** How many more failures the cluster tolerates, after the simulated one. */
   #middle() {
     if (this.#health === null) return [];
     const { refusing, spare } = this.#health;
     const isSupposed = this.#supposed !== '';
     const [figure, className, caption] = refusing > 0
-      ? [refusing, 'bad', `of ${number(live.ring.partitions)} partitions refuse requests`]
-      : [spare, spare === 0 ? 'warn' : '', `more node${spare === 1 ? '' : 's'} may fail${isSupposed ? '; every key is still served' : ''}`];
+      ? [refusing, 'bad', `of ${number(live.ring.partitions)} partitions unavailable`]
+      : [spare, spare === 0 ? 'warn' : '', `more node failure${spare === 1 ? '' : 's'} tolerated${isSupposed ? '; all keys still available' : ''}`];
     return [
       isSupposed && h('div', { class: 'title' }, `Without ${this.#supposed.replace(/^\w+ /, '')}`),
       h('div', { class: `big ${className}` }, number(figure)),
@@ -131,11 +135,11 @@ export class ClusterPage {
     const { present, racks } = live.ring;
     const option = (value, text) => h('option', { value }, text);
     show(this.#suppose,
-      option('', 'nobody'),
-      racks.length > 1 && h('optgroup', { label: 'A whole rack' }, racks.map(rack => option(`rack ${rack}`, rack))),
-      h('optgroup', { label: 'One node' }, present.map(member => member.name).sort(byName).map(name => option(`node ${name}`, name))));
+      option('', 'none'),
+      racks.length > 1 && h('optgroup', { label: 'Racks' }, racks.map(rack => option(`rack ${rack}`, rack))),
+      h('optgroup', { label: 'Nodes' }, present.map(member => member.name).sort(byName).map(name => option(`node ${name}`, name))));
     this.#suppose.value = this.#supposed;
-    // Who was to fail in thought may have left.
+    // The selected node or rack may have left the ring.
     if (this.#suppose.selectedIndex < 0) this.#suppose.value = this.#supposed = '';
   }
 
@@ -152,37 +156,37 @@ export class ClusterPage {
       const { partition, replicas } = await api.explain({ text: key });
       const owners = replicas.filter(({ role }) => role === 'owner').map(({ name }) => name);
       this.#view.draw(live.ring, { pin: partition, pinName: key });
-      say(`${key} belongs to ${list(owners)}.`);
+      say(`${key} is replicated on ${list(owners)}.`);
     } catch (fault) {
       say(fault.message);
     }
   }
 }
 
-/** How the cluster is: the kind of picture, a sentence, and the reason. */
+/** The health summary: icon, headline and explanation. */
 function verdict({ ring, silentSince, status }) {
   if (silentSince !== null) {
-    return ['care', 'How the cluster is now is not known', `Below is what ${status.node} said last. It is asked again every two seconds.`];
+    return ['care', 'Cluster status unknown', `Showing the last status from ${status.node}. Retrying every two seconds.`];
   }
 
   const { incomplete, refusing, spare } = ring.health(awayNow(), near());
   const all = number(ring.partitions);
   if (refusing > 0) {
-    const others = refusing < ring.partitions ? ' All other keys are read and written.' : '';
-    return ['trouble', `${number(refusing)} of ${all} partitions refuse requests`, `Too few owners of their keys are there.${others}`];
+    const others = refusing < ring.partitions ? ' All other keys are available.' : '';
+    return ['trouble', `${number(refusing)} of ${all} partitions unavailable`, `Too few of their replicas are reachable.${others}`];
   }
 
-  const missing = `${incomplete === ring.partitions ? 'all' : `${number(incomplete)} of ${all}`} partitions miss a copy`;
-  const copies = `every key has its ${status.replicas === 1 ? 'one copy' : `${status.replicas} copies`}`;
+  const missing = `${incomplete === ring.partitions ? 'all' : `${number(incomplete)} of ${all}`} partitions are under-replicated`;
+  const copies = `every key has ${count(status.replicas, 'replica')}`;
   if (spare > 0) {
     const nodes = `${count(ring.present.length, 'node')}${ring.racks.length > 1 ? ` in ${ring.racks.length} racks` : ''}`;
-    return ['well', 'Every key can be read and written', incomplete === 0 ? `${nodes} answer, and ${copies}.` : `${missing}.`];
+    return ['well', 'All keys are available', incomplete === 0 ? `${nodes} up; ${copies}.` : `However, ${missing}.`];
   }
 
-  return ['care', 'No further node may fail', `Every key can still be read and written; ${incomplete === 0 ? copies : missing}.`];
+  return ['care', 'Cannot tolerate another node failure', `All keys are still available; ${incomplete === 0 ? copies : missing}.`];
 }
 
-/** What goes on by itself, for all members together. */
+/** Background maintenance across all members. */
 function upkeep({ members, moving }) {
   const told = members.filter(member => member.figures?.repair);
   if (told.length === 0) return [];
@@ -192,9 +196,9 @@ function upkeep({ members, moving }) {
   const clocks = Math.max(1, ...told.map(({ figures }) => Math.abs(figures.clock.leadMilliseconds)));
   const partitions = moving.pending + moving.moved;
   return [
-    ['Copies compared', told.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'never: repair is off'],
-    ['Moving', partitions === 0 ? 'nothing' : count(partitions, 'partition')],
-    ['Least free space', free(fullest) === Infinity ? 'not known' : `${bytes(free(fullest))} on ${fullest.name}`],
-    ['Clocks', `within ${number(clocks)} ms`],
+    ['Last anti-entropy', told.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'disabled'],
+    ['Partition moves', partitions === 0 ? 'none' : count(partitions, 'partition')],
+    ['Lowest free space', free(fullest) === Infinity ? 'unknown' : `${bytes(free(fullest))} on ${fullest.name}`],
+    ['Clock skew', `within ${number(clocks)} ms`],
   ];
 }

@@ -1,19 +1,19 @@
-// Puts a change of the ring together: what is to happen, and to whom.
+// The form that stages a ring change.
 
 import { h, patch } from './dom.js';
 import { live } from './live.js';
 
 /** What can be staged: the fields that it takes, and what the node is told. */
 const EDITS = {
-  join: { text: 'Let join', fields: ['waiting'], parameters: ({ waiting }) => ({ node: waiting }) },
-  leave: { text: 'Let leave', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
-  weight: { text: 'Change the weight of', fields: ['member', 'weight'], parameters: ({ member, weight }) => ({ node: member, weight }) },
+  join: { text: 'Add node', fields: ['waiting'], parameters: ({ waiting }) => ({ node: waiting }) },
+  leave: { text: 'Decommission node', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
+  weight: { text: 'Change weight', fields: ['member', 'weight'], parameters: ({ member, weight }) => ({ node: member, weight }) },
   replace: {
-    text: 'Replace',
+    text: 'Replace node',
     fields: ['member', 'with', 'waiting', 'lost'],
     parameters: ({ member, waiting, isLost }) => ({ node: member, with: waiting, lost: isLost ? true : null }),
   },
-  remove: { text: 'Give up as lost', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
+  remove: { text: 'Remove lost node', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
 };
 
 const standingOf = name => live.status.members.find(member => member.name === name)?.state;
@@ -26,9 +26,9 @@ export class EditForm {
   #fields = {
     member: h('select', { 'aria-label': 'Node', onchange: () => this.#fit(true) }),
     with: h('span', {}, 'with'),
-    waiting: h('select', { 'aria-label': 'Node that waits' }),
+    waiting: h('select', { 'aria-label': 'New node' }),
     weight: h('input', { type: 'number', min: 1, max: 100, value: 2, 'aria-label': 'Weight' }),
-    lost: h('label', { class: 'row' }, this.#isLost, 'it is gone with all that it had'),
+    lost: h('label', { class: 'row' }, this.#isLost, 'its data is permanently lost'),
   };
 
   /** @param onStage Called with the kind of an edit and its parameters. @param onFault Called with what keeps it from being staged. */
@@ -38,7 +38,7 @@ export class EditForm {
       const { fields, parameters } = EDITS[this.#kind.value];
       const { member, waiting, weight } = this.#fields;
       if (fields.includes('waiting') && waiting.value === '') {
-        onFault('Nobody waits outside of the ring. Start a new node with the seed nodes of this cluster, and it appears here.');
+        onFault('No nodes are waiting to join. Start a new node with the seed nodes of this cluster and it will appear here.');
       } else {
         onStage(this.#kind.value, parameters({ member: member.value, waiting: waiting.value, weight: weight.value, isLost: this.#isLost.checked }));
       }
@@ -76,6 +76,6 @@ export class EditForm {
 /** Offers names, and keeps the one that is chosen if it is still among them. */
 function choices(select, names) {
   const chosen = select.value;
-  patch(select, names.length === 0 ? h('option', { value: '' }, 'nobody waits') : names.map(name => h('option', { value: name }, name)));
+  patch(select, names.length === 0 ? h('option', { value: '' }, 'no nodes waiting') : names.map(name => h('option', { value: name }, name)));
   if (names.includes(chosen)) select.value = chosen;
 }

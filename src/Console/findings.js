@@ -1,4 +1,4 @@
-// What an operator should know, and the next step. The node finds it; here it gets a picture and a way to act on it in this page.
+// Renders the problems that the node reports, each with an icon and a next step.
 
 import { h, icon } from './dom.js';
 import { bytes, count, some, time } from './format.js';
@@ -24,25 +24,25 @@ const findingsOf = status => status.allFindings.map(finding => ({
   ...ownWords(finding, status),
 }));
 
-/** Of a member that is away, the page knows more than the finding has room for. And some next steps are in this page. */
+/** Adds details about unreachable members, and links to next steps within the console. */
 function ownWords({ kind, subject }, status) {
   const changes = linkTo('changes', { node: subject });
-  if (kind === 'node-waits') return { details: '', nextStep: '', link: { href: changes, text: 'See what it would take over, and let it in' } };
+  if (kind === 'node-waits') return { details: '', nextStep: '', link: { href: changes, text: 'Preview adding it to the ring' } };
   const member = status.members.find(({ name }) => name === subject);
   if (!kind.startsWith('member-') || !member?.since) return {};
   const since = `since ${time(member.since)} UTC`;
   const details = waitingFor(subject, status);
-  if (kind === 'member-suspected') return { what: `${status.node} has not reached ${subject} ${since}; no other node says that it is down`, details };
-  const witnesses = member.witnesses?.length > 0 ? `, say${member.witnesses.length === 1 ? 's' : ''} ${some(member.witnesses)}` : '';
+  if (kind === 'member-suspected') return { what: `${status.node} has not reached ${subject} ${since} (not confirmed by other nodes)`, details };
+  const witnesses = member.witnesses?.length > 0 ? ` (reported by ${some(member.witnesses)})` : '';
   return {
     what: `${subject} has been down ${since}${witnesses}`,
     details,
-    nextStep: 'Start it again on its own directory.',
-    link: { href: changes, text: 'Gone for good? Replace it' },
+    nextStep: 'Restart it with its existing data directory.',
+    link: { href: changes, text: 'Permanently lost? Replace it' },
   };
 }
 
-/** The writes that the members keep for one that is away. */
+/** The hints that all members hold for a node. */
 export function hintsFor(name, status) {
   const held = status.members.flatMap(member => member.figures?.hints?.targets ?? []).filter(target => target.name === name);
   return { hints: held.reduce((sum, target) => sum + target.hints, 0), bytes: held.reduce((sum, target) => sum + target.bytes, 0) };
@@ -51,6 +51,6 @@ export function hintsFor(name, status) {
 function waitingFor(name, status) {
   const held = hintsFor(name, status);
   return held.hints === 0
-    ? 'No write waits for it yet.'
-    : `${count(held.hints, 'write')} (${bytes(held.bytes)}) ${held.hints === 1 ? 'waits' : 'wait'} for it, and will be handed over when it is back.`;
+    ? 'No pending hints.'
+    : `${count(held.hints, 'pending hint')} (${bytes(held.bytes)}) will be replayed when it returns.`;
 }

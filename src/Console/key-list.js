@@ -1,5 +1,4 @@
-// The keys that begin alike. The node has no index of keys, so a listing reads all of them. It is asked for only when the reader has stopped typing,
-// and ends at a bound.
+// Lists keys by prefix. Keys are not indexed, so a listing scans the cluster: it is debounced and loads a bounded number of keys.
 
 import * as api from './api.js';
 import { h, patch } from './dom.js';
@@ -18,19 +17,19 @@ export class KeyList {
   /** The keys that were read, each with the number of its versions. */
   #rows = [];
 
-  /** Where the listing goes on; null if it is whole. */
+  /** The cursor of the next page; null after the last page. */
   #cursor = null;
   #isReading = false;
   #fault = '';
   #reading = new AbortController();
   #timer = null;
   #input = h('input', {
-    type: 'search', class: 'mono', placeholder: 'Begins with…', 'aria-label': 'Keys that begin with', autocomplete: 'off', spellcheck: 'false',
+    type: 'search', class: 'mono', placeholder: 'Key or prefix…', 'aria-label': 'Key prefix', autocomplete: 'off', spellcheck: 'false',
     oninput: () => this.#type(),
   });
   #crumb = h('div', { class: 'crumb' });
   #list = h('ul');
-  #more = h('button', { type: 'button', hidden: true, onclick: () => this.#read() }, 'Read more keys');
+  #more = h('button', { type: 'button', hidden: true, onclick: () => this.#read() }, 'Load more keys');
 
   constructor() {
     const open = event => {
@@ -49,8 +48,8 @@ export class KeyList {
       return;
     }
 
-    // What a whole listing of a shorter prefix has need not be read again.
-    const isKnown = this.#prefix !== null && this.#cursor === null && !this.#isReading && this.#fault === '' && prefix.startsWith(this.#prefix);
+    // A complete listing of a shorter prefix already contains these keys.
+    const isKnown = this.#prefix !== null && this.#isComplete && prefix.startsWith(this.#prefix);
     this.#prefix = prefix;
     if (this.#input.value !== prefix) this.#input.value = prefix;
     if (isKnown) {
@@ -98,19 +97,25 @@ export class KeyList {
 
   #draw() {
     const [folders, keys] = this.#sorted();
+    // Keys arrive in token order, so any folder may have more of them until the listing is complete.
+    const tally = amount => `${number(amount)}${this.#isComplete ? '' : '+'}`;
     patch(this.#crumb,
       this.#prefix === '' ? h('span', {}, 'All keys') : h('a', { href: linkTo('keys') }, 'All keys'),
       h('span', {}, this.#howMany()));
     patch(this.#list,
       folders.map(([name, { total, toMerge }]) =>
-        entry(linkTo('keys', { prefix: name }), name, false, toMerge > 0 && `${toMerge} to merge`, number(total))),
+        entry(linkTo('keys', { prefix: name }), name, false, toMerge > 0 && `${tally(toMerge)} to merge`, tally(total))),
       keys.slice(0, ROWS).map(({ key, versions }) => {
         const address = linkTo('keys', { prefix: this.#prefix, key: key.text, base64: key.base64 });
         return entry(address, api.nameOf(key), api.idOf(key) === this.#chosen, versions > 1 && `${versions} versions`);
       }),
-      this.#isEmpty && h('li', { class: 'dim' }, this.#prefix === '' ? 'No keys yet.' : 'No key begins like this.'),
-      keys.length > ROWS && h('li', { class: 'dim' }, `${number(keys.length - ROWS)} more: type more of the name.`));
+      this.#isEmpty && h('li', { class: 'dim' }, this.#prefix === '' ? 'No keys yet.' : 'No keys match this prefix.'),
+      keys.length > ROWS && h('li', { class: 'dim' }, `${tally(keys.length - ROWS)} more. Type a longer prefix to narrow the list.`));
     this.#more.hidden = this.#cursor === null || this.#isReading;
+  }
+
+  get #isComplete() {
+    return this.#cursor === null && !this.#isReading && this.#fault === '';
   }
 
   get #isEmpty() {
@@ -119,10 +124,10 @@ export class KeyList {
 
   #howMany() {
     const keys = count(this.#rows.length, 'key');
-    return this.#fault || (this.#isReading ? `${keys} so far` : this.#cursor === null ? keys : `the first ${keys}`);
+    return this.#fault || (this.#isReading ? `${keys} so far` : this.#cursor === null ? keys : `first ${keys} only`);
   }
 
-  /** Keys that go on alike up to a separator stand together, as in folders. */
+  /** Groups keys into folders by their prefix up to the next separator. */
   #sorted() {
     const folders = new Map();
     for (const { key, versions } of this.#rows) {

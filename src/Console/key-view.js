@@ -5,16 +5,17 @@ import { confirmed, h, patch, say, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guarded } from './guard.js';
 import { awayNow, live } from './live.js';
-import { MergeView, showClocks } from './merge-view.js';
+import { MergeView } from './merge-view.js';
 import { RingView } from './ring-view.js';
+import { policyLabel } from './rules.js';
 import { bytesOf, draftOf, readable } from './value.js';
 import { writtenAt } from './versions.js';
 
 const SHOWN = 100_000;
 
 /**
- * What was typed and not saved yet, by key, with the versions that its writer had seen. It is there again when the reader comes back. If others have
- * written the key meanwhile, it is saved beside their value, not in its place.
+ * Unsaved edits by key, with the versions they were based on. A draft survives navigation and is saved with its original context, so it
+ * never overwrites a concurrent write.
  */
 const drafts = new Map();
 
@@ -44,10 +45,10 @@ export class KeyView {
   }
 
   async #load() {
-    // The owners are asked by a route that may take the admin token. The value shows without it.
+    // The explain route may require a token. The value is shown even without one.
     const explaining = api.explain(this.#key).catch(fault => {
       const isLocked = fault.status === 401;
-      this.#obstacle = isLocked ? 'Where the key lies shows to those who have a token of the nodes: sign in on the page Cluster.' : fault.message;
+      this.#obstacle = isLocked ? 'Sign in on the Cluster page to see the replicas of this key.' : fault.message;
       return null;
     });
     try {
@@ -79,8 +80,8 @@ export class KeyView {
       target.remove();
     };
     const obstacle = draftOf(version) ? '' : version.value64 === undefined
-      ? 'It has line ends that a text field would change, so it cannot be edited here.'
-      : 'Bytes cannot be edited here.';
+      ? 'This value cannot be edited here, because the editor would change its line endings.'
+      : 'Binary values cannot be edited here.';
     show(this.#actions, guarded(h('div', { class: 'row' },
       h('button', { type: 'button', disabled: obstacle !== '', onclick: () => this.#edit() }, 'Edit'),
       h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete'))));
@@ -95,7 +96,8 @@ export class KeyView {
     const at = writtenAt(version.version, this.#explained);
     return [
       ['Version', h('span', { class: 'mono' }, version.version)],
-      ['Type', version.contentType || 'not given'],
+      this.#explained && ['Consistency', policyLabel(this.#explained.conflicts)],
+      ['Content type', version.contentType || 'not set'],
       ['Size', bytes(bytesOf(version).length)],
       at && ['Written', `${time(at)} UTC`],
       version.expiresAt && ['Expires', `${time(version.expiresAt)} UTC`],
@@ -125,9 +127,9 @@ export class KeyView {
       guarded(h('button', { class: 'main', type: 'button', onclick: save }, 'Save')),
       version && h('button', { type: 'button', onclick: cancel }, 'Cancel'));
     show(this.#body,
-      !version && h('p', { class: 'notice' }, 'There is no such key. What you save here is its first value.'),
+      !version && h('p', { class: 'notice' }, 'This key does not exist. Saving creates it.'),
       field,
-      version?.expiresAt && h('p', { class: 'dim after' }, `It still expires at ${time(version.expiresAt)} UTC.`));
+      version?.expiresAt && h('p', { class: 'dim after' }, `The value will still expire at ${time(version.expiresAt)} UTC.`));
     if (version) field.focus();
   }
 
@@ -138,31 +140,32 @@ export class KeyView {
       const { deleted, value, contentType, expiresAt } = merge.result;
       if (deleted) {
         await api.remove(this.#key, this.#found);
-        return 'Merged: the key is deleted.';
+        return 'Siblings resolved: the key was deleted.';
       }
 
       const written = await api.write(this.#key, value, { ...this.#found, contentType, ttl: secondsUntil(expiresAt) });
-      return `Merged. Version ${written} takes the place of all of them.`;
+      return `Siblings merged into version ${written}.`;
     });
     show(this.#actions);
     show(this.#body,
       h('p', { class: 'notice' },
-        h('strong', {}, `${versions.length} clients wrote this key without seeing each other's write. `),
-        'All of it is kept until somebody merges. Take a value in each row, check the result, save.'),
+        h('strong', {}, `This key has ${versions.length} concurrent versions (siblings). `),
+        versions.length === 2 ? "A lacks B's write, and B lacks A's write. " : 'Each version lacks the writes of all the others. ',
+        'Saving replaces them all, so check that the merged value has everything you want to keep.'),
       merge.element,
       guarded(h('button', { class: 'main after', type: 'button', onclick: save }, 'Save merged value')));
   }
 
   async #delete() {
     const name = api.nameOf(this.#key);
-    if (!await confirmed(`Delete ${name}?`, 'It is gone for every reader at once, and no copy of the value is kept.', 'Delete')) return;
+    if (!await confirmed(`Delete ${name}?`, 'The value will be deleted from all replicas. This cannot be undone.', 'Delete')) return;
     await this.#change(async () => {
       await api.remove(this.#key, this.#found);
-      return `${name} is deleted.`;
+      return `Deleted ${name}.`;
     });
   }
 
-  /** Makes a change, once however often the button is pressed. Then the key is read again: others may have written it meanwhile. */
+  /** Applies a change with the buttons disabled, then reloads the key to pick up concurrent writes. */
   async #change(make) {
     const buttons = this.element.querySelectorAll('button');
     for (const button of buttons) button.disabled = true;
@@ -170,7 +173,7 @@ export class KeyView {
       say(await make());
     } catch (fault) {
       const isSilent = fault instanceof api.Silence;
-      show(this.#fault, isSilent ? 'There is no answer. The change may have taken effect: read the key again before you repeat it.' : fault.message);
+      show(this.#fault, isSilent ? 'No response. The change may have been applied; reload the key before retrying.' : fault.message);
       for (const button of buttons) button.disabled = false;
       return;
     }
@@ -180,11 +183,10 @@ export class KeyView {
   }
 
   #showSide() {
-    const { versions } = this.#found;
-    show(this.#side, this.#where(), versions.length > 1 && showClocks(versions));
+    show(this.#side, this.#where());
   }
 
-  /** Where the key lies, and what each of its owners holds. */
+  /** The key's position on the ring and the state of its replicas. */
   #where() {
     if (!this.#explained) return h('p', { class: 'dim' }, this.#obstacle);
     const { replicas, partition, token } = this.#explained;
@@ -196,9 +198,9 @@ export class KeyView {
       this.#ringView?.element,
       h('div', {},
         h('table', {},
-          h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Owner'), h('th', { scope: 'col' }, 'Holds'))),
+          h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Replica'), h('th', { scope: 'col' }, 'Version'))),
           h('tbody', {}, ownersOf(this.#explained).map((owner, place) => holding(owner, h('span', { class: 'badge' }, place + 1), ' ', owner.name)),
-            others.map(other => holding(other, other.name, h('span', { class: 'dim' }, ' stands in'))))),
+            others.map(other => holding(other, other.name, h('span', { class: 'dim' }, ' (fallback)'))))),
         h('p', { class: 'dim after' }, `Partition ${partition}, token `, h('span', { class: 'mono' }, token))));
   }
 
@@ -215,20 +217,20 @@ const ownersOf = ({ replicas }) => replicas.filter(({ role }) => role === 'owner
 function agreement(explained) {
   const owners = ownersOf(explained);
   const answering = owners.filter(({ state }) => state === 'held' || state === 'nothing').length;
-  return explained.ownersAgree ? 'All owners hold the same'
-    : answering < owners.length ? `${answering} of ${owners.length} owners answer`
-    : 'The owners differ: the next read mends that';
+  return explained.ownersAgree ? 'All replicas are in sync'
+    : answering < owners.length ? `${answering} of ${owners.length} replicas responded`
+    : 'Replicas are out of sync until the next repair';
 }
 
 /** A row that tells what a replica holds. */
 function holding({ state, vector, reason }, ...name) {
   const [className, text] = state === 'held' ? ['mono', vector]
-    : state === 'nothing' ? ['dim', 'nothing']
-    : ['bad', `no answer${reason ? `: ${reason}` : ''}`];
+    : state === 'nothing' ? ['dim', 'no data']
+    : ['bad', `no response${reason ? `: ${reason}` : ''}`];
   return h('tr', {}, h('th', { scope: 'row' }, name), h('td', { class: className }, text));
 }
 
-/** A value that expires goes on to do so after it was edited. */
+/** The remaining TTL, so that an edit keeps the expiry time. */
 function secondsUntil(end) {
   return end ? Math.max(0.001, (new Date(end) - Date.now()) / 1000).toFixed(3) : null;
 }

@@ -1,4 +1,4 @@
-// What is stored, where, and in which versions?
+// The Keys page: a key list beside the selected key.
 
 import { idOf } from './api.js';
 import { h, show } from './dom.js';
@@ -28,11 +28,11 @@ export class KeysPage {
     if (matchMedia('(max-width: 800px)').matches) scrollTo(0, 0);
     this.#view = chosen && new KeyView(chosen, versions => this.#list.note(chosen, versions));
     show(this.#detail, chosen
-      ? [h('a', { class: 'back', href: linkTo('keys', { prefix }) }, 'Back to the keys'), this.#view.element]
+      ? [h('a', { class: 'back', href: linkTo('keys', { prefix }) }, 'Back to keys'), this.#view.element]
       : [
-        h('h1', {}, 'Choose a key'),
-        h('p', { class: 'dim' }, 'Its value, its versions, and what each of its owners holds show here.'),
-        h('p', { class: 'dim' }, 'To open one key, or to write a new one, type its name and press Enter.'),
+        h('h1', {}, 'Select a key'),
+        h('p', { class: 'dim' }, 'Its value, versions and replicas appear here.'),
+        h('p', { class: 'dim' }, 'To open or create a key, type its name and press Enter.'),
       ]);
   }
 

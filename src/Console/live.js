@@ -1,4 +1,4 @@
-// Keeps up with the cluster: asks for its status every two seconds while somebody looks, one request at a time, and for the ring when it has changed.
+// Polls the cluster status every two seconds while the tab is visible, one request at a time, and reloads the ring when it changes.
 
 import * as api from './api.js';
 import { History } from './history.js';
@@ -49,8 +49,8 @@ export const isViewer = () => live.refusal === null && live.status?.access === '
 
 /** Why the reader can change nothing now; empty if there is no obstacle. */
 export const whyNoChange = () =>
-  live.silentSince !== null ? 'The node does not answer.'
-  : isViewer() ? 'Your token only lets you look.'
+  live.silentSince !== null ? 'The node is not responding.'
+  : isViewer() ? 'Your token is read-only.'
   : '';
 
 /** Asks at once, as after a change that the reader has made. */

@@ -59,7 +59,7 @@ function who() {
   if (silentSince === null) {
     return [
       status.clusterId && h('span', { class: 'roomy' }, `Cluster ${status.clusterId.slice(0, 8)}`),
-      h('span', { class: 'roomy' }, `${status.node} answers`),
+      h('span', { class: 'roomy' }, `Connected to ${status.node}`),
       h('span', { class: 'beat' }, h('i'), `live ${time(live.answeredAt)}`),
       isViewer() && h('button', { class: 'plain', type: 'button', 'data-sign-out': true }, 'Use another token'),
     ];
@@ -67,7 +67,7 @@ function who() {
 
   const others = status.members.filter(member => !member.isSelf && consoleAt(member.figures?.http)).slice(0, 3);
   return [
-    h('span', { class: 'beat bad', role: 'alert' }, h('i'), `${status.node} does not answer since ${time(silentSince)}`),
+    h('span', { class: 'beat bad', role: 'alert' }, h('i'), `${status.node} has not responded since ${time(silentSince)}`),
     others.length > 0 && h('span', {}, 'Open ', others.map(({ figures, name }, place) =>
       [place > 0 && ' or ', h('a', { href: consoleAt(figures.http) }, name)])),
   ];

@@ -1,4 +1,4 @@
-// The members in a table: who is there, what they do, and what waits for them.
+// The node table: state, load and pending hints.
 
 import { line, Scale } from './charts.js';
 import { h, patch } from './dom.js';
@@ -9,7 +9,7 @@ import { live } from './live.js';
 import { rackOf } from './ring.js';
 import { consoleAt, linkTo } from './routes.js';
 
-/** So few members get more room each. */
+/** Clusters up to this size get taller rows. */
 const FEW = 6;
 
 export class NodeTable {
@@ -19,7 +19,7 @@ export class NodeTable {
   /** The group that is open; null until the reader has chosen. Until then a single group is. */
   #open = null;
 
-  /** The member that fails in thought, for the button that lets it. */
+  /** The member whose failure is simulated. */
   #supposed = '';
 
   /** The members in the status by name, and how many partitions each owns, by its place in the ring. */
@@ -30,7 +30,7 @@ export class NodeTable {
 
   /**
    * @param onChange Called when the reader has opened or closed a row.
-   * @param onSuppose Called with the name of a member that is to fail in thought; empty for none.
+   * @param onSuppose Called with the name of the member whose failure to simulate; empty for none.
    */
   constructor(onChange, onSuppose) {
     this.#rows.addEventListener('click', ({ target }) => {
@@ -44,8 +44,8 @@ export class NodeTable {
     this.element = h('table', {},
       h('caption', { class: 'sr' }, 'Nodes'),
       h('thead', {}, h('tr', {},
-        column('Node'), column('State'), column('Last 4 min', 'roomy line'), column('Requests/s', 'number'), column('p99, ms', 'number'),
-        column('Share', 'number wide'), column('Waits for it', 'number roomy'))),
+        column('Node'), column('State'), column('Last 4 min', 'roomy line'), column('Requests/s', 'number'), column('p99 (ms)', 'number'),
+        column('Ownership', 'number wide'), column('Pending hints', 'number roomy'))),
       this.#rows);
   }
 
@@ -110,7 +110,7 @@ export class NodeTable {
       h('th', { scope: 'row', class: className },
         h('i', { class: `dot hue${live.ring.hueOf(member)} ${isUp ? '' : 'away'}` }),
         h('button', { class: 'plain', type: 'button', 'data-node': name, 'aria-expanded': String(isChosen) }, name),
-        standing?.isSelf && live.silentSince === null && h('span', { class: 'dim' }, ' answers')),
+        standing?.isSelf && live.silentSince === null && h('span', { class: 'dim' }, ' (this node)')),
       h('td', { class: isUp ? 'dim' : 'bad' }, isUp && state !== 'member' ? state : standing?.state ?? 'unknown'),
       this.#figures([member], name));
     return [row, isChosen && this.#details(member, standing)];
@@ -138,14 +138,14 @@ export class NodeTable {
     const { all, first } = this.#owned;
     const console = isSelf ? null : consoleAt(figures?.http);
     const isSupposed = this.#supposed === name;
-    const owns = `Owns ${number(all[place])} of ${number(live.ring.partitions)} partitions, ${number(first[place])} of them as the first owner.`;
+    const owns = `Owns ${number(all[place])} of ${number(live.ring.partitions)} partitions (${number(first[place])} as first replica).`;
     return h('tr', { class: 'details' }, h('td', { colspan: 7 },
       h('p', {}, `${address.replace(/^.*@/, '')}. ${owns} `, figures?.space && spaceOf(figures.space)),
-      state !== 'up' && reason && h('p', {}, `Why it counts as ${state}: ${reason}.`),
+      state !== 'up' && reason && h('p', {}, `Marked ${state}: ${reason}.`),
       h('p', { class: 'links' },
         h('button', { class: 'plain', type: 'button', 'data-suppose': isSupposed ? '' : name },
-          isSupposed ? 'Let it be there again' : 'What if it fails?'),
-        h('a', { href: linkTo('changes', { node: name }) }, 'Change its part'),
+          isSupposed ? 'End simulation' : 'Simulate failure'),
+        h('a', { href: linkTo('changes', { node: name }) }, 'Reweight or replace'),
         console && h('a', { href: console }, 'Open its console'))));
   }
 }

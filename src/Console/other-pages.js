@@ -5,7 +5,7 @@ import { h, icon, patch, show } from './dom.js';
 import { list } from './format.js';
 import { live, refresh } from './live.js';
 
-const NOT_THIS = 'That is not the token of this node.';
+const NOT_THIS = 'Invalid token.';
 
 const page = (kind, title, text, ...rest) => {
   const reason = h('p', {}, text());
@@ -15,12 +15,12 @@ const page = (kind, title, text, ...rest) => {
   };
 };
 
-export const waitingPage = () => page('note', 'Asking the node', () =>
-  live.silentSince === null ? 'One moment.' : 'It does not answer. It is asked again every two seconds.');
+export const waitingPage = () => page('note', 'Connecting', () =>
+  live.silentSince === null ? 'One moment.' : 'The node is not responding. Retrying every two seconds.');
 
 /** The node answers and does not let this reader look, or is not ready. */
 export function refusedPage() {
-  const title = live.refusal.status === 403 ? 'This node shows its cluster to its own machine only' : 'The node is not ready';
+  const title = live.refusal.status === 403 ? 'Access denied' : 'The node is not ready';
   return page('care', title, () => live.refusal?.message ?? '');
 }
 
@@ -39,25 +39,25 @@ export function signInPage() {
     show(fault, NOT_THIS);
     token.select();
   };
-  return page('note', 'Sign in', () => 'This node shows its cluster to those who have a token.',
+  return page('note', 'Sign in', () => 'A token is required to view this cluster.',
     h('form', { class: 'sign-in', onsubmit: signIn },
       h('label', { for: 'token' }, 'Token'), token, fault, h('button', { class: 'main' }, 'Sign in'),
-      h('p', { class: 'dim' }, 'It is kept until this tab is closed, and sent to this node alone. It stands in the settings of the nodes: ',
+      h('p', { class: 'dim' }, 'The token is kept until you close this tab and is sent only to this node. Use the value of ',
         h('code', { class: 'command' }, 'akkakv.http.admin-token'), ', or ', h('code', { class: 'command' }, 'akkakv.http.viewer-token'),
-        ', which lets you look and change nothing.')));
+        ' for read-only access.')));
 }
 
 export function formingPage() {
   const members = h('tbody');
   const settings = ['akkakv.cluster.seed-nodes', 'akkakv.remote.public-host'].map(name => h('code', { class: 'command' }, name));
-  const reason = () => `${live.status.node} waits for ${live.status.waitingFor}. Until then no key can be read or written.`;
+  const reason = () => `${live.status.node} is waiting for ${live.status.waitingFor}. Keys are unavailable until the ring forms.`;
   const { element, update } = page('note', 'No ring yet', reason,
-    h('table', {}, h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Nodes that are here'), h('th', { scope: 'col' }, 'Address'))), members),
+    h('table', {}, h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Connected nodes'), h('th', { scope: 'col' }, 'Address'))), members),
     h('section', {},
-      h('h2', {}, 'If the others do not come'),
+      h('h2', {}, 'If nodes are missing'),
       h('p', { class: 'dim' },
-        'Compare ', settings[0], ' and ', settings[1], ' on all of them. ',
-        'Every node must reach every other under the name that this one gives itself.')));
+        'Check ', settings[0], ' and ', settings[1], ' on every node. ',
+        'Each node must be reachable from all the others at the address it advertises.')));
   const fill = () => patch(members, (live.status.members ?? []).map(({ name, address }) =>
     h('tr', {}, h('th', { scope: 'row' }, name), h('td', { class: 'mono' }, address.replace(/^.*@/, '')))));
   fill();

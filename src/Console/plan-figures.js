@@ -1,4 +1,4 @@
-// What a change comes to: the failures that it survives, and the share of each node before and after.
+// The effect of a ring change: fault tolerance, and each node's ownership before and after.
 
 import { h, svg } from './dom.js';
 import { count, number } from './format.js';
@@ -20,14 +20,14 @@ export function survival(ring, away, near) {
   const fates = [
     ['Any one node', worst(owners.map(owner => [owner, owner]))],
     hasRacks && ring.racks.length <= MOST && ['Any one rack', worstRack(ring, owners, away, near)],
-    hasRacks && pairs.some(isNear) && ['Two nodes of one rack', worst(pairs.filter(isNear))],
-    hasRacks ? ['Two nodes of two racks', worst(pairs.filter(pair => !isNear(pair)))] : ['Any two nodes', worst(pairs)],
+    hasRacks && pairs.some(isNear) && ['Two nodes in the same rack', worst(pairs.filter(isNear))],
+    hasRacks ? ['Two nodes in different racks', worst(pairs.filter(pair => !isNear(pair)))] : ['Any two nodes', worst(pairs)],
   ];
   const told = partitions => partitions === 0
-    ? h('strong', {}, 'every key is served')
-    : `up to ${number(partitions)} of ${number(ring.partitions)} partitions refuse requests`;
+    ? h('strong', {}, 'all keys stay available')
+    : `up to ${number(partitions)} of ${number(ring.partitions)} partitions unavailable`;
   return [
-    h('h2', {}, `If this fails${away.size > 0 ? ' as well' : ''}, during the move or after`),
+    h('h2', {}, `Impact of ${away.size > 0 ? 'another' : 'a'} failure during or after the move`),
     h('div', { class: 'survival' },
       h('table', {}, h('tbody', {}, fates.filter(Boolean).map(([who, partitions]) =>
         h('tr', {}, h('th', { scope: 'row' }, who), h('td', {}, told(partitions)))))),
@@ -56,7 +56,7 @@ function picture(ring, owners, refusing, most) {
             svg('title', {}, `${one.name} and ${other.name}: ${count(partitions, 'partition')}`));
         }),
       ])),
-    h('figcaption', { class: 'dim' }, 'two nodes at once'));
+    h('figcaption', { class: 'dim' }, 'two-node failures'));
 }
 
 /** The partitions of each node. Of many nodes, only those that get some or give some away. */
@@ -69,10 +69,10 @@ export function shares(ring) {
   const bar = (owned, y, className) => svg('rect', { class: className, y, width: 100 * owned / most, height: 5 });
   const change = difference => difference === 0 ? '0' : `${difference > 0 ? '+' : '−'}${number(Math.abs(difference))}`;
   return [
-    h('h2', {}, 'Partitions of each node'),
+    h('h2', {}, 'Partitions per node'),
     h('table', {},
       h('thead', {}, h('tr', {},
-        h('th', { scope: 'col' }, 'Node'), h('th', { scope: 'col', class: 'roomy' }, h('span', { class: 'sr' }, 'Picture')), column('Weight'),
+        h('th', { scope: 'col' }, 'Node'), h('th', { scope: 'col', class: 'roomy' }, h('span', { class: 'sr' }, 'Chart')), column('Weight'),
         ring.isMoving ? [column('Before'), column('After'), column('Change')] : column('Owns'))),
       h('tbody', {}, shown.map(member => {
         const [was, is] = [before[member.place], after[member.place]];
@@ -85,6 +85,6 @@ export function shares(ring) {
           figure(member.weight, 'dim'), figure(number(was)),
           ring.isMoving && [figure(number(is)), figure(change(is - was), is === was ? 'dim' : '')]);
       }))),
-    shown.length < ring.present.length && h('p', { class: 'dim after' }, `${count(ring.present.length - shown.length, 'node')} keep what they own.`),
+    shown.length < ring.present.length && h('p', { class: 'dim after' }, `${count(ring.present.length - shown.length, 'node')} unchanged.`),
   ];
 }

@@ -31,7 +31,7 @@ export class RingView {
   constructor(ring, options = {}, middle = () => []) {
     this.#middle = middle;
     this.element = h('div', {
-      class: 'ring', tabindex: 0, role: 'slider', 'aria-label': 'Partitions of the ring. The arrow keys go from one to the next.', 'aria-valuemin': 0,
+      class: 'ring', tabindex: 0, role: 'slider', 'aria-label': 'Ring partitions. Use the arrow keys to select one.', 'aria-valuemin': 0,
       onkeydown: event => this.#onKey(event),
       onclick: event => this.#choose(this.#partitionAt(event) === this.#options.pin ? null : this.#partitionAt(event)),
       onpointermove: event => event.pointerType !== 'touch' && this.#point(this.#partitionAt(event)),
@@ -172,7 +172,7 @@ export class RingView {
   #showMiddle(partition) {
     if (partition === null || partition >= this.#ring.partitions) {
       show(this.#mid, this.#middle());
-      this.element.setAttribute('aria-valuetext', 'No partition is chosen');
+      this.element.setAttribute('aria-valuetext', 'No partition selected');
       return;
     }
 
@@ -184,7 +184,7 @@ export class RingView {
       h('div', { class: 'title' }, pinName && partition === pin && this.#hover === null ? pinName : `Partition ${number(partition)}`),
       h('div', { class: 'dim' }, 'from ', h('span', { class: 'mono' }, `${token}…`)),
       this.#shape.width > 320 && h('ol', {}, owners.slice(0, 6).map((owner, order) =>
-        h('li', {}, h('span', { class: 'badge' }, order + 1), names[order], away.has(owner) && h('span', { class: 'bad' }, 'away')))));
+        h('li', {}, h('span', { class: 'badge' }, order + 1), names[order], away.has(owner) && h('span', { class: 'bad' }, 'down')))));
     this.element.setAttribute('aria-valuenow', partition);
     this.element.setAttribute('aria-valuetext', `Partition ${partition}, owned by ${list(names)}`);
   }

@@ -1,12 +1,12 @@
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>A test in Chromium. It is left out, and shown as such, where that is not installed.</summary>
+/// <summary>A test in Chromium. It is skipped if Chromium is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class BrowserFactAttribute : FactAttribute
 {
     public BrowserFactAttribute()
     {
-        if (Chromium is null) Skip = "Chromium is not on the PATH (Debian: apt-get install chromium).";
+        if (Chromium is null) Skip = "Missing program: chromium (Debian: apt-get install chromium).";
     }
 
     /// <summary>The path of the program; null if there is none.</summary>

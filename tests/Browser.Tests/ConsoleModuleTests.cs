@@ -2,6 +2,7 @@ namespace AkkaKv.Browser.Tests;
 
 /// <summary>Modules of the console that only compute, called in a browser without a page around them.</summary>
 [Collection(ConsoleInBrowser.Name)]
+[Trait("Category", "Slow")]
 public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
 {
     /// <summary>What a parser would round, drop or write in another way.</summary>
@@ -26,6 +27,20 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
         Assert.Equal(Texts, restored);
         Assert.Equal("{\n  \"a\": 1,\n  \"a\": 2\n}", indented[1]);
         Assert.Equal("[\n  [],\n  {},\n  [\n    {}\n  ],\n  \"\",\n  null\n]", indented[2]);
+    }
+
+    [BrowserFact]
+    public async Task Siblings_written_through_one_node_should_each_have_their_own_time()
+    {
+        await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");
+        Assert.Equal("10:00,10:05", await page.Tab.EvaluateAsync<string>(
+            """
+            async () => {
+              const { writtenAt } = await import('./console/versions.js');
+              const replicas = [{ siblings: [{ dot: '[n1,2]', writtenAt: '10:00' }, { dot: '[n1,3]', writtenAt: '10:05' }] }];
+              return ['[n1,2]', '[n1,3]'].map(version => writtenAt(version, { replicas })).join();
+            }
+            """));
     }
 
     /// <summary>Two partitions of four nodes, the second of which moves from n4 to n1.</summary>

@@ -6,6 +6,7 @@ namespace AkkaKv.Browser.Tests;
 
 /// <summary>The console (src/Console) as its readers use it.</summary>
 [Collection(ConsoleInBrowser.Name)]
+[Trait("Category", "Slow")]
 public sealed class ConsoleTests(ConsoleInBrowser browser)
 {
     private const string Phone = "document.documentElement.scrollWidth <= innerWidth";
@@ -18,15 +19,15 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     public async Task Cluster_page_should_tell_by_itself_that_a_node_goes_and_comes_back()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "cluster");
-        await ConsolePage.SeesAsync(page.Heading, "Every key can be read and written");
+        await ConsolePage.SeesAsync(page.Heading, "All keys are available");
 
         await Cluster[2].StopAsync();
-        await ConsolePage.SeesAsync(page.Heading, "No further node may fail");
+        await ConsolePage.SeesAsync(page.Heading, "Cannot tolerate another node failure");
         await ConsolePage.SeesAsync(page.Tab.GetByLabel("Findings"), "n3 has been down since");
-        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Findings"), "Start it again on its own directory.");
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Findings"), "Restart it with its existing data directory.");
 
         await Cluster[2].StartAsync();
-        await ConsolePage.SeesAsync(page.Heading, "Every key can be read and written");
+        await ConsolePage.SeesAsync(page.Heading, "All keys are available");
         await ConsolePage.SeesAsync(page.Tab.Locator(".events"), "n3 is up");
         await Cluster.ConnectedAsync();
     }
@@ -35,12 +36,12 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     public async Task Page_should_say_since_when_its_own_node_is_silent_and_lead_to_others()
     {
         await using var page = await browser.OpenAsync(Cluster[1], "cluster");
-        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Table), "n3");
+        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Table).First, "n3");
         await Cluster[1].StopAsync();
-        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Alert), "n2 does not answer since");
+        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Alert), "n2 has not responded since");
         await page.Tab.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "n3", Exact = true }).ClickAsync();
         await page.Tab.WaitForURLAsync($"{Cluster[2].Running.HttpAddress}console");
-        await ConsolePage.SeesAsync(page.Tab.Locator("#who"), "n3 answers");
+        await ConsolePage.SeesAsync(page.Tab.Locator("#who"), "Connected to n3");
         await Cluster[1].StartAsync();
         await Cluster.ConnectedAsync();
     }
@@ -53,8 +54,8 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ring.FocusAsync();
         await page.Tab.Keyboard.PressAsync("End");
         await Assertions.Expect(ring).ToHaveAttributeAsync("aria-valuetext", new System.Text.RegularExpressions.Regex("^Partition 63, owned by n[123], n[123] and n[123]$"));
-        await page.Tab.GetByLabel("What if").SelectOptionAsync("n2");
-        await ConsolePage.SeesAsync(page.Text("a copy is missing"), "a copy is missing");
+        await page.Tab.GetByLabel("Simulate failure").SelectOptionAsync("n2");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".legend"), "under-replicated");
         await page.Tab.Keyboard.PressAsync("Escape");
     }
 
@@ -68,7 +69,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await page.Text(Key).ClickAsync();
         await ConsolePage.SeesAsync(page.Heading, Key);
         await ConsolePage.SeesAsync(page.Tab.Locator("pre"), Value);
-        await ConsolePage.SeesAsync(page.Text("All owners hold the same"), "All");
+        await ConsolePage.SeesAsync(page.Text("All replicas are in sync"), "All");
     }
 
     [BrowserFact]
@@ -86,7 +87,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
 
         await page.Button("Delete").ClickAsync();
         await page.Tab.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Delete" }).ClickAsync();
-        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "order is deleted");
+        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "Deleted order");
         Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/order")).Status);
     }
 
@@ -97,16 +98,84 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await Http.PutAsync("/kv/cart", """{"items":[1,2],"coupon":null}""", ("X-AkkaKv-Context", context));
         await Http.PutAsync("/kv/cart", """{"items":[2,3],"coupon":"WINTER"}""", ("X-AkkaKv-Context", context));
         await using var page = await browser.OpenAsync(Cluster[0], "keys?key=cart");
-        await ConsolePage.SeesAsync(page.Text("2 clients wrote this key"), "2 clients");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".notice"), "2 concurrent versions");
         await page.Tab.GetByLabel("coupon from A").CheckAsync();
         await page.Tab.GetByLabel("coupon from B").CheckAsync();
         await page.Button("Save merged value").ClickAsync();
-        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "takes the place of all of them");
+        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "Siblings merged");
         var merged = await Http.GetAsync("/kv/cart");
         Assert.Equal(HttpStatusCode.OK, merged.Status);
         var value = System.Text.Json.JsonDocument.Parse(merged.Json.GetProperty("value").GetString()!).RootElement;
         Assert.Equal([1, 2, 3], value.GetProperty("items").EnumerateArray().Select(item => item.GetInt32()).Order());
         Assert.NotEqual(default, value.GetProperty("coupon").ValueKind);
+    }
+
+    [BrowserFact]
+    public async Task Siblings_written_through_one_node_should_be_shown_as_concurrent_and_merge_without_loss()
+    {
+        await WriteSiblingsAsync("fruit", ["""["apple","pear"]""", """["apple","plum"]"""]);
+        await using var page = await browser.OpenAsync(Cluster[0], "keys?key=fruit");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".notice"), "A lacks B's write, and B lacks A's write.");
+        await Assertions.Expect(page.Tab.GetByLabel("value from Both")).ToBeCheckedAsync();
+
+        await page.Tab.GetByLabel("value from B", new PageGetByLabelOptions { Exact = true }).CheckAsync();
+        await ConsolePage.SeesAsync(page.Text("This selection discards"), "from A.");
+        await page.Tab.GetByLabel("value from Both").CheckAsync();
+        Assert.Equal(0, await page.Text("This selection discards").CountAsync());
+
+        await page.Button("Save merged value").ClickAsync();
+        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "Siblings merged");
+        Assert.Equal("""["apple","pear","plum"]""", (await Http.GetAsync("/kv/fruit")).Json.GetProperty("value").GetString());
+    }
+
+    [BrowserFact]
+    public async Task Many_siblings_should_be_readable_rows()
+    {
+        await WriteSiblingsAsync("crowd", Enumerable.Range(0, 100).Select(number => $"[not JSON {number}"));
+        foreach (var width in (int[])[1280, 390])
+        {
+            await using var page = await browser.OpenAsync(Cluster[0], "keys?key=crowd", width);
+            var values = page.Tab.Locator(".choice code");
+            await Assertions.Expect(values).ToHaveCountAsync(100);
+            Assert.True(await values.EvaluateAllAsync<bool>("all => all.every(value => value.offsetHeight < 30)"), "A value wraps.");
+            Assert.True(await page.Tab.EvaluateAsync<bool>(Phone), "The page is wider than the window.");
+        }
+    }
+
+    [BrowserFact]
+    public async Task Folder_count_should_be_a_lower_bound_until_all_keys_are_loaded()
+    {
+        foreach (var batch in Enumerable.Range(0, 3100).Chunk(100))
+        {
+            var writes = batch.Select(number => new { key = $"user/{number}", value = "x" });
+            await Http.PostAsync("/kv:put?w=all", System.Text.Json.JsonSerializer.Serialize(new { writes }));
+        }
+
+        await using var page = await browser.OpenAsync(Cluster[0], "keys?prefix=user");
+        var folder = page.Tab.Locator(".key-list li a");
+        await page.Button("Load more keys").WaitForAsync();
+        await ConsolePage.SeesAsync(folder, "+");
+        await page.Button("Load more keys").ClickAsync();
+        await Assertions.Expect(folder).ToHaveTextAsync("user/3,100");
+    }
+
+    [BrowserFact]
+    public async Task Strong_rule_should_appear_as_an_event_in_the_rule_list_and_on_its_keys()
+    {
+        await using var cluster = new TestCluster(1, OneNode.Hocon);
+        await cluster[0].StartAndServeAsync();
+        await cluster.Http.PostAsync("/cluster/plan:rule?prefix=seat/&policy=strong", "");
+        var commit = await cluster.Http.PostAsync("/cluster/commit", "");
+        Assert.Equal("""["seat/"]""", commit.Json.GetProperty("pendingRules").GetRawText());
+
+        await using var page = await browser.OpenAsync(cluster[0], "cluster");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".events"), "Rule in effect for keys that begin with 'seat/': strong");
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Consistency rules"), "seat/Strong");
+        Assert.Equal(0, (await cluster.Http.GetAsync("/cluster/rules")).Json.GetProperty("pendingRules").GetArrayLength());
+
+        await cluster.Http.PutAsync("/kv/seat/1", "taken");
+        await page.Tab.EvaluateAsync("location.hash = '#/keys?key=seat/1'");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".facts"), "Strong (linearizable)");
     }
 
     [BrowserFact]
@@ -135,7 +204,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
 
         await page.Button("Commit").ClickAsync();
         await page.Tab.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Commit" }).ClickAsync();
-        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "The members have decided the change");
+        await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "Change committed");
         var members = (await Http.GetAsync("/cluster/ring")).Json.GetProperty("members").EnumerateArray();
         Assert.Equal(3, members.Single(member => member.GetProperty("name").GetString() == "n2").GetProperty("weight").GetInt32());
     }
@@ -144,12 +213,12 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     public async Task Cluster_of_200_nodes_and_65536_partitions_should_be_read_on_a_phone()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "cluster", width: 390, prepare: ScriptedCluster.AnswerAsync);
-        await ConsolePage.SeesAsync(page.Heading, "No further node may fail");
-        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Table), ScriptedCluster.Away);
+        await ConsolePage.SeesAsync(page.Heading, "Cannot tolerate another node failure");
+        await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Table).First, ScriptedCluster.Away);
         Assert.Equal(0, await page.Button("kv-b2").CountAsync());
         await page.Button("rack-b").ClickAsync();
         await page.Button("kv-b2").ClickAsync();
-        await ConsolePage.SeesAsync(page.Text("of them as the first owner"), "of 65,536 partitions");
+        await ConsolePage.SeesAsync(page.Text("as first replica"), "of 65,536 partitions");
         Assert.True(await page.Tab.EvaluateAsync<bool>(Phone), "The page is wider than the phone.");
     }
 
@@ -163,21 +232,21 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Tab.Locator("pre"), "to all");
 
         await page.Tab.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Cluster", Exact = true }).ClickAsync();
-        foreach (var (token, answer) in new[] { ("a-wrong-token-of-a-test", "That is not the token of this node."), ("a-token-of-a-test", "1") })
+        foreach (var (token, answer) in new[] { ("a-wrong-token-of-a-test", "Invalid token."), ("a-token-of-a-test", "1") })
         {
             await page.Tab.GetByLabel("Token").FillAsync(token);
             await page.Button("Sign in").ClickAsync();
             await ConsolePage.SeesAsync(page.Tab.Locator("main"), answer);
         }
 
-        await ConsolePage.SeesAsync(page.Heading, "No further node may fail");
+        await ConsolePage.SeesAsync(page.Heading, "Cannot tolerate another node failure");
         Assert.DoesNotContain("a-token-of-a-test", page.Tab.Url, StringComparison.Ordinal);
     }
 
     [BrowserFact]
     public async Task Viewer_should_see_every_page_and_why_its_buttons_are_off()
     {
-        const string Reason = "Your token only lets you look.";
+        const string Reason = "Your token is read-only.";
         await using var cluster = new TestCluster(
             1, $"{OneNode.Hocon}akkakv.http {{ admin-token = a-token-of-a-test, viewer-token = a-token-to-look-with }}");
         await cluster[0].StartAndServeAsync();
@@ -190,7 +259,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Group).Filter(new LocatorFilterOptions { Has = page.Button("Stage") }), Reason);
 
         await page.Tab.EvaluateAsync("location.hash = '#/keys?key=seen'");
-        await ConsolePage.SeesAsync(page.Text("All owners hold the same"), "All");
+        await ConsolePage.SeesAsync(page.Text("All replicas are in sync"), "All");
         await Assertions.Expect(page.Button("Delete")).ToBeDisabledAsync();
         await ConsolePage.SeesAsync(page.Text(Reason), Reason);
 
@@ -199,5 +268,11 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await page.Tab.GetByLabel("Token").FillAsync("a-token-of-a-test");
         await page.Button("Sign in").ClickAsync();
         await Assertions.Expect(page.Button("Stage")).ToBeEnabledAsync();
+    }
+
+    private async Task WriteSiblingsAsync(string key, IEnumerable<string> values)
+    {
+        var context = (await Http.PutAsync($"/kv/{key}", "[]")).Context;
+        foreach (var value in values) await Http.PutAsync($"/kv/{key}", value, ("X-AkkaKv-Context", context));
     }
 }
