@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 
 namespace AkkaKv.Cli;
 
@@ -15,6 +16,12 @@ internal static class CliApplication
         {
             CommandLineText.Check(args, terminal.CommandLine);
             parsed = CommandLineReader.Read(CreateRootCommand(terminal), args);
+            if (parsed.Action is HelpAction help)
+            {
+                HelpPages.Write(parsed, help, terminal);
+                return ExitCode.Success;
+            }
+
             using var output = new StreamWriter(terminal.Output, leaveOpen: true);
             var invocation = new InvocationConfiguration
             {
@@ -38,11 +45,7 @@ internal static class CliApplication
         return root;
     }
 
-    private static RootCommand CreateCommands(Terminal terminal) => new(
-        "AkkaKv, a key-value store that is always writable.\n\n"
-        + $"Servers are named by --server or, comma-separated, by the environment variable {ServerSet.EnvironmentVariable}. "
-        + "Results go to standard output; progress, hints and errors go to standard error, with --json as JSON.\n\n"
-        + ExitCodes.Help)
+    private static RootCommand CreateCommands(Terminal terminal) => new("AkkaKv is a distributed key-value store.")
     {
         PutCommand.Create(terminal),
         GetCommand.Create(terminal),
@@ -69,6 +72,7 @@ internal static class CliApplication
         BenchCommand.Create(terminal),
         TourCommand.Create(terminal),
         CompletionCommand.Create(terminal),
+        HelpPages.CreateExitCodesTopic(),
     };
 
     // Also called if the command line could not be parsed.

@@ -16,7 +16,7 @@ internal sealed class CliException : Exception
     /// <summary>A server has sent an answer that no node sends.</summary>
     public static CliException BadAnswer(Uri server, FormatException fault) => new(
         ExitCode.Failed,
-        $"{server.Authority} gave an answer that akkakv cannot read: {fault.Message}",
+        $"{server.Authority} sent a response that akkakv cannot read: {fault.Message}",
         "Is it an AkkaKv node of this version?",
         "BadAnswer");
 

@@ -32,7 +32,7 @@ internal static class FaultReport
     {
         CliException explained => explained,
         OperationCanceledException when terminal.Stop.Token.IsCancellationRequested =>
-            new CliException(ExitCode.Interrupted, "Stopped before the end.", error: "Interrupted"),
+            new CliException(ExitCode.Interrupted, "Interrupted.", error: "Interrupted"),
         NodeStartException => new CliException(ExitCode.Failed, fault.Message, error: "NodeStart"),
         SettingsException => new CliException(ExitCode.Usage, fault.Message, error: "Settings"),
         FileNotFoundException or DirectoryNotFoundException => new CliException(ExitCode.Usage, fault.Message, error: "NoFile"),

@@ -38,6 +38,9 @@ internal sealed record Terminal
 
     public bool ErrorIsTerminal => ErrorScreen is not null;
 
+    /// <summary>The number of columns available on standard output.</summary>
+    public int OutputWidth => Width(OutputIsTerminal);
+
     public required StopSignals Stop { get; init; }
 
     public Func<string, string?> Environment { get; init; } = _ => null;
@@ -55,6 +58,7 @@ internal sealed record Terminal
 
     public static Terminal OfThisProcess(StopSignals stop)
     {
+        if (OperatingSystem.IsWindows()) UseUtf8CodePage();
         var (output, error) = (Console.OpenStandardOutput(), Console.OpenStandardError());
         var pipe = Console.IsOutputRedirected ? new PipedOutput(output) : null;
         return new Terminal
@@ -111,8 +115,32 @@ internal sealed record Terminal
             ColorSystem = isTerminal ? ColorSystemSupport.Detect : ColorSystemSupport.NoColors,
         });
         console.Pipeline.Attach(new ReadableDrawing());
-        console.Profile.Width = !isTerminal ? WidthWhenNoTerminal : Console.WindowWidth > 0 ? Console.WindowWidth : WidthWhenUnknown;
+        console.Profile.Width = Width(isTerminal);
         return console;
+    }
+
+    private static int Width(bool isTerminal) =>
+        !isTerminal ? WidthWhenNoTerminal : Console.WindowWidth > 0 ? Console.WindowWidth : WidthWhenUnknown;
+
+    /// <summary>A Windows console decodes output with its code page. The shell shares that setting, so it is restored on exit.</summary>
+    private static void UseUtf8CodePage()
+    {
+        var original = Console.OutputEncoding;
+        if (original.CodePage == Encoding.UTF8.CodePage) return;
+        SetEncoding(new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => SetEncoding(original);
+
+        static void SetEncoding(Encoding encoding)
+        {
+            try
+            {
+                Console.OutputEncoding = encoding;
+            }
+            catch (IOException)
+            {
+                // No console is attached, as in a Windows service.
+            }
+        }
     }
 
     private static StreamWriter Utf8Writer(Stream stream) =>

@@ -20,7 +20,7 @@ internal static class BenchReport
         }
         catch (JsonException fault)
         {
-            throw new CliException(ExitCode.Usage, $"{file} is no result of `akkakv bench`: {fault.Message}", "--save FILE writes one.", "BadInput");
+            throw new CliException(ExitCode.Usage, $"{file} is not a saved benchmark result: {fault.Message}", "Create one with --save FILE.", "BadInput");
         }
     }
 
@@ -30,9 +30,9 @@ internal static class BenchReport
     {
         console.WriteLine(result.Shape.ToString());
         if (earlier is not null && earlier.Shape with { Seconds = 0 } != result.Shape with { Seconds = 0 })
-            console.WriteLine($"The earlier load was another one: {earlier.Shape}");
+            console.WriteLine($"The saved result used a different workload: {earlier.Shape}");
         var table = new Table().Border(TableBorder.Rounded).AddColumn("");
-        foreach (var column in new[] { "A second", "p50", "p90", "p99", "p99.9", "Longest" }) table.AddColumn(column, each => each.RightAligned());
+        foreach (var column in new[] { "Requests/s", "p50", "p90", "p99", "p99.9", "Max" }) table.AddColumn(column, each => each.RightAligned());
         AddRows("reads", result.Reads, earlier?.Reads);
         AddRows("writes", result.Writes, earlier?.Writes);
         console.Write(table);

@@ -24,7 +24,7 @@ internal sealed record BenchShape
     /// <inheritdoc/>
     public override string ToString()
     {
-        var pace = Rate > 0 ? $"{Rate:N0} requests a second, at most {Parallel:N0} at a time" : $"{Parallel:N0} requests at a time";
-        return $"{pace}, {ReadPercent} % reads; {Keys:N0} keys, {(HasHotKeys ? "few of them hot" : "all alike")}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
+        var pace = Rate > 0 ? $"{Rate:N0} requests/s, at most {Parallel:N0} in flight" : $"{Parallel:N0} requests in flight";
+        return $"{pace}, {ReadPercent} % reads; {Keys:N0} keys, {(HasHotKeys ? "skewed" : "uniform")}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
     }
 }

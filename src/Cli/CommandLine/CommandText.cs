@@ -45,8 +45,8 @@ internal sealed partial class CommandText
         return $"`{_program}{words}{(TakesServer(words) ? _connection : "")}`";
     });
 
-    /// <summary>A word as a shell must see it.</summary>
-    public static string Quote(string word) => PlainWord().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    /// <summary>Quotes an argument for this platform's shell.</summary>
+    public static string Quote(string word) => OperatingSystem.IsWindows() ? ShellQuoting.ForWindows(word) : ShellQuoting.ForPosix(word);
 
     private bool TakesServer(string words)
     {
@@ -62,7 +62,4 @@ internal sealed partial class CommandText
 
     [GeneratedRegex("`akkakv(?<words>( [^`]*)?)`")]
     private static partial Regex Commands();
-
-    [GeneratedRegex(@"\A[\w./:@%+=,-]+\z")]
-    private static partial Regex PlainWord();
 }

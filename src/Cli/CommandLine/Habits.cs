@@ -1,13 +1,14 @@
 namespace AkkaKv.Cli;
 
-/// <summary>The commands and options of redis-cli, etcdctl and riak-admin, with what does the same here.</summary>
+/// <summary>The commands and options of redis-cli, etcdctl and riak-admin, mapped to their AkkaKv equivalents.</summary>
 internal static class Habits
 {
     /// <summary>By the words behind the program's name.</summary>
     private static readonly Dictionary<string, string> Commands = Table(
         ("put KEY VALUE", "set write store mset"),
-        ("put KEY VALUE --if-absent", "setnx create lock"),
-        ("put KEY VALUE --if-version VERSION", "incr incrby decr decrby append txn"),
+        ("put KEY VALUE --if-absent", "setnx create"),
+        ("add KEY N", "incr incrby decr decrby"),
+        ("put KEY VALUE --if-version VERSION", "append txn"),
         ("put KEY VALUE --ttl 60s", "setex psetex expire pexpire"),
         ("get KEY", "mget read cat exists"),
         ("get KEY --json", "ttl pttl"),
@@ -37,7 +38,7 @@ internal static class Habits
         ("--version", "v V"));
 
     /// <param name="path">The commands before it, such as <c>cluster</c>; empty for the first.</param>
-    /// <param name="typed">The word that is no command here.</param>
+    /// <param name="typed">The unknown command.</param>
     public static string? CommandFor(string path, string typed) =>
         Commands.GetValueOrDefault(path.Length == 0 ? typed.ToLowerInvariant() : $"{path}.{typed.ToLowerInvariant()}");
 

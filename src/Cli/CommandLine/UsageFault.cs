@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What to say about a wrong command line: which word is wrong, which one was probably meant, and where to read on.</summary>
+/// <summary>Usage errors: the invalid argument, the likely correction, and where to find help.</summary>
 internal static class UsageFault
 {
     private const int ShownLetters = 60;
@@ -11,13 +11,13 @@ internal static class UsageFault
     public static CliException UnknownCommand(Command group, string typed)
     {
         if ((Habits.CommandFor(group is RootCommand ? "" : group.Name, typed) ?? InAGroup(group, typed)) is { } habit)
-            return Unknown(CommandIn(habit), $"Here it is `akkakv {habit}`.");
+            return Unknown(CommandIn(habit), $"Use `akkakv {habit}`.");
         return Typo.Nearest(typed, group.Subcommands.Where(command => !command.Hidden).Select(command => command.Name)) is { } near
-            ? Unknown(near, $"`{PathOf(group)} {near} --help` shows how.")
-            : CliException.Usage($"There is no command {Shown(typed)}.", $"`{PathOf(group)} --help` lists all commands.");
+            ? Unknown(near, $"Run `{PathOf(group)} {near} --help` for usage.")
+            : CliException.Usage($"Unknown command {Shown(typed)}.", $"Run `{PathOf(group)} --help` to list the commands.");
 
         CliException Unknown(string meant, string nextStep) =>
-            CliException.Usage($"There is no command {Shown(typed)}; did you mean {meant}?", nextStep);
+            CliException.Usage($"Unknown command {Shown(typed)}; did you mean {meant}?", nextStep);
     }
 
     /// <param name="command">The command that was typed.</param>
@@ -27,26 +27,26 @@ internal static class UsageFault
     {
         var names = known.Where(name => name.StartsWith("--", StringComparison.Ordinal)).ToList();
         var meant = Typo.Nearest(typed, names) ?? (Habits.OptionFor(typed) is { } habit && names.Contains(habit) ? habit : null);
-        var nextStep = command.Subcommands.Count > 0 ? $"Options belong to a command. `{PathOf(command)} --help` lists all commands."
-            : meant is null && command.Arguments.Count > 0 ? "What begins with a dash and is no option goes to the end, behind --."
-            : $"`{PathOf(command)} --help` shows all options.";
+        var nextStep = command.Subcommands.Count > 0 ? $"Specify a command. Run `{PathOf(command)} --help` to list the commands."
+            : meant is null && command.Arguments.Count > 0 ? "Put values that start with a dash after `--`."
+            : $"Run `{PathOf(command)} --help` to list the options.";
         var owner = command is RootCommand ? "" : " of " + NameOf(command);
         return CliException.Usage($"{Shown(typed)} is not an option{owner}{(meant is null ? "." : $"; did you mean {meant}?")}", nextStep);
     }
 
     /// <summary>An option stands where the value of another one should.</summary>
     public static CliException OptionForValue(string option, string typed) => CliException.Usage(
-        $"{option} needs a value, and {Shown(typed)} looks like an option.", $"If it is the value, write {option}={Shown(typed)}");
+        $"{option} needs a value, but {Shown(typed)} looks like an option.", $"If it is the value, write {option}={Shown(typed)}");
 
     /// <summary>The faults that the parser has found.</summary>
     public static CliException Of(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var nextStep = $"`{PathOf(command)} --help` shows what is expected.";
+        var nextStep = $"Run `{PathOf(command)} --help` for usage.";
         if (parsed.UnmatchedTokens is [var surplus, ..])
         {
-            var quotes = command.Arguments.Count > 0 ? "A value with spaces needs quotes. " : "";
-            return CliException.Usage($"{Shown(surplus)} is one word too many for {NameOf(command)}.", quotes + nextStep);
+            var quotes = command.Arguments.Count > 0 ? "Quote values that contain spaces. " : "";
+            return CliException.Usage($"Unexpected argument for {NameOf(command)}: {Shown(surplus)}.", quotes + nextStep);
         }
 
         // Some messages of the parser span several lines.
@@ -56,7 +56,7 @@ internal static class UsageFault
     }
 
     /// <summary>A command as the user types it.</summary>
-    private static string PathOf(Command command) => command is RootCommand ? "akkakv" : "akkakv " + NameOf(command);
+    public static string PathOf(Command command) => command is RootCommand ? "akkakv" : "akkakv " + NameOf(command);
 
     /// <summary>The same without the program's name.</summary>
     private static string NameOf(Command command) =>

@@ -7,25 +7,25 @@ namespace AkkaKv.Cli;
 internal static class BenchCommand
 {
     private const string Description =
-        "Put a load on a cluster, and measure it with the C# client on this machine. Writes keys that begin with bench/ and expire an hour later. "
-        + "The load takes processor time and disk from all other users of the cluster.";
+        "Measure a cluster's throughput and latency. Runs the .NET client on this machine and writes keys under bench/ that expire after "
+        + "an hour. The workload competes with other clients for CPU and disk.";
 
     private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(1);
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("bench", Description);
-        var reads = IntegerOption.Create("--reads", "Percent of the requests that read; the others write", 0, 100, 50);
-        var bytes = IntegerOption.Create("--value-bytes", "Bytes of a value", 0, 1_048_576, 100);
-        var keys = IntegerOption.Create("--keys", "Different keys", 1, 1_000_000, 10_000);
-        var hot = new Option<bool>("--hot") { Description = "A few keys get most requests (Zipf's law, exponent 0.99); else all get the same" };
-        var parallel = IntegerOption.Create("--parallel", "Requests under way at a time", 1, 10_000, 64);
-        var rate = IntegerOption.Create("--rate", "Requests to begin a second, whatever the answers take; 0 for as many as are answered", 0, 1_000_000, 0);
+        var reads = IntegerOption.Create("--reads", "Percentage of requests that are reads", 0, 100, 50);
+        var bytes = IntegerOption.Create("--value-bytes", "Value size in bytes", 0, 1_048_576, 100);
+        var keys = IntegerOption.Create("--keys", "Number of distinct keys", 1, 1_000_000, 10_000);
+        var hot = new Option<bool>("--hot") { Description = "Use a skewed key distribution (Zipf, exponent 0.99) instead of a uniform one" };
+        var parallel = IntegerOption.Create("--parallel", "Maximum requests in flight", 1, 10_000, 64);
+        var rate = IntegerOption.Create("--rate", "Target requests per second (0 for unlimited)", 0, 1_000_000, 0);
         var time = Durations.Option("--time", "How long to measure [default: 10s]");
-        var save = new Option<string?>("--save") { Description = "Keep the result", HelpName = "FILE" };
-        var compare = new Option<string?>("--compare") { Description = "Show the result beside one that was kept", HelpName = "FILE" };
+        var save = new Option<string?>("--save") { Description = "Save the result to a file", HelpName = "FILE" };
+        var compare = new Option<string?>("--compare") { Description = "Compare with a saved result", HelpName = "FILE" };
         foreach (var option in new Option[] { reads, bytes, keys, hot, parallel, rate, time, save, compare }) command.Add(option);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "How long a request may take");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "Request timeout");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -59,7 +59,7 @@ internal static class BenchCommand
         }
         catch (AkkaKvException fault)
         {
-            throw new CliException(ExitCode.Unavailable, fault.Failure.Message, "`akkakv status` shows the cluster.", fault.Failure.Error);
+            throw new CliException(ExitCode.Unavailable, fault.Failure.Message, "Run `akkakv status` to check the cluster.", fault.Failure.Error);
         }
 
         var measured = run.MeasureAsync(stop);
@@ -67,7 +67,7 @@ internal static class BenchCommand
         await foreach (var second in Ticks.UntilAsync(measured, LineInterval, terminal.Time, CancellationToken.None))
         {
             var answered = run.Answered;
-            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{second,4} s  {answered - before,9:N0} requests a second"));
+            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{second,4} s  {answered - before,9:N0} requests/s"));
             before = answered;
         }
 

@@ -10,7 +10,7 @@ internal sealed class ClientOptions
 {
     private readonly Option<string[]> _servers = new("--server", "-s")
     {
-        Description = "A node's HTTP address, or a port of this machine; may be given several times, and if one fails, the next one is asked "
+        Description = "HTTP address of a node, or a local port; repeat for failover "
             + $"[default: ${ServerSet.EnvironmentVariable}, else 127.0.0.1 at 8081, 8082 and 8083]",
         HelpName = "URL",
     };
@@ -20,13 +20,13 @@ internal sealed class ClientOptions
 
     private readonly Option<string?> _token = new("--token")
     {
-        Description = $"The nodes' admin or viewer token, for requests under /cluster [default: ${Access.TokenVariable}]",
+        Description = $"Admin or viewer token for cluster operations [default: ${Access.TokenVariable}]",
         HelpName = "TOKEN",
     };
 
     private readonly Option<string?> _authorities = new("--ca")
     {
-        Description = $"The authorities that sign the nodes' HTTPS certificates, PEM [default: ${Access.AuthoritiesVariable}, else this machine's authorities]",
+        Description = $"CA certificates for HTTPS, PEM [default: ${Access.AuthoritiesVariable}, or the system trust store]",
         HelpName = "FILE",
     };
 
@@ -42,7 +42,7 @@ internal sealed class ClientOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<bool> _json = new("--json") { Description = "Print one line of JSON, for programs" };
+    private readonly Option<bool> _json = new("--json") { Description = "Print JSON" };
 
     public ClientOptions(Command command, TimeSpan defaultTimeout, string timeoutMeaning)
     {
@@ -108,7 +108,7 @@ internal sealed class ClientOptions
         var servers = ServerAddress.ParseList(named).Distinct().ToList();
         // An empty --server often comes from a variable that is not set. The default could be another cluster.
         if (isGiven && servers.Count == 0)
-            throw CliException.Usage("--server names no node.", "Leave it out for a local cluster with the default ports.");
+            throw CliException.Usage("--server is empty.", "Omit it to use a local cluster with the default ports.");
         return servers.Count > 0 ? servers : ServerSet.Defaults;
     }
 }

@@ -12,13 +12,15 @@ internal static class ClusterCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("cluster", "Show and manage the members of the Akka cluster, as `pbm cluster` does, and change the ring.")
+        var command = new Command("cluster", "Manage membership, the ring and consistency rules.")
         {
             List(terminal),
-            Show(terminal, "status", "Show the node that answers.", answer => answer.Members.Where(member => member.Address == answer.Self).Select(Line)),
-            Show(terminal, "leader", "Print the address of the leader.", answer => [answer.Leader ?? ""]),
-            Order(terminal, "down", "Remove a member from the Akka cluster because it is gone for good, or keeps others from joining. It keeps its partitions in the ring.", isAddressRequired: true),
-            Order(terminal, "down-unreachable", "Do the same with all unreachable members.", isAddressRequired: null),
+            Show(terminal, "status", "Show the Akka status of the responding node.", answer => answer.Members.Where(member => member.Address == answer.Self).Select(Line)),
+            Show(terminal, "leader", "Print the address of the Akka leader.", answer => [answer.Leader ?? ""]),
+            Order(
+                terminal, "down", "Down an Akka member. Use this if it is permanently lost or blocks joins. It keeps its partitions.",
+                isAddressRequired: true),
+            Order(terminal, "down-unreachable", "Down all unreachable Akka members.", isAddressRequired: null),
             Tail(terminal),
         };
         foreach (var change in RingChangeCommands.Of(terminal)) command.Add(change);
@@ -32,7 +34,7 @@ internal static class ClusterCommand
     /// <summary>Lists the members as pbm does, with one column more: the node's name, by which other commands know it.</summary>
     private static Command List(Terminal terminal)
     {
-        var command = new Command("show", "List the members, each with the name of its node.");
+        var command = new Command("show", "List the Akka cluster members.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -64,7 +66,7 @@ internal static class ClusterCommand
     private static Command Order(Terminal terminal, string name, string description, bool? isAddressRequired)
     {
         var command = new Command(name, description);
-        var address = new Argument<string>("ADDRESS") { Description = "As `akkakv cluster show` prints it" };
+        var address = new Argument<string>("ADDRESS") { Description = "An address from `akkakv cluster show`" };
         if (isAddressRequired is not null)
             command.Add(address);
         return AdminQuestion.Of<OrderAnswer>(
@@ -80,8 +82,8 @@ internal static class ClusterCommand
 
     private static Command Tail(Terminal terminal)
     {
-        var command = new Command("tail", "Print events of the Akka cluster, one a line, until Ctrl-C.");
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for a server to answer");
+        var command = new Command("tail", "Stream Akka cluster events until Ctrl-C.");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for a server to respond");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);

@@ -8,7 +8,7 @@ internal sealed partial class ConditionOptions
 {
     private readonly Option<string?> _context = new("--context")
     {
-        Description = "The context that get --json has printed: the write replaces exactly the versions that the get has read, siblings included",
+        Description = "Context from get --json; replaces exactly the versions that were read, including siblings",
         HelpName = "TOKEN",
     };
 
@@ -34,7 +34,7 @@ internal sealed partial class ConditionOptions
         _version.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } text && !Version().IsMatch(text))
-                result.AddError($"--if-version {text} is not a version like [n1,1], as a get prints it.");
+                result.AddError($"--if-version {text} is not a version like [n1,1]. Use the version printed by get.");
         });
         command.Add(_context);
         command.Add(_version);

@@ -12,11 +12,11 @@ internal static class ConfigCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command(
-            "config", "Show a node's settings and where each comes from: those of a running node, or with --config, those of a file and this environment.");
-        var prefix = new Argument<string>("PREFIX") { Description = "Only keys that begin with this", DefaultValueFactory = _ => "" };
-        var file = new Option<string?>("--config", "-c") { Description = "A node's configuration file; it is checked as `akkakv node` does", HelpName = "FILE" };
-        var overrides = new Option<string[]>("--set") { Description = "As for `akkakv node`", HelpName = "KEY=VALUE" };
-        var all = new Option<bool>("--all", "-a") { Description = "Also the keys that have their default value" };
+            "config", "Show settings and their sources. Queries a running node, or with --config reads a file and the environment.");
+        var prefix = new Argument<string>("PREFIX") { Description = "Show only settings with this prefix", DefaultValueFactory = _ => "" };
+        var file = new Option<string?>("--config", "-c") { Description = "Configuration file to validate and show", HelpName = "FILE" };
+        var overrides = new Option<string[]>("--set") { Description = "Override a setting; repeatable", HelpName = "KEY=VALUE" };
+        var all = new Option<bool>("--all", "-a") { Description = "Include settings left at their defaults" };
         prefix.CompletionSources.AddSettings();
         overrides.CompletionSources.AddSettings("=");
         command.Add(prefix);
@@ -28,7 +28,7 @@ internal static class ConfigCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             if (parsed.GetValue(file) is null && parsed.GetValue(overrides) is { Length: > 0 })
-                throw CliException.Usage("--set changes the settings of a file, and none is given.", "Add --config FILE, or leave out --set for the settings of a running node.");
+                throw CliException.Usage("--set requires --config.", "Add --config FILE, or omit --set to query a running node.");
             var answer = parsed.GetValue(file) is { } path
                 ? OfFile(path, parsed.GetValue(overrides), terminal)
                 : await OfNodeAsync(parsed, client, terminal, cancellationToken);
@@ -47,7 +47,7 @@ internal static class ConfigCommand
     private static Answer OfFile(string path, string[]? overrides, Terminal terminal)
     {
         if (!File.Exists(path))
-            throw new CliException(ExitCode.Usage, $"There is no file {path}.", error: "NoFile");
+            throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
         var settings = NodeSettings.FromFile(path, overrides, terminal.Variables);
         return new Answer(settings.Name, settings.Effective(), settings.Warnings);
     }

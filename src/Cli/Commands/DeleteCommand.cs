@@ -6,7 +6,7 @@ internal static class DeleteCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("delete", "Delete keys, if they exist. Without --context, this deletes all concurrent versions.");
+        var command = new Command("delete", "Delete keys. Missing keys are ignored. Without --context, all siblings are deleted.");
         var key = new KeyArgument(command, takesSeveral: true);
         var quorum = QuorumOption.Create("--w", "-w", "Replicas that must have synced the delete to disk");
         command.Add(quorum);
@@ -17,7 +17,7 @@ internal static class DeleteCommand
         {
             var (keys, given) = (key.ReadAll(parsed), conditions.Read(parsed));
             if (keys.Count > 1 && given is not { Version: null, Match: null or "*", Context: null })
-                throw CliException.Usage("--context, --if-version and --if-match are about a single key.", "Delete the keys one after the other.");
+                throw CliException.Usage("--context, --if-version and --if-match apply to a single key.", "Delete one key at a time.");
             using var connection = client.Connect(parsed, terminal);
             foreach (var each in keys)
             {

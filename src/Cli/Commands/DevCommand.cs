@@ -6,8 +6,8 @@ namespace AkkaKv.Cli;
 internal static class DevCommand
 {
     private const string Description =
-        "Run a local cluster until Ctrl-C or SIGTERM, and keep its data. The next start has the same nodes; with a larger --nodes, new ones join. "
-        + "With --json, print one event a line.";
+        "Run a local development cluster. Stop it with Ctrl-C. Data is kept between runs; raise --nodes to add nodes. "
+        + "With --json, print one event per line.";
 
     public static Command Create(Terminal terminal)
     {
@@ -15,25 +15,25 @@ internal static class DevCommand
         var nodes = IntegerOption.Create("--nodes", "Number of nodes", 1, DevPlan.NodesLimit, DevPlan.NodesByDefault);
         var data = new Option<string>("--data", "-d")
         {
-            Description = "The folder for all data, logs and configuration",
+            Description = "Directory for data, logs and configuration",
             HelpName = "DIR",
             DefaultValueFactory = _ => "akkakv-data",
         };
         var processes = new Option<bool>("--processes") { Description = "Run each node in its own operating system process" };
-        var restart = new Option<bool>("--restart") { Description = "Restart a node that has ended by itself, after a second" };
-        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; the others follow", 1, DevPlan.PortLimit, 8081);
-        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; the others follow", 1, DevPlan.PortLimit, 4053);
+        var restart = new Option<bool>("--restart") { Description = "Restart a node one second after it exits" };
+        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 8081);
+        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 4053);
         var autoscale = new Option<string?>("--autoscale")
         {
-            Description = "Let the cluster add and remove nodes by its load; each runs in its own process",
+            Description = "Add and remove nodes based on load; each runs in its own process",
             HelpName = "LEAST..MOST",
         };
         var settings = new Option<string[]>("--set")
         {
-            Description = "A setting of every node, as in --set akkakv.log-level=debug; may be given several times",
+            Description = "Override a setting on every node, as in --set akkakv.log-level=debug; repeatable",
             HelpName = "KEY=VALUE",
         };
-        var json = new Option<bool>("--json") { Description = "Print events as JSON, one a line, for programs" };
+        var json = new Option<bool>("--json") { Description = "Print events as JSON, one per line" };
         settings.CompletionSources.AddSettings("=");
         command.Add(nodes);
         command.Add(data);
@@ -51,7 +51,7 @@ internal static class DevCommand
             var range = parsed.GetValue(autoscale) is { } text ? DevScaling.Parse(text) : ((int Least, int Most)?)null;
             var isCountGiven = parsed.GetResult(nodes) is { Implicit: false };
             if (range is not null && isCountGiven)
-                throw CliException.Usage("--nodes and --autoscale exclude each other: the first number of --autoscale is the number of nodes at the start.");
+                throw CliException.Usage("--nodes and --autoscale cannot be combined: the cluster starts at the minimum of --autoscale.");
             await using var door = range is null ? null : await ScalingDoor.OpenAsync();
             var plan = DevPlan.Create(
                 parsed.GetRequiredValue(data), isCountGiven ? parsed.GetValue(nodes) : null, parsed.GetValue(httpPort), parsed.GetValue(remotePort),

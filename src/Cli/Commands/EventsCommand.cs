@@ -8,7 +8,7 @@ internal static class EventsCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("events", "Show what has happened in the cluster since a node was started, as that node saw it; the latest last.");
+        var command = new Command("events", "Show recent cluster events. Lists what one node has seen since it started, oldest first.");
         return AdminQuestion.Of<Answer>(command, terminal, _ => KvRequest.Admin("events"), (_, answer, console) =>
         {
             foreach (var happened in answer.Events.Reverse())

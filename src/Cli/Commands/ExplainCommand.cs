@@ -8,7 +8,7 @@ internal static class ExplainCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("explain", "Show the owners of a key and what each replica holds for it. Changes nothing.");
+        var command = new Command("explain", "Show what each replica stores for a key. Does not trigger read repair.");
         var key = new KeyArgument(command);
         return AdminQuestion.Of<Explanation>(
             command, terminal, parsed => KvRequest.Explain(key.Read(parsed)), (parsed, answer, console) => Print(key.Read(parsed), answer, console));
@@ -18,11 +18,11 @@ internal static class ExplainCommand
     {
         var shown = KvJson.Display(key);
         console.MarkupLineInterpolated($"[bold]{shown}[/]: token {answer.Token}, partition {answer.Partition} of ring epoch {answer.RingEpoch}");
-        console.MarkupLine(answer.Replicas.All(replica => replica.State == "nothing") ? "No owner holds the key."
+        console.MarkupLine(answer.Replicas.All(replica => replica.State == "nothing") ? "No replica has this key."
             : answer.OwnersAgree
-            ? "[green]All owners hold the same record.[/]"
-            : answer.AgreedRevision is { } revision ? string.Create(CultureInfo.InvariantCulture, $"[green]A majority of the owners has agreed on revision {revision}.[/]")
-            : "[yellow]The owners hold different records, or not all of them answer:[/] the next read or exchange repairs the differences.");
+            ? "[green]All replicas are in sync.[/]"
+            : answer.AgreedRevision is { } revision ? string.Create(CultureInfo.InvariantCulture, $"[green]A majority of the replicas agrees on revision {revision}.[/]")
+            : "[yellow]Some replicas are out of sync or did not respond.[/] Read repair or anti-entropy will fix any differences.");
         var table = new Table().Border(TableBorder.Rounded);
         table.AddColumns("Replica", "Role", "Holds", "Bytes", "Vector", "Versions");
         table.Columns[3].RightAligned();

@@ -5,18 +5,18 @@ namespace AkkaKv.Cli;
 internal static class GetCommand
 {
     private const string Description =
-        "Read values. Into a file or a pipe go the bytes as they are; text without a line end gets one. Of several keys, each line has the key, a tab "
-        + "and the value. If a key has concurrent versions, all are shown.";
+        "Read one or more values. Redirected output is not escaped, and text gets a trailing newline if it has none. With several keys, "
+        + "each line has the key, a tab and the value. If a key has siblings, all of them are shown.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("get", Description);
         var key = new KeyArgument(command, takesSeveral: true);
-        var raw = new Option<bool>("--raw") { Description = "Print only the value's bytes, without a line end; on a terminal, control characters are shown as escapes" };
-        var quorum = QuorumOption.Create("--r", "-r", "Replicas that must answer");
+        var raw = new Option<bool>("--raw") { Description = "Print only the value's bytes, with no newline; control characters are escaped on a terminal" };
+        var quorum = QuorumOption.Create("--r", "-r", "Replicas that must respond");
         var context = new Option<string?>("--context")
         {
-            Description = "The context of an earlier answer: read a value that is at least as new",
+            Description = "Context from an earlier response; returns a value at least that recent",
             HelpName = "TOKEN",
         };
         command.Add(raw);
@@ -28,9 +28,9 @@ internal static class GetCommand
         {
             var (keys, isRaw, isJson) = (key.ReadAll(parsed), parsed.GetValue(raw), client.IsJson(parsed));
             if (isRaw && isJson)
-                throw CliException.Usage("--raw and --json exclude each other.");
+                throw CliException.Usage("--raw and --json cannot be combined.");
             if (keys.Count > 1 && (isRaw || parsed.GetValue(context) is not null))
-                throw CliException.Usage("--raw and --context are about a single key.", "Read the keys one after the other.");
+                throw CliException.Usage("--raw and --context apply to a single key.", "Read one key at a time.");
 
             using var connection = client.Connect(parsed, terminal);
             var printer = new RowPrinter(terminal, new CommandText(terminal.Program, parsed), isRaw, isJson, withKeys: keys.Count > 1);

@@ -8,7 +8,7 @@ internal static class HintsCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("hints", "Show the hints that a node holds for nodes that were unreachable, and their age.");
+        var command = new Command("hints", "Show a node's pending hints. Hints track the writes that an unreachable replica has missed.");
         return AdminQuestion.Of<HintsStatus>(command, terminal, _ => KvRequest.Admin("hints"), (_, answer, console) => Print(answer, console));
     }
 
@@ -16,7 +16,7 @@ internal static class HintsCommand
     {
         if (answer.Targets.Count == 0)
         {
-            console.MarkupLineInterpolated($"{answer.Node} has no hints for others.");
+            console.MarkupLineInterpolated($"{answer.Node} has no pending hints.");
             return;
         }
 
@@ -34,7 +34,7 @@ internal static class HintsCommand
                 target.OldestSeconds is { } age ? Units.Seconds(age) : "-");
         }
 
-        console.MarkupLineInterpolated($"{answer.Node} has hints for others:");
+        console.MarkupLineInterpolated($"{answer.Node} has pending hints:");
         console.Write(table);
         foreach (var target in answer.Targets.Where(target => target.Withheld > 0))
             console.MarkupLineInterpolated($"{target.Withheld} for {target.Name} cannot be delivered now, and will be retried: {target.WithheldBecause}");

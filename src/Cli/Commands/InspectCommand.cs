@@ -12,10 +12,10 @@ internal static class InspectCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("inspect", "Show the entries of a commit log, a table, a manifest or CURRENT, one a line.");
+        var command = new Command("inspect", "Dump a storage file. Reads a commit log, an SSTable, a manifest or CURRENT.");
         var file = new Argument<string>("FILE") { Description = "The file; its name determines its type" };
-        var rows = new Option<bool>("--rows") { Description = "Show every row too, not only the batches and blocks that hold them" };
-        var json = new Option<bool>("--json") { Description = "Print one JSON object a line" };
+        var rows = new Option<bool>("--rows") { Description = "Also show the rows in each batch or block" };
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
         command.Add(file);
         command.Add(rows);
         command.Add(json);

@@ -18,7 +18,7 @@ internal sealed class KeyArgument
     {
         _keys = new Argument<string[]>("KEY")
         {
-            Description = "1 to 1,024 bytes of UTF-8" + (takesSeveral ? "; several keys are taken in order" : ""),
+            Description = "1 to 1,024 bytes of UTF-8" + (takesSeveral ? "; several keys are processed in order" : ""),
             Arity = takesSeveral ? ArgumentArity.OneOrMore : ArgumentArity.ExactlyOne,
             // The parser would not read a single word as a list.
             CustomParser = result => [.. result.Tokens.Select(token => token.Value)],
@@ -49,11 +49,11 @@ internal sealed class KeyArgument
         }
         catch (FormatException)
         {
-            throw new CliException(ExitCode.Usage, $"'{text}' is not base64.", "Leave --key64 out if the key is text.", "BadKey");
+            throw new CliException(ExitCode.Usage, $"'{text}' is not base64.", "Omit --key64 if the key is text.", "BadKey");
         }
 
         if (key.Length is 0 or > LimitBytes)
-            throw new CliException(ExitCode.Usage, $"The key has {key.Length:N0} bytes; keys have 1 to {LimitBytes:N0}.", error: "BadKey");
+            throw new CliException(ExitCode.Usage, $"The key has {key.Length:N0} bytes; it must have 1 to {LimitBytes:N0}.", error: "BadKey");
         return key;
     }
 }

@@ -9,14 +9,14 @@ internal static class ListCommand
     private const int PageRows = 1000;
 
     private const string Description =
-        "List the keys, or those that begin with PREFIX, one a line and in no particular order. Every partition is asked, so a listing takes as long as "
-        + "the cluster is large, however few keys it finds.";
+        "List keys, optionally by prefix. Prints one key per line, unsorted. Every partition is scanned, so the time depends on the size "
+        + "of the cluster, not on the number of matches.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("list", Description);
-        var prefix = new Argument<string?>("PREFIX") { Description = "What the keys begin with; without it, all keys", Arity = ArgumentArity.ZeroOrOne };
-        var values = new Option<bool>("--values") { Description = "Show the values too, behind a tab" };
+        var prefix = new Argument<string?>("PREFIX") { Description = "Key prefix [default: all keys]", Arity = ArgumentArity.ZeroOrOne };
+        var values = new Option<bool>("--values") { Description = "Also print each value, after a tab" };
         var limit = new Option<long?>("--limit")
         {
             Description = "Stop after this many keys [default: all]",
@@ -25,7 +25,7 @@ internal static class ListCommand
             {
                 var text = result.Tokens[0].Value;
                 if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < 1)
-                    result.AddError($"--limit is {text}; it must be a number from 1.");
+                    result.AddError($"--limit is {text}; it must be a positive integer.");
                 return number;
             },
         };
@@ -38,7 +38,7 @@ internal static class ListCommand
         {
             var (wanted, left) = (parsed.GetValue(prefix) ?? "", parsed.GetValue(limit) ?? long.MaxValue);
             if (Encoding.UTF8.GetByteCount(wanted) > KeyArgument.LimitBytes)
-                throw CliException.Usage($"The prefix is longer than a key can be; keys have up to {KeyArgument.LimitBytes:N0} bytes.");
+                throw CliException.Usage($"The prefix exceeds the maximum key length of {KeyArgument.LimitBytes:N0} bytes.");
             using var connection = client.Connect(parsed, terminal);
             var keys = new Exporter(connection, (int)Math.Min(left, PageRows), client.TimeoutOf(parsed)) { Prefix = wanted, OmitsValues = !parsed.GetValue(values) };
             var listed = 0L;
@@ -64,7 +64,7 @@ internal static class ListCommand
     private static string Nothing(string prefix) =>
         prefix.Length == 0 ? "There are no keys."
         : $"No key begins with {KvJson.Display(Encoding.UTF8.GetBytes(prefix))}."
-            + (prefix.EndsWith('*') ? " A prefix needs no *, which is a character like any other." : "");
+            + (prefix.EndsWith('*') ? " Prefixes do not support wildcards; omit the *." : "");
 
     /// <summary>Writes a line for each value. A key has several if concurrent writes have yet to be merged.</summary>
     private static void WriteValues(KvRow row, Terminal terminal)

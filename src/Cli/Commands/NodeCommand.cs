@@ -15,7 +15,7 @@ internal static class NodeCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("node", "Run one node in this process until Ctrl-C or SIGTERM, then stop cleanly.");
+        var command = new Command("node", "Run a single node. Shuts down gracefully on Ctrl-C or SIGTERM.");
         var config = new Option<string>("--config", "-c")
         {
             Description = "The node's configuration file (HOCON)",
@@ -24,7 +24,7 @@ internal static class NodeCommand
         };
         var overrides = new Option<string[]>("--set")
         {
-            Description = "Overrides a key of the file; may be given several times, as in --set akkakv.http.port=9000",
+            Description = "Override a setting, as in --set akkakv.http.port=9000; repeatable",
             HelpName = "KEY=VALUE",
         };
         overrides.Validators.Add(result =>
@@ -43,7 +43,7 @@ internal static class NodeCommand
             terminal.Pipe?.IsOptional = true;
             var path = parsed.GetRequiredValue(config);
             if (!File.Exists(path))
-                throw new CliException(ExitCode.Usage, $"There is no file {path}.", error: "NoFile");
+                throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
             var settings = NodeSettings.FromFile(path, parsed.GetValue(overrides), terminal.Variables);
             if (parsed.GetValue(untilInputCloses))
                 StopWhenInputCloses(terminal);
@@ -95,7 +95,7 @@ internal static class NodeCommand
                 return true;
             }
 
-            throw new CliException(ExitCode.Failed, $"{settings.Name} has stopped by itself.", "Its log says why.", "NodeStopped");
+            throw new CliException(ExitCode.Failed, $"{settings.Name} stopped unexpectedly.", "See its log for the cause.", "NodeStopped");
         }
 
         terminal.WriteLine($"{settings.Name} is stopping");

@@ -9,7 +9,7 @@ internal static class PutCommand
     private const string Text = "text/plain; charset=utf-8";
 
     private const string Description =
-        "Write a value. Without --context, it replaces all concurrent versions. With the context of a get, it replaces only what that get has read, and "
+        "Store a value. Without --context, it replaces all siblings. With --context, it replaces only the versions that were read, and "
         + "later writes become siblings. Put -- before a VALUE that looks like an option: akkakv put name -- --draft";
 
     public static Command Create(Terminal terminal)
@@ -18,17 +18,17 @@ internal static class PutCommand
         var key = new KeyArgument(command);
         var value = new Argument<string?>("VALUE")
         {
-            Description = "The value as text; without it, or -, standard input",
+            Description = "The value as text; omit it or use - to read standard input",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var file = new Option<string?>("--file", "-f")
         {
-            Description = "The file with the value; - is standard input",
+            Description = "Read the value from a file; - for standard input",
             HelpName = "FILE",
         };
         var contentType = new Option<string?>("--content-type")
         {
-            Description = $"Stored and returned with the value [default: {Text} for a VALUE that is typed]",
+            Description = $"Stored and returned with the value [default: {Text} for a VALUE argument]",
             HelpName = "TYPE",
         };
         var timeToLive = Durations.LongOption("--ttl", "Time until the value expires [default: never]; a later put without --ttl removes the expiry");

@@ -10,7 +10,7 @@ internal static class QuorumOption
     {
         var option = new Option<string?>(name, alias)
         {
-            Description = $"{description}: {Consistency.Choices} [default: the cluster's]",
+            Description = $"{description}: {Consistency.Choices} [default: cluster setting]",
             HelpName = "QUORUM",
         };
         option.Validators.Add(result =>

@@ -6,7 +6,7 @@ internal static class ReadyCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("ready", "Ask a node whether it is ready for requests; for health checks. The exit code is the answer, and standard error says what is missing.");
+        var command = new Command("ready", "Check whether a node is ready. Exits with 0 if it is, and prints the reason if it is not.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -27,7 +27,7 @@ internal static class ReadyCommand
     }
 
     private static string Missing(KvAnswer answer) =>
-        AdminQuestion.Read<Readiness>(answer).Missing ?? "it does not say why";
+        AdminQuestion.Read<Readiness>(answer).Missing ?? "no reason given";
 
     private sealed record Readiness(string? Missing);
 }

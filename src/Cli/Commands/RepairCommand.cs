@@ -14,7 +14,7 @@ internal static class RepairCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("repair", "Show, start, pause or resume the repair jobs. Each partition has one, which compares all its owners.");
+        var command = new Command("repair", "Show or control anti-entropy repair. Each partition has a job that compares its replicas.");
         var action = new Argument<string>("action") { Description = "show, start, pause or resume", DefaultValueFactory = _ => Actions[0] };
         action.AcceptOnlyFromAmong(Actions);
         var partition = new Option<int?>("--partition", "-p") { Description = "This partition only", HelpName = "NUMBER" };
@@ -51,7 +51,7 @@ internal static class RepairCommand
     private static CliException Refusal(KvAnswer answer)
     {
         const string Setting = "akkakv.repair-jobs.enabled";
-        const string NextStep = $"Set {Setting} = on at every node to have them. Without them, nodes still compare their keys, two at a time.";
+        const string NextStep = $"Set {Setting} = on on every node to enable them. Pairwise anti-entropy runs either way.";
         var refusal = AdminQuestion.Refusal(answer);
         return refusal.Message.Contains(Setting, StringComparison.Ordinal)
             ? new CliException(refusal.ExitCode, refusal.Message, NextStep, refusal.Error)

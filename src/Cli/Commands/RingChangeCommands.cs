@@ -10,28 +10,31 @@ internal static class RingChangeCommands
 {
     public static IEnumerable<Command> Of(Terminal terminal) =>
     [
-        Staging(terminal, "join", "Stage a join: a waiting node becomes a member.", ("node", "The node's name")),
-        Staging(terminal, "leave", "Stage a leave: a member hands its partitions over to the others, and leaves.", ("node", "The member's name")),
-        Staging(terminal, "remove", "Stage the removal of a member that is lost with its data.", ("node", "The member's name")),
+        Staging(terminal, "join", "Stage adding a waiting node to the ring.", ("node", "The node's name")),
+        Staging(terminal, "leave", "Stage decommissioning a member. It hands off its data first.", ("node", "The member's name")),
+        Staging(terminal, "remove", "Stage removing a member whose data is lost.", ("node", "The member's name")),
         Replace(terminal),
-        Staging(terminal, "weight", "Stage another weight for a member, which determines its share of the partitions.", ("node", "The member's name"), ("weight", "From 1; 2 is twice the share of 1")),
+        Staging(
+            terminal, "weight", "Stage a change to a member's share of the data.",
+            ("node", "The member's name"), ("weight", "At least 1; weight 2 owns twice as many partitions as weight 1")),
         Move(terminal),
         Staging(
-            terminal, "partitions", "Stage another number of partitions. More takes one step; for fewer, the partitions that are merged move to the same owners first.",
+            terminal, "partitions",
+            "Stage a new partition count. Splitting takes one step; merging first moves adjacent partitions to the same owners.",
             ("count", "A power of two")),
         Replicas(terminal),
         Staging(
-            terminal, "rule", "Stage a rule for all keys with a prefix: whether they are strong, or how their concurrent writes are resolved.",
+            terminal, "rule", "Stage a consistency rule for a key prefix. The longest matching prefix applies.",
             ("prefix", "A key prefix, such as cart/; '' for all keys without another rule"),
             ("policy", "strong (every read sees the latest write), ordinary or siblings, last-write-wins, keep-concurrent (a put without a context replaces nothing), or none to remove the rule")),
-        Simple(terminal, "rules", "Show the conflict policies by key prefix.", HttpMethod.Get, "/cluster/rules"),
+        Simple(terminal, "rules", "List the consistency rules.", HttpMethod.Get, "/cluster/rules"),
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
-        Simple(terminal, "commit", "Commit the staged changes.", HttpMethod.Post, "/cluster/commit"),
+        CommitCommand.Create(terminal),
         Simple(terminal, "moves", "Show the progress of a node's partition moves.", HttpMethod.Get, "/cluster/moves"),
         Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
         Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
-        Simple(terminal, "cancel", "Cancel moves that wait for data; the old owners stay.", HttpMethod.Post, "/cluster/moves:cancel"),
+        Simple(terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.", HttpMethod.Post, "/cluster/moves:cancel"),
         Recover(terminal),
     ];
 
@@ -54,10 +57,10 @@ internal static class RingChangeCommands
 
     private static Command Replace(Terminal terminal)
     {
-        var command = new Command("replace", "Stage a replacement: a waiting node takes over all partitions of a member.");
+        var command = new Command("replace", "Stage replacing a member with a waiting node.");
         var node = new Argument<string>("node") { Description = "The member to replace" };
         var with = new Argument<string>("with") { Description = "The waiting node" };
-        var lost = new Option<bool>("--lost") { Description = "The member is lost with its data" };
+        var lost = new Option<bool>("--lost") { Description = "The member and its data are permanently lost" };
         command.Add(node);
         command.Add(with);
         command.Add(lost);
@@ -69,8 +72,8 @@ internal static class RingChangeCommands
     private static Command Replicas(Terminal terminal)
     {
         var command = new Command(
-            "replicas", "Stage another number of replicas of each key, for every data centre (3) or by data centre (east=3 west=2). W and R are adjusted.");
-        var counts = new Argument<string[]>("count") { Description = "A number, or a data centre with its number", Arity = ArgumentArity.OneOrMore };
+            "replicas", "Stage a new replication factor. Set it for all data centers (3) or for each (east=3 west=2). W and R are adjusted.");
+        var counts = new Argument<string[]>("count") { Description = "COUNT or DATACENTER=COUNT", Arity = ArgumentArity.OneOrMore };
         command.Add(counts);
         return Asking(terminal, command, parsed => (HttpMethod.Post,
             "/cluster/plan:replicas?" + string.Join('&', parsed.GetRequiredValue(counts).Select(count => $"count={Uri.EscapeDataString(count)}"))));
@@ -78,10 +81,10 @@ internal static class RingChangeCommands
 
     private static Command Move(Terminal terminal)
     {
-        var command = new Command("move", "Stage another rack or data centre for a member.");
+        var command = new Command("move", "Stage a new rack or data center for a member.");
         var node = new Argument<string>("node") { Description = "The member's name" };
-        var rack = new Option<string?>("--rack") { Description = "Its rack", HelpName = "NAME" };
-        var dataCenter = new Option<string?>("--data-center") { Description = "Its data centre", HelpName = "NAME" };
+        var rack = new Option<string?>("--rack") { Description = "The new rack", HelpName = "NAME" };
+        var dataCenter = new Option<string?>("--data-center") { Description = "The new data center", HelpName = "NAME" };
         command.Add(node);
         command.Add(rack);
         command.Add(dataCenter);
@@ -95,9 +98,9 @@ internal static class RingChangeCommands
     {
         var command = new Command(
             "recover",
-            "Continue without a majority that is lost for good. Writes that only the lost members had are lost. If these members are still running, there will be "
-            + "two clusters. Cannot be undone.");
-        var lost = new Option<string[]>("--lost") { Description = "A lost member; may be given several times", HelpName = "NODE", AllowMultipleArgumentsPerToken = true };
+            "Recover after permanently losing a majority. Writes stored only on the lost members are gone. If those members are still "
+            + "running, the cluster splits in two. This cannot be undone.");
+        var lost = new Option<string[]>("--lost") { Description = "A lost member; repeatable", HelpName = "NODE", AllowMultipleArgumentsPerToken = true };
         var restored = new Option<bool>("--restored") { Description = "The whole cluster was restored from a backup" };
         command.Add(lost);
         command.Add(restored);
@@ -134,13 +137,13 @@ internal static class RingChangeCommands
     private static IEnumerable<string> NextSteps(JsonElement answer)
     {
         if (answer.TryGetProperty("edits", out _) && !IsEmptyPlan(answer))
-            yield return "Nothing has begun: `akkakv cluster commit` begins it, `akkakv cluster clear` forgets it.";
+            yield return "Run `akkakv cluster commit` to apply these changes, or `akkakv cluster clear` to discard them.";
         if (answer.TryGetProperty("waiting", out var waiting))
         {
             // Those that are to join are among the members already.
             var members = answer.TryGetProperty("members", out var all) ? all.EnumerateArray().Select(member => member.GetProperty("name")) : [];
             foreach (var node in waiting.EnumerateArray().Select(node => node.GetString()).Except(members.Select(name => name.GetString())))
-                yield return $"{node} waits outside of the ring: `akkakv cluster join {node}` lets it in.";
+                yield return $"{node} is waiting to join. Run `akkakv cluster join {node}` to add it.";
         }
     }
 

@@ -8,7 +8,7 @@ internal static class RingCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("ring", "Show the members of the ring and their shares of the keys.");
+        var command = new Command("ring", "Show ring members and partition ownership.");
         var partitions = new Option<bool>("--partitions", "-p") { Description = "Also list every partition with its owners, in order of preference" };
         command.Add(partitions);
         return AdminQuestion.Of<RingAnswer>(

@@ -125,7 +125,7 @@ internal sealed class RowPrinter
     {
         if (KvJson.IsPrintable(bytes))
             return Encoding.UTF8.GetString(bytes);
-        _terminal.Warn($"{bytes.Length:N0} bytes that are not text, shown as base64; --raw prints the bytes.");
+        _terminal.Warn($"{bytes.Length:N0} bytes of binary data, shown as base64; --raw prints the bytes.");
         return Convert.ToBase64String(bytes);
     }
 }

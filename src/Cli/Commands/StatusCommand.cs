@@ -9,7 +9,7 @@ internal static class StatusCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("status", "Show the cluster as one of its nodes sees it, and how many more failures it can survive.");
+        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining fault tolerance.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "How long to wait for each server");
 
         command.SetAction(async (parsed, cancellationToken) =>
@@ -51,7 +51,7 @@ internal static class StatusCommand
             console.MarkupLineInterpolated(
                 $"Cluster [bold]{status.ClusterId}[/], ring epoch {status.RingEpoch}, {status.Partitions} partitions");
             console.MarkupLineInterpolated(
-                $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} unless a request says otherwise");
+                $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} by default");
             // The findings say so if none may fail.
             if (status.AllFindings is null || status.FailuresSurvivable > 0)
                 console.MarkupLine(Survivable(status));
@@ -81,7 +81,7 @@ internal static class StatusCommand
             console.Write(table);
         foreach (var member in status.Members.Where(member => status.AllFindings is null && member.State is "suspected" or "down"))
             console.MarkupLine(Markup.Escape(Doubt(member)));
-        console.MarkupLineInterpolated($"[dim]* answered ({server.Authority}); {status.Node} is {status.State}[/]");
+        console.MarkupLineInterpolated($"[dim]* responding node ({server.Authority}); {status.Node} is {status.State}[/]");
     }
 
     private static void Print(FindingStatus finding, IAnsiConsole console)
@@ -99,15 +99,15 @@ internal static class StatusCommand
     private static IEnumerable<string> Condition(ClusterStatus status)
     {
         if (status.Load is { } load)
-            yield return $"{status.Node} coordinates {Rate(load.Reads, "reads")} and {Rate(load.Writes, "writes")}; {load.RequestsActive:N0} of at most {load.RequestsLimit:N0} requests are under way";
+            yield return $"{status.Node} coordinates {Rate(load.Reads, "reads")} and {Rate(load.Writes, "writes")}; {load.RequestsActive:N0} of at most {load.RequestsLimit:N0} requests are in flight";
         if (status.Space is { } space)
         {
             var free = space.FreeBytes is { } bytes ? $", {Units.Bytes(bytes)} free" : "";
             yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} on disk and {Units.Bytes(space.MemtableBytes)} in memory{free}";
             if (space.ReadOnlyStores > 0 && status.AllFindings is null)
-                yield return $"[red]{space.ReadOnlyStores} of its stores take no writes:[/] {Markup.Escape(space.ReadOnlyBecause ?? "its log says why")}";
+                yield return $"[red]{space.ReadOnlyStores} of its stores are read-only:[/] {Markup.Escape(space.ReadOnlyBecause ?? "see its log")}";
             if (space.StalledStores > 0)
-                yield return $"[yellow]{space.StalledStores} of its stores delay writes[/] until compaction has caught up";
+                yield return $"[yellow]{space.StalledStores} of its stores are stalling writes[/] until compaction catches up";
         }
 
         if (status.Repair is { Enabled: true } repair)
@@ -125,11 +125,11 @@ internal static class StatusCommand
     private static string Held(string node, HintsStatus hints)
     {
         if (hints.Targets.Count == 0)
-            return $"{node} has no hints for others";
-        return $"{node} has [yellow]hints for others[/]: " + string.Join("; ", hints.Targets.Select(target =>
+            return $"{node} has no pending hints";
+        return $"{node} has [yellow]pending hints[/]: " + string.Join("; ", hints.Targets.Select(target =>
         {
             var ranges = target.Ranges > 0 ? $" and {target.Ranges:N0} ranges" : "";
-            var age = target.OldestSeconds is { } seconds ? $", since {Units.Seconds(seconds)}" : "";
+            var age = target.OldestSeconds is { } seconds ? $", oldest {Units.Seconds(seconds)}" : "";
             return $"{Markup.Escape(target.Name)} {target.Hints:N0} keys{ranges} ({Units.Bytes(target.Bytes)}{age})";
         }));
     }
@@ -137,11 +137,11 @@ internal static class StatusCommand
     private static string Moving(string node, MovingStatus moving)
     {
         if (moving is { Pending: 0, Moved: 0, ToHandOn: 0 })
-            return "No partition changes owners";
+            return "No partitions are moving";
         var here = moving.Arriving > 0 ? $"; {node} has pulled {moving.Pulled:N0} of {moving.Arriving:N0} ({Units.Bytes(moving.PulledBytes)})" : "";
-        var handOn = moving.ToHandOn > 0 ? $"; {node} has {moving.ToHandOn:N0} to hand over" : "";
+        var handOn = moving.ToHandOn > 0 ? $"; {node} has {moving.ToHandOn:N0} to hand off" : "";
         var paused = moving.Paused ? $"; [yellow]paused at {node}[/]" : "";
-        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions wait for their data, {moving.Moved:N0} are nearly done{here}{handOn}{paused}";
+        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done{here}{handOn}{paused}";
     }
 
     private static string Rate(RequestRate rate, string what) => rate.PerSecond == 0
@@ -159,7 +159,7 @@ internal static class StatusCommand
     private static string Doubt(MemberStatus member)
     {
         var since = member.Since is { } time ? $" since {Utc(time)}" : "";
-        var witnesses = member.Witnesses.Count > 0 ? $", say {string.Join(" and ", member.Witnesses)}" : "";
+        var witnesses = member.Witnesses.Count > 0 ? $" (reported by {string.Join(" and ", member.Witnesses)})" : "";
         var reason = string.IsNullOrEmpty(member.Reason) ? "" : $": {member.Reason}";
         return $"{member.Name} is {member.State}{since}{witnesses}{reason}";
     }
@@ -169,11 +169,11 @@ internal static class StatusCommand
 
     private static string Survivable(ClusterStatus status) => status.FailuresSurvivable switch
     {
-        null => "[yellow]How many more failures can be survived is not known yet.[/]",
+        null => "[yellow]Fault tolerance is not known yet.[/]",
         _ when status.PartitionsWithoutWriteQuorum is > 0 and var count =>
-            $"[red]Keys of {count} partitions cannot be written now[/] with the default quorum: too many of their owners are unreachable.",
-        0 => "[yellow]No further failure can be survived: some keys could not be written then.[/]",
-        1 => "[green]1 more node may fail[/] and every key can still be read and written.",
-        var count => $"[green]{count} more nodes may fail[/] and every key can still be read and written.",
+            $"[red]{count} partitions cannot accept writes[/] with the default quorum: too many of their owners are unreachable.",
+        0 => "[yellow]Another node failure would make some keys unwritable.[/]",
+        1 => "[green]1 more node can fail[/] without making any key unavailable.",
+        var count => $"[green]{count} more nodes can fail[/] without making any key unavailable.",
     };
 }

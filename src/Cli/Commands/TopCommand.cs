@@ -9,7 +9,8 @@ internal static class TopCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("top", "Show nodes, rates, latencies and hot keys live until Ctrl-C; into a pipe or file, once. Latencies are the longer of reads and writes.");
+        var command = new Command(
+            "top", "Watch load, latency and hot keys. Prints once if output is redirected. Latency is the higher of reads and writes.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -47,7 +48,7 @@ internal static class TopCommand
                 }
                 catch (CliException silence)
                 {
-                    show(new Text($"{silence.Message}\nIt goes on when a node answers."));
+                    show(new Text($"{silence.Message}\nRetrying until a node responds."));
                 }
             }
         }

@@ -5,8 +5,7 @@ namespace AkkaKv.Cli;
 internal static class TourCommand
 {
     private const string Description =
-        "See how the store works, station by station, on clusters that the tour starts and removes. With names, only those stations. Into a pipe or file, without "
-        + "pauses.";
+        "Take a guided tour on a temporary cluster. Name stations to run only those. The tour does not pause if its output is redirected.";
 
     public static Command Create(Terminal terminal)
     {
@@ -14,8 +13,8 @@ internal static class TourCommand
         var names = Stations.All.Select(station => station.Name).ToArray();
         var only = new Argument<string[]>("STATION") { Description = string.Join(", ", names), Arity = ArgumentArity.ZeroOrMore };
         only.AcceptOnlyFromAmong(names);
-        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; the others follow", 1, DevPlan.PortLimit, 9081);
-        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; the others follow", 1, DevPlan.PortLimit, 9053);
+        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 9081);
+        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 9053);
         command.Add(only);
         command.Add(httpPort);
         command.Add(remotePort);

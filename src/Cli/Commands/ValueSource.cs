@@ -18,12 +18,12 @@ internal static class ValueSource
     /// <exception cref="CliException">There is no value, more than one, or it is too large.</exception>
     public static async Task<byte[]> ReadAsync(string? typed, string? path, Terminal terminal, CancellationToken cancellationToken)
     {
-        const string NextStep = "Give it as VALUE, from a file with --file, or through a pipe.";
+        const string NextStep = "Pass it as VALUE, from a file with --file, or through a pipe.";
         if (typed is not null && path is not null) throw CliException.Usage("put needs one value, not a VALUE and a --file.", NextStep);
         if (typed is not (null or StandardInput)) return Encoding.UTF8.GetBytes(typed);
         if (path is not (null or StandardInput))
         {
-            if (Directory.Exists(path)) throw CliException.Usage($"{path} is a folder.", "A value comes from one file.");
+            if (Directory.Exists(path)) throw CliException.Usage($"{path} is a directory.", "Pass a file to --file.");
             await using var file = File.OpenRead(path);
             return await ReadAsync(file, path, cancellationToken);
         }
@@ -34,7 +34,7 @@ internal static class ValueSource
         // A script may have left the value out by mistake: nothing is no value unless it is asked for.
         return value.Length > 0 || isNamed
             ? value
-            : throw CliException.Usage("put needs a value, and standard input is empty.", "An empty value is ''.");
+            : throw CliException.Usage("put needs a value, but standard input is empty.", "To store an empty value, pass ''.");
     }
 
     private static async Task<byte[]> ReadAsync(Stream source, string name, CancellationToken cancellationToken)
@@ -44,6 +44,6 @@ internal static class ValueSource
         return length <= LimitBytes
             ? buffer[..length]
             : throw new CliException(
-                ExitCode.Usage, $"The value in {name} is too large: values have at most {LimitBytes:N0} bytes.", error: "ValueTooLarge");
+                ExitCode.Usage, $"The value in {name} is too large: the limit is {LimitBytes:N0} bytes.", error: "ValueTooLarge");
     }
 }

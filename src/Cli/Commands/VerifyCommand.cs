@@ -16,7 +16,7 @@ internal static partial class VerifyCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("verify", "Check every byte of a data directory that no node is using, and report all damage. Changes nothing.");
+        var command = new Command("verify", "Check a data directory for corruption. The node must be stopped. No files are modified.");
         var directory = new Argument<string>("DIR") { Description = "A node's data directory, or the directory of one store" };
         var json = new Option<bool>("--json") { Description = "Print one JSON object" };
         command.Add(directory);
@@ -25,7 +25,7 @@ internal static partial class VerifyCommand
         {
             var path = Path.GetFullPath(parsed.GetRequiredValue(directory));
             if (!Directory.Exists(path))
-                throw new CliException(ExitCode.Usage, $"There is no directory {path}.", error: "NoDirectory");
+                throw new CliException(ExitCode.Usage, $"Directory not found: {path}.", error: "NoDirectory");
 
             if (!HoldsData(path)) throw NoData(path);
             var verdict = OfUnused(path, cancellationToken);
@@ -49,7 +49,7 @@ internal static partial class VerifyCommand
         var below = string.Join(", ", Directory.EnumerateDirectories(path)
             .SelectMany(folder => Directory.EnumerateDirectories(folder).Prepend(folder))
             .Where(HoldsData).Order().Take(ShownBelow).Select(Paths.Short));
-        return CliException.Usage($"{Paths.Short(path)} is not a data directory.", below.Length == 0 ? null : $"Below it are {below}: verify each.");
+        return CliException.Usage($"{Paths.Short(path)} is not a data directory.", below.Length == 0 ? null : $"Verify each of its subdirectories: {below}.");
     }
 
     private static Verdict OfUnused(string path, CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal static partial class VerifyCommand
         }
         catch (IOException locked) when (locked.Message.Contains("LOCK", StringComparison.Ordinal))
         {
-            throw new CliException(ExitCode.Failed, $"A node serves {Paths.Short(path)}.", "Stop it first.", "InUse");
+            throw new CliException(ExitCode.Failed, $"A running node is using {Paths.Short(path)}.", "Stop it first.", "InUse");
         }
     }
 

@@ -17,7 +17,7 @@ internal static class WriteReport
         if (!answer.IsSuccess)
         {
             var exists = answer.Status == HttpStatusCode.PreconditionFailed && conditions is { Absent: true, Match: null };
-            throw answer.ToException(exists ? "The key exists already." : null);
+            throw answer.ToException(exists ? "The key already exists." : null);
         }
 
         if (isJson)
@@ -29,7 +29,7 @@ internal static class WriteReport
         var prefix = key is null ? "" : KvJson.IsPrintable(key) ? Encoding.UTF8.GetString(key) + "\t" : Convert.ToBase64String(key) + "\t";
         terminal.WriteLine(prefix + (answer.Version is null ? "OK" : "OK  version " + answer.Version));
         if (answer.UnseenReplaced > 0)
-            terminal.Error.WriteLine($"replaced {answer.UnseenReplaced} concurrent versions that this write had not seen; with --context, a write replaces only what a get has shown");
+            terminal.Error.WriteLine($"replaced {answer.UnseenReplaced} concurrent versions that this write had not seen; use --context to replace only the versions you have read");
     }
 
     private static void PrintJson(KvAnswer answer, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>

@@ -7,7 +7,7 @@ internal static class CompletionCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("completion", "Print the script that lets a shell complete commands, options, nodes and settings.");
+        var command = new Command("completion", "Print a shell completion script.");
         foreach (var shell in ShellScript.All) command.Add(Print(terminal, shell));
         return command;
     }
@@ -27,7 +27,7 @@ internal static class CompletionCommand
 
     private static Command Print(Terminal terminal, ShellScript shell)
     {
-        var command = new Command(shell.Name, $"Use it so: {shell.Use}");
+        var command = new Command(shell.Name, shell.Use);
         command.SetAction(_ => terminal.WriteLine(shell.Text));
         return command;
     }

@@ -16,7 +16,7 @@ internal static class DevPreflight
         {
             throw CliException.Usage(
                 Size(onDisk),
-                "Leave --nodes out, or use another folder with --data. "
+                "Omit --nodes, or use another folder with --data. "
                 + $"To shrink the cluster, start all nodes and use `akkakv cluster leave {member.Name}`.");
         }
 
@@ -53,7 +53,7 @@ internal static class DevPreflight
             throw new CliException(
                 ExitCode.Failed,
                 $"Port {port}, {purpose}, {reason}.",
-                $"Stop what uses it (an earlier `akkakv dev`?), or choose others with {option}.",
+                $"Stop the process using it (an earlier `akkakv dev`?), or choose other ports with {option}.",
                 "PortInUse");
         }
     }

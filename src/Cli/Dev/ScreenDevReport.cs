@@ -94,7 +94,7 @@ internal sealed class ScreenDevReport : IDevReport
 
     public void Outside(NodePlan node) =>
         Say($"{node.Name} is {(node.SeemsToHaveLeft ? "no longer" : "not")} a member of the cluster. "
-            + $"To let it in: {Command($"cluster join {node.Name}")} && {Command("cluster commit")}");
+            + $"To add it: {Command($"cluster join {node.Name}")} && {Command("cluster commit")}");
 
     public void Ended(LocalNode node, NodeEnd end, bool willRestart)
     {
@@ -102,12 +102,12 @@ internal sealed class ScreenDevReport : IDevReport
         Say($"{node.Plan.Name} (process {node.ProcessId}) {end.Reason}. " + (willRestart, end.HasLeft) switch
         {
             (true, _) => "It will be restarted in a second.",
-            (_, true) => $"To take it in again: {start}; once it runs, {Command($"cluster join {node.Plan.Name}")} && {Command("cluster commit")}",
+            (_, true) => $"To add it back: {start}; once it runs, {Command($"cluster join {node.Plan.Name}")} && {Command("cluster commit")}",
             _ => $"Start it again with: {start}",
         });
     }
 
-    public void Restarted(LocalNode node) => Say($"{node.Plan.Name} runs again as process {node.ProcessId}.");
+    public void Restarted(LocalNode node) => Say($"{node.Plan.Name} restarted as process {node.ProcessId}.");
 
     public void Stopping() => Say("Stopping...");
 

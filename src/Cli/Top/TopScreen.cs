@@ -23,9 +23,9 @@ internal static class TopScreen
         var shown = members.Take(Math.Max(LeastNodes, height - OtherLines)).ToList();
         var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown) };
         if (members.Count > shown.Count) lines.Add(Line($"and {members.Count - shown.Count:N0} more nodes, all of them up"));
-        if (HotKeys(status) is { Length: > 0 } keys) lines.Add(Line($"Hot keys, requests a second: {keys}"));
+        if (HotKeys(status) is { Length: > 0 } keys) lines.Add(Line($"Hot keys (requests/s): {keys}"));
         if (status.Moving is { } moving && moving.Pending + moving.Moved > 0)
-            lines.Add(Line($"Moving: {moving.Pending:N0} partitions wait for their data, {moving.Moved:N0} are nearly done"));
+            lines.Add(Line($"Moving: {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done"));
         foreach (var finding in (status.AllFindings ?? []).Take(MostFindings)) lines.Add(new Markup($"[yellow]{Markup.Escape(finding.What)}[/]"));
         return new Rows(lines);
     }
@@ -40,8 +40,8 @@ internal static class TopScreen
         var up = status.Members.Count(member => member.State == "up");
         var (reads, writes) = (Sum(status, load => load.Reads.PerSecond), Sum(status, load => load.Writes.PerSecond));
         var state = up == status.Members.Count ? $"[green]{up} nodes, all up[/]" : $"[red]{up} of {status.Members.Count} nodes up[/]";
-        var more = status.FailuresSurvivable switch { null => "", 0 => "[yellow]none may fail[/], ", var count => $"{count} may fail, " };
-        return string.Create(CultureInfo.InvariantCulture, $"{state}, {more}{reads:N0} reads and {writes:N0} writes a second");
+        var more = status.FailuresSurvivable switch { null => "", 0 => "[yellow]no fault tolerance[/], ", var count => $"{count} can fail, " };
+        return string.Create(CultureInfo.InvariantCulture, $"{state}, {more}{reads:N0} reads/s, {writes:N0} writes/s");
     }
 
     private static double Sum(ClusterStatus status, Func<LoadStatus, double> figure) =>

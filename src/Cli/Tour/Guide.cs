@@ -5,11 +5,11 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What a station of the tour does: says something, runs a command as if the reader had typed it, ends and starts nodes.</summary>
+/// <summary>The actions available to a tour station: print text, run commands, and stop or start nodes.</summary>
 internal sealed class Guide
 {
     private static readonly int[] Members = [1, 2, 3];
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(1);
 
     private readonly Terminal _terminal;
     private readonly IAnsiConsole _console;
@@ -53,19 +53,19 @@ internal sealed class Guide
     public async Task KillAsync(params int[] numbers)
     {
         foreach (var number in numbers) await Cluster.KillAsync(number);
-        Note($"{Names(numbers)} {(numbers.Length == 1 ? "has" : "have")} lost power.");
+        Note($"{Names(numbers)} crashed.");
     }
 
     public async Task StopAsync(int number)
     {
         await Cluster.StopAsync(number);
-        Note($"n{number} is stopped.");
+        Note($"n{number} stopped.");
     }
 
     public async Task StartAsync(params int[] numbers)
     {
         await Cluster.StartAsync(Stop, numbers);
-        Note($"{Names(numbers)} {(numbers.Length == 1 ? "is" : "are")} back.");
+        Note($"{Names(numbers)} {(numbers.Length == 1 ? "is" : "are")} back up.");
     }
 
     /// <summary>Breaks the network between a node and the two others, while all three run.</summary>
@@ -76,16 +76,16 @@ internal sealed class Guide
         foreach (var other in others) await LinksAsync(other, $"cut?node={Name(number)}");
         await UntilAsync(number, status => MembersUp(status) == 1);
         foreach (var other in others) await UntilAsync(other, status => MembersUp(status) == others.Length);
-        Note($"{Name(number)} is cut off from {Names(others)}. All three run.");
+        Note($"{Name(number)} is cut off from {Names(others)}. All three nodes are still running.");
     }
 
-    /// <summary>Mends the network, and waits until each node has what the others took for it.</summary>
+    /// <summary>Heals the partition and waits until all hints have been replayed.</summary>
     public async Task ReconnectAsync()
     {
         foreach (var number in Members) await LinksAsync(number, "restore");
         foreach (var number in Members)
             await UntilAsync(number, status => MembersUp(status) == 3 && status.GetProperty("hints").GetProperty("targets").GetArrayLength() == 0);
-        Note("The network is whole again.");
+        Note("The network partition has healed.");
     }
 
     /// <summary>The owners of a key as numbers of nodes, the first owner first.</summary>
@@ -94,6 +94,10 @@ internal sealed class Guide
         var answer = await AskAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), Cluster.Servers);
         return [.. answer.GetProperty("replicas").EnumerateArray().Select(replica => int.Parse(replica.GetProperty("name").GetString()![1..], CultureInfo.InvariantCulture))];
     }
+
+    /// <summary>Waits until all owners of a key hold the same record. A write returns as soon as W of them do.</summary>
+    public Task WaitForReplicasAsync(string key) =>
+        UntilAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), explained => explained.GetProperty("ownersAgree").GetBoolean());
 
     /// <summary>Waits until the status of the cluster shows something.</summary>
     public Task UntilAsync(Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), holds);
@@ -109,8 +113,14 @@ internal sealed class Guide
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(200), _terminal.Time);
         while (!holds(await AskAsync(request, servers)))
         {
-            if (_terminal.Time.GetElapsedTime(began) > Patience)
-                throw new CliException(ExitCode.Failed, $"The cluster of the tour has not got there within {Units.Seconds(Patience.TotalSeconds)}.", "Is this machine very busy? Start the tour again.");
+            if (_terminal.Time.GetElapsedTime(began) > WaitLimit)
+            {
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"The tour cluster did not reach the expected state within {Units.Seconds(WaitLimit.TotalSeconds)}.",
+                    "This machine may be overloaded. Run the tour again.");
+            }
+
             await looks.WaitForNextTickAsync(Stop);
         }
     }
@@ -131,7 +141,7 @@ internal sealed class Guide
     {
         var asked = new ServerSet(servers.Split(',').Select(ServerAddress.Parse), _terminal.Time);
         using var client = new KvClient(asked, RetryPolicy.Default, _terminal.Time, Access.None);
-        return AdminQuestion.Read<JsonElement>(await client.SendAsync(request, Patience, Stop));
+        return AdminQuestion.Read<JsonElement>(await client.SendAsync(request, WaitLimit, Stop));
     }
 
     private void Show(string[] words) => _console.MarkupLineInterpolated($"\n[bold]$ akkakv {string.Join(' ', words.Select(CommandText.Quote))}[/]");

@@ -9,17 +9,18 @@ internal static class Stations
     [
         new(
             "server", "One server",
-            "A key-value store is a hash table: a value goes in under a key, and comes out again. One server is enough until it is full, or fails.",
+            "A key-value store works like a hash table: you store a value under a key and read it back. One server is enough until it "
+            + "fills up or fails.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "hello");
                 await guide.RunAsync("get", "key0");
             },
-            "Store something of your own, and read it."),
+            "Store a value of your own and read it back."),
         new(
-            "ring", "A ring of servers",
-            "To spread keys over servers, hash them onto a ring, and give each server many small pieces of it. When a server comes or goes, only the pieces "
-            + "that change hands move. A plan shows how many, before anything happens.",
+            "ring", "Consistent hashing",
+            "Keys are hashed onto a ring of partitions, and each node owns many partitions. When a node joins or leaves, only the "
+            + "reassigned partitions move. You can preview the moves before committing them.",
             async guide =>
             {
                 await guide.RunAsync("ring");
@@ -29,24 +30,25 @@ internal static class Stations
                 await guide.RunAsync("cluster", "clear");
                 await guide.StopAsync(TourCluster.Spare);
             },
-            "akkakv ring --partitions shows who owns each piece."),
+            "akkakv ring --partitions lists the owners of each partition."),
         new(
-            "copies", "Copies",
-            "Each key is kept by the next three different servers on the ring. So one of them can fail, and nobody notices.",
+            "copies", "Replication",
+            "Each key is stored on three different nodes, so it stays available when one of them fails.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "three copies");
+                await guide.WaitForReplicasAsync("key0");
                 await guide.RunAsync("explain", "key0");
                 var owner = (await guide.OwnersAsync("key0"))[0];
                 await guide.KillAsync(owner);
                 await guide.RunAsync("get", "key0");
                 await guide.StartAsync(owner);
             },
-            "akkakv explain KEY shows the copies of any key."),
+            "akkakv explain KEY shows the replicas of any key."),
         new(
-            "quorum", "How many must answer",
-            "A write is done when W copies are on disk, a read when R owners have answered. With three copies and W + R > 3 each read meets the last write. "
-            + "A lower W asks for less: it is quicker, and works while more servers are away.",
+            "quorum", "Quorums",
+            "A write succeeds once W replicas have it on disk, and a read once R replicas respond. With three replicas and W + R > 3, "
+            + "read and write quorums overlap. A lower W is faster and tolerates more failures.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "on all three disks", "--w", "3");
@@ -55,18 +57,18 @@ internal static class Stations
                 await guide.RunAsync("put", "key0", "two are enough", "--w", "2");
                 await guide.StartAsync(3);
             },
-            "akkakv get key0 --r 1 asks a single owner."),
+            "akkakv get key0 --r 1 reads from a single replica."),
         new(
-            "partition", "A choice in a partition",
-            "The network breaks in two, and all servers run on. A bank would rather refuse than be wrong, a feed would rather answer. Each key chooses: with "
-            + "W=1 an ordinary key is written on both sides, and later both versions are there. A strong key, here all that begin with bank/, is refused on the "
-            + "smaller side, and has one value at every moment.",
+            "partition", "Network partitions",
+            "When the network splits, a bank needs consistency and a news feed needs availability. You choose per key prefix. With W=1, "
+            + "both sides accept writes to an ordinary key, and both versions are kept. A write to a strong key (here, under bank/) "
+            + "fails on the minority side, so the key never has two values.",
             async guide =>
             {
                 await guide.RunAsync("put", "feed", "before");
                 await guide.RunAsync("put", "bank/account", "100");
                 await guide.CutOffAsync(3);
-                // What each side takes while it is alone.
+                // Write both keys on both sides of the partition.
                 foreach (var key in (string[])["feed", "bank/account"])
                 {
                     await guide.RunAsync("put", key, "from the larger side", "--w", "1", "--server", $"{guide.Cluster[1].HttpPort}");
@@ -77,11 +79,11 @@ internal static class Stations
                 await guide.RunAsync("get", "bank/account");
                 await guide.RunAsync("get", "feed");
             },
-            "The last command above, which get has named, merges the two."),
+            "Run the put command suggested above to merge the two versions."),
         new(
-            "conflict", "Two writers",
-            "Two clients read the same value and change it at the same time, through different servers. Neither has seen the other's write, so neither may "
-            + "win. The store keeps both, and the next reader decides.",
+            "conflict", "Concurrent writes",
+            "Two clients read the same value and update it through different nodes. Neither saw the other's write, so the store keeps "
+            + "both as siblings for the next reader to merge.",
             async guide =>
             {
                 await guide.RunAsync("put", "name", "john");
@@ -95,15 +97,15 @@ internal static class Stations
             "Read a key, and write it twice with the same --context."),
         new(
             "clocks", "Vector clocks",
-            "How does the store know that two versions are in conflict? Each write carries a counter of the server that took it, and what its writer had seen. "
-            + "D2 has seen D1 and replaces it. D3 and D4 have both seen D2, but not each other. D5 has seen both, and ends the conflict.",
+            "Vector clocks detect conflicts. Each write records a counter from the node that accepted it and the versions its client had "
+            + "read. D2 descends from D1 and replaces it. D3 and D4 both descend from D2, so they conflict. D5 merges them.",
             ShowClocksAsync,
-            "The column Vector of akkakv explain has the clock, and Versions the write that each server counted. A server that has lost power cannot know its last "
-            + "number, and counts anew: n1.2 is n1 after its first failure."),
+            "In akkakv explain, the Vector column shows the clock and Versions shows each write. After a crash, a node starts a new "
+            + "counter: n1.2 is n1 after its first crash."),
         new(
-            "failure", "Who is dead?",
-            "One server that hears nothing from another proves little: perhaps only the link between them is cut. So servers tell each other whom they hear, "
-            + "and a member is down when two of them miss it.",
+            "failure", "Failure detection",
+            "Missed heartbeats may only mean that one link is broken. Nodes therefore share what they observe, and mark a member as down "
+            + "when two of them cannot reach it.",
             async guide =>
             {
                 await guide.KillAsync(2);
@@ -111,62 +113,66 @@ internal static class Stations
                 await guide.RunAsync("status");
                 await guide.StartAsync(2);
             },
-            "akkakv top shows the same, live."),
+            "akkakv top shows node states live."),
         new(
-            "hints", "Away for a while",
-            "While an owner is away, another server keeps its writes, each with a hint for whom it is. When the owner is back, it gets them.",
+            "hints", "Hinted handoff",
+            "While a replica is down, another node stores hints for the writes it misses and replays them when the replica returns.",
             async guide =>
             {
                 await guide.KillAsync(3);
                 for (var key = 1; key <= 3; key++) await guide.RunAsync("put", $"key{key}", "written without n3");
                 await guide.RunAsync("hints", "--server", $"{guide.Cluster[1].HttpPort}");
                 await guide.StartAsync(3);
-                await guide.UntilAsync(status => status.GetProperty("hints").GetProperty("targets").GetArrayLength() == 0);
+                await guide.WaitForReplicasAsync("key1");
                 await guide.RunAsync("explain", "key1");
             },
-            "The line Role of akkakv explain says who is an owner."),
+            "The Role column of akkakv explain distinguishes owners from fallback nodes."),
         new(
-            "repair", "Away for good",
-            "A disk is lost with all that was on it. The server comes back empty, and the others have what it needs. To find out what that is, two servers "
-            + "compare hashes of hashes of their keys, and go only into the branches that differ.",
+            "repair", "Anti-entropy repair",
+            "A node that loses its disk restarts empty and recovers its data from the other replicas. To find missing keys, nodes compare "
+            + "Merkle trees and descend only into the branches that differ.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "survives a lost disk");
                 await guide.KillAsync(3);
                 Directory.Delete(guide.Cluster[3].DataDirectory, recursive: true);
-                guide.Say("The disk of n3 is empty now.");
+                guide.Say("The disk of n3 has been wiped.");
                 await guide.StartAsync(3);
                 await guide.UntilAsync(status => status.GetProperty("moving") is var moving
                     && moving.GetProperty("pending").GetInt32() + moving.GetProperty("moved").GetInt32() == 0);
+                await guide.WaitForReplicasAsync("key0");
                 await guide.RunAsync("explain", "key0");
             },
-            "akkakv repair shows when each piece of the ring was last compared."),
+            "akkakv repair shows when each partition was last repaired."),
         new(
-            "datacenter", "A data centre fails",
-            "Each data centre has its own copies of every key, and answers its own clients. So one can go dark, and people elsewhere read and write "
-            + "as before. Only a request that wants an answer from every data centre is refused.",
+            "datacenter", "Data center failure",
+            "Each data center has its own replicas of every key and serves its own clients. If one goes offline, the others keep serving "
+            + "reads and writes. Only requests that need every data center fail.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "in all three");
+                await guide.WaitForReplicasAsync("key0");
                 await guide.RunAsync("explain", "key0");
                 await guide.KillAsync(3);
                 await guide.RunAsync("put", "key0", "needs west too", "--w", "each-quorum", "--timeout", "1s");
                 await guide.RunAsync("put", "key0", "written without west");
                 await guide.RunAsync("get", "key0");
                 await guide.StartAsync(3);
+                await guide.WaitForReplicasAsync("key0");
                 await guide.RunAsync("get", "key0", "--r", "one", "--server", $"{guide.Cluster[3].HttpPort}");
             },
-            "Write a key through one data centre, and read it through another with --server.")
+            "Write a key through one data center and read it through another with --server.")
         {
             DataCenters = ["east", "north", "west"],
         },
         new(
-            "disk", "On the disk",
-            "A write goes to a log, which is synced, and into memory. From time to time memory becomes a sorted file. A Bloom filter tells in which files a key "
-            + "cannot be, so a read opens few of them.",
+            "disk", "Storage engine",
+            "Each write is synced to a commit log and added to a memtable. Full memtables are flushed to sorted files (SSTables). Bloom "
+            + "filters let a read skip the files that cannot contain its key.",
             async guide =>
             {
                 await guide.RunAsync("put", "key0", "in the log");
+                await guide.WaitForReplicasAsync("key0");
                 var log = Directory.EnumerateFiles(guide.Cluster[1].DataDirectory, "*.log", SearchOption.AllDirectories).Order(StringComparer.Ordinal).First();
                 await guide.RunAsync("inspect", log);
                 await guide.StopAsync(1);
@@ -179,7 +185,7 @@ internal static class Stations
     private static string? StateOf(JsonElement status, string node) =>
         status.GetProperty("members").EnumerateArray().First(member => member.GetProperty("name").GetString() == node).GetProperty("state").GetString();
 
-    /// <summary>The first owner counts a write. So each of the three counts one when those before it are away.</summary>
+    /// <summary>The first reachable owner assigns a write's counter, so stopping owners in turn puts all three in the clock.</summary>
     private static async Task ShowClocksAsync(Guide guide)
     {
         if (await guide.OwnersAsync("cart") is not [var x, var y, var z]) return;
@@ -191,8 +197,10 @@ internal static class Stations
         await guide.StopAsync(y);
         await guide.RunAsync("put", "cart", "D4", "--context", seen, "--w", "1", "--server", $"{guide.Cluster[z].HttpPort}");
         await guide.StartAsync(x, y);
+        await guide.WaitForReplicasAsync("cart");
         await guide.RunAsync("explain", "cart");
         await guide.RunAsync("put", "cart", "D5", "--context", await guide.ReadAsync("cart"));
+        await guide.WaitForReplicasAsync("cart");
         await guide.RunAsync("explain", "cart");
     }
 }

@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A reader's way from station to station. Into a pipe or file it goes on without pauses.</summary>
+/// <summary>Runs the stations of the tour, pausing between them unless input or output is redirected.</summary>
 /// <param name="terminal">The reader's terminal.</param>
 /// <param name="httpPort">The first of the ports for HTTP.</param>
 /// <param name="remotePort">The first of the ports for Akka.</param>
@@ -40,7 +40,7 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
 
     private async Task<TourCluster> StartSharedAsync()
     {
-        _console.WriteLine("\nThree nodes start, each a process of its own.");
+        _console.WriteLine("\nStarting three nodes, each in its own process.");
         return Introduce(await TourCluster.StartAsync(httpPort, remotePort, [], terminal.Time, stop));
     }
 
@@ -48,22 +48,22 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
     private async Task<TourCluster> StartOwnAsync(IReadOnlyList<string> dataCenters)
     {
         var places = dataCenters.Select((dataCenter, place) => $"n{place + 1} in {dataCenter}");
-        _console.WriteLine($"\nA cluster starts for this station alone: {string.Join(", ", places)}.");
+        _console.WriteLine($"\nStarting a separate cluster for this station: {string.Join(", ", places)}.");
         var (http, remote) = (httpPort + TourCluster.Spare, remotePort + TourCluster.Spare);
         return Introduce(await TourCluster.StartAsync(http, remote, dataCenters, terminal.Time, stop));
     }
 
     private TourCluster Introduce(TourCluster cluster)
     {
-        _console.WriteLine($"They serve. To try something in another terminal: export {ServerSet.EnvironmentVariable}={cluster.Servers}");
-        _console.WriteLine($"In a browser: {cluster[1].HttpAddress}");
+        _console.WriteLine($"The cluster is ready. To use it from another terminal: export {ServerSet.EnvironmentVariable}={cluster.Servers}");
+        _console.WriteLine($"Web console: {cluster[1].HttpAddress}");
         return cluster;
     }
 
     /// <summary>Asks the reader where to go on.</summary>
     private async Task<int> NextAsync(int at, int count, StreamReader input)
     {
-        _console.WriteLine($"\nEnter goes on, b goes back, a number from 1 to {count} goes there, q ends the tour.");
+        _console.WriteLine($"\nEnter: next, b: back, 1-{count}: jump to a station, q: quit");
         return await input.ReadLineAsync(stop) switch
         {
             null or "q" => count,

@@ -78,7 +78,7 @@ public sealed class AdminCommandTests
         Assert.Equal("GET /cluster/hints", _asked);
         Assert.Equal(
             """
-            n1 has hints for others:
+            n1 has pending hints:
             ╭─────┬───────┬─────────┬────────┬────────╮
             │ For │ Hints │   Bytes │ Ranges │ Oldest │
             ├─────┼───────┼─────────┼────────┼────────┤
@@ -108,7 +108,7 @@ public sealed class AdminCommandTests
         Assert.Equal(
             """
             'a b': token 9f02, partition 17 of ring epoch 1
-            The owners hold different records, or not all of them answer: the next read or exchange repairs the differences.
+            Some replicas are out of sync or did not respond. Read repair or anti-entropy will fix any differences.
             ╭─────────┬──────────┬──────────┬───────┬───────────────┬───────────────────────────────────────────────╮
             │ Replica │ Role     │ Holds    │ Bytes │ Vector        │ Versions                                      │
             ├─────────┼──────────┼──────────┼───────┼───────────────┼───────────────────────────────────────────────┤
@@ -148,8 +148,8 @@ public sealed class AdminCommandTests
 
     [Theory]
     [InlineData("""{"ringEpoch":1,"edits":[],"waiting":[],"members":[{"name":"n1"}]}""", "Nothing is staged.\n", "")]
-    [InlineData("""{"ringEpoch":1,"edits":[],"waiting":["n4"]}""", "Nothing is staged.\n", "n4 waits outside of the ring: `akkakv cluster join n4 -s PORT` lets it in.\n")]
-    [InlineData("""{"ringEpoch":1,"edits":["n1 leaves"]}""", "ring epoch: 1\nedits: n1 leaves\n", "Nothing has begun: `akkakv cluster commit -s PORT` begins it, `akkakv cluster clear -s PORT` forgets it.\n")]
+    [InlineData("""{"ringEpoch":1,"edits":[],"waiting":["n4"]}""", "Nothing is staged.\n", "n4 is waiting to join. Run `akkakv cluster join n4 -s PORT` to add it.\n")]
+    [InlineData("""{"ringEpoch":1,"edits":["n1 leaves"]}""", "ring epoch: 1\nedits: n1 leaves\n", "Run `akkakv cluster commit -s PORT` to apply these changes, or `akkakv cluster clear -s PORT` to discard them.\n")]
     public async Task Plan_should_say_what_comes_next(string answer, string shown, string remarks)
     {
         await using var door = await DoorAsync(answer);

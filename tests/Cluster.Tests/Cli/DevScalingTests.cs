@@ -30,7 +30,7 @@ public sealed class DevScalingTests : IDisposable
     {
         var run = await CliRun.Of("dev", "--autoscale", "3..5", "--nodes", "4", "--data", _folder.Path);
         Assert.Equal(ExitCode.Usage, run.ExitCode);
-        Assert.Contains("exclude each other", run.Error, StringComparison.Ordinal);
+        Assert.Contains("cannot be combined", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

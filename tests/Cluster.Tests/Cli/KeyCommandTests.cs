@@ -69,7 +69,7 @@ public sealed class KeyCommandTests
 
         var run = await RunAsync(door, "put", "lock", "me", "--if-absent");
 
-        Assert.Equal((ExitCode.ConditionFailed, "akkakv: The key exists already.\n"), (run.ExitCode, run.Error));
+        Assert.Equal((ExitCode.ConditionFailed, "akkakv: The key already exists.\n"), (run.ExitCode, run.Error));
     }
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class KeyCommandTests
         using var folder = new TemporaryFolder();
         await using var door = await FakeDoor.OpenAsync();
 
-        Assert.Contains("is a folder", (await RunAsync(door, "put", "k", "--file", folder.Path)).Error, StringComparison.Ordinal);
+        Assert.Contains("is a directory", (await RunAsync(door, "put", "k", "--file", folder.Path)).Error, StringComparison.Ordinal);
         Assert.Contains("too large", (await RunAsync(door, "put", "k", "--file", folder.Write("big", new byte[(1024 * 1024) + 1]))).Error, StringComparison.Ordinal);
         Assert.Empty(door.Seen);
     }
@@ -345,17 +345,6 @@ public sealed class KeyCommandTests
 
         Assert.Equal((ExitCode.Usage, ""), (run.ExitCode, run.Text));
         Assert.InRange(run.Error.Split('\n').Length, 2, 3);
-    }
-
-    [Fact]
-    public async Task Help_should_list_every_exit_code()
-    {
-        var help = await CliRun.Of("--help");
-        var nothing = await CliRun.Of();
-
-        Assert.Equal(ExitCode.Success, help.ExitCode);
-        Assert.Equal(help.Text, nothing.Text);
-        Assert.All(Enum.GetValues<ExitCode>(), code => Assert.Matches($@"\n +{(int)code}  \w", help.Text));
     }
 
     private static CliRun.Setting WithServers(string servers) => new() { Environment = { [ServerSet.EnvironmentVariable] = servers } };

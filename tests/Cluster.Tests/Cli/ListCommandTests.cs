@@ -57,7 +57,7 @@ public sealed class ListCommandTests
         var run = await RunAsync(door, "order:");
 
         Assert.Equal((ExitCode.Success, "", "No key begins with 'order:'."), (run.ExitCode, run.Text, run.Error.Trim()));
-        Assert.Contains("needs no *", (await RunAsync(door, "order:*")).Error, StringComparison.Ordinal);
+        Assert.Contains("omit the *", (await RunAsync(door, "order:*")).Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class ListCommandTests
         var run = await CliRun.Of("list", "--limit", limit);
 
         Assert.Equal(ExitCode.Usage, run.ExitCode);
-        Assert.Contains($"--limit is {limit}; it must be a number from 1.", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"--limit is {limit}; it must be a positive integer.", run.Error, StringComparison.Ordinal);
     }
 
     private static async Task<FakeDoor> OpenAsync()

@@ -36,22 +36,22 @@ public sealed class StatusCommandTests
         Assert.Equal(
             $"""
             Cluster 6f00, ring epoch 1, 256 partitions
-            3 replicas of each key; W=2, R=2 unless a request says otherwise
-            1 more node may fail and every key can still be read and written.
-            n1 coordinates 1,204.3 reads/s (p99 1.25 ms) and no writes; 7 of at most 10,000 requests are under way
+            3 replicas of each key; W=2, R=2 by default
+            1 more node can fail without making any key unavailable.
+            n1 coordinates 1,204.3 reads/s (p99 1.25 ms) and no writes; 7 of at most 10,000 requests are in flight
             n1 holds 1.20 GB on disk and 4.00 KB in memory, 84.1 GB free
-            1 of its stores delay writes until compaction has caught up
+            1 of its stores are stalling writes until compaction catches up
             Every partition of n1 was compared with another owner within 7 min
-            n1 has hints for others: n2 1,200 keys and 2 ranges (3.05 MB, since 90 s); n4 8 keys (97.7 KB, since 2 h)
-            Moving: 12 partitions wait for their data, 3 are nearly done; n1 has pulled 1 of 4 (5.00 MB); n1 has 2 to hand over; paused at n1
+            n1 has pending hints: n2 1,200 keys and 2 ranges (3.05 MB, oldest 90 s); n4 8 keys (97.7 KB, oldest 2 h)
+            Moving: 12 partitions are waiting for data, 3 are nearly done; n1 has pulled 1 of 4 (5.00 MB); n1 has 2 to hand off; paused at n1
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
             │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
             ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
             │ n1 * │ up    │ 33.3 % │        256 │ dc1/r1 │      1 │ 127.0.0.1:4053 │
             │ n2   │ down  │ 33.3 % │        256 │ dc1/r2 │      1 │ 127.0.0.1:4054 │
             ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
-            n2 is down since 2026-01-31 12:00:00 UTC, say n1 and n3: it is silent
-            * answered ({door.Address.Authority}); n1 is serving
+            n2 is down since 2026-01-31 12:00:00 UTC (reported by n1 and n3): it is silent
+            * responding node ({door.Address.Authority}); n1 is serving
 
             """,
             run.Text);
@@ -72,7 +72,7 @@ public sealed class StatusCommandTests
 
         Assert.Contains(
             """
-            W=2, R=2 unless a request says otherwise
+            W=2, R=2 by default
             n4 waits outside of the ring. Since 2026-01-31 12:00:00 UTC.
               Let it in, then commit the change.
               akkakv cluster join n4

@@ -34,7 +34,7 @@ public sealed class TopCommandTests
         Assert.Equal("/cluster/status?figures=now", asked);
         Assert.Equal(
             """
-            2 of 3 nodes up, none may fail, 12,304 reads and 310 writes a second
+            2 of 3 nodes up, no fault tolerance, 12,304 reads/s, 310 writes/s
             ╭──────┬───────┬─────────┬──────────┬─────┬─────┬──────────┬─────────┬───────╮
             │ Node │ State │ Reads/s │ Writes/s │ p50 │ p99 │ p99.9 ms │    Data │ Hints │
             ├──────┼───────┼─────────┼──────────┼─────┼─────┼──────────┼─────────┼───────┤
@@ -42,8 +42,8 @@ public sealed class TopCommandTests
             │ n1   │ up    │  12,304 │      310 │ 1.2 │ 3.5 │       12 │ 1.20 GB │    59 │
             │ n10  │ up    │       - │        - │   - │   - │        - │       - │     - │
             ╰──────┴───────┴─────────┴──────────┴─────┴─────┴──────────┴─────────┴───────╯
-            Hot keys, requests a second: base64:/w== 1,000, user:1 900
-            Moving: 12 partitions wait for their data, 3 are nearly done
+            Hot keys (requests/s): base64:/w== 1,000, user:1 900
+            Moving: 12 partitions are waiting for data, 3 are nearly done
             n2 does not answer.
 
             """,

@@ -24,10 +24,10 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             Cluster ID, ring epoch 1, 64 partitions
-            3 replicas of each key; W=2, R=2 unless a request says otherwise
-            1 more node may fail and every key can still be read and written.
-            n0 has no hints for others
-            No partition changes owners
+            3 replicas of each key; W=2, R=2 by default
+            1 more node can fail without making any key unavailable.
+            n0 has no pending hints
+            No partitions are moving
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
             │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
             ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
@@ -35,7 +35,7 @@ public sealed partial class ScreenTests
             │ n1   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
             │ n2   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
             ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
-            * answered (127.0.0.1:PORT); n0 is serving
+            * responding node (127.0.0.1:PORT); n0 is serving
 
             """,
             await ScreenAsync(cluster, "status"));
@@ -54,7 +54,7 @@ public sealed partial class ScreenTests
             await ScreenAsync(cluster, "ring"));
         var explained = await ScreenAsync(cluster, "explain", "name");
         Assert.StartsWith($"'name': token {Protocol.Token.Of("name"u8)}, partition ", explained, StringComparison.Ordinal);
-        Assert.Contains("All owners hold the same record.", explained, StringComparison.Ordinal);
+        Assert.Contains("All replicas are in sync.", explained, StringComparison.Ordinal);
         Assert.Equal(3, Regex.Count(explained, @"│ n\d +│ owner │ a record │ +\d+ │ \[n\d,1\] │ \[n\d,1\] value of 4 B, TIME │"));
         Assert.Equal(
             """
@@ -78,13 +78,13 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             Cluster ID, ring epoch 1, 64 partitions
-            3 replicas of each key; W=2, R=2 unless a request says otherwise
+            3 replicas of each key; W=2, R=2 by default
             n2 is down, say n0 and n1: WHY
               Start it again; the others keep what is written for it. If it is gone for good, let another node take its place: akkakv cluster replace n2 NODE --lost.
             No further failure can be survived: some keys could not be written then. Since TIME UTC.
               Start n2 again.
-            n0 has hints for others: n2 SOME
-            No partition changes owners
+            n0 has pending hints: n2 SOME
+            No partitions are moving
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
             │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
             ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
@@ -92,7 +92,7 @@ public sealed partial class ScreenTests
             │ n1   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
             │ n2   │ down  │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
             ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
-            * answered (127.0.0.1:PORT); n0 is serving
+            * responding node (127.0.0.1:PORT); n0 is serving
 
             """,
             await ScreenAsync(cluster, "status"));
@@ -110,10 +110,10 @@ public sealed partial class ScreenTests
             """,
             await ScreenAsync(cluster, "ring"));
         Assert.Matches(
-            @"\An0 has hints for others:\n╭─+┬─+┬─+┬─+┬─+╮\n│ For │ Hints │ +Bytes │ Ranges │ Oldest │\n├.+\n│ n2  │ +\d+ │ +[\d.]+ K?B │      0 │ +\d+ s │\n╰.+\n\z",
+            @"\An0 has pending hints:\n╭─+┬─+┬─+┬─+┬─+╮\n│ For │ Hints │ +Bytes │ Ranges │ Oldest │\n├.+\n│ n2  │ +\d+ │ +[\d.]+ K?B │      0 │ +\d+ s │\n╰.+\n\z",
             await ScreenAsync(cluster, "hints"));
         explained = await ScreenAsync(cluster, "explain", "name");
-        Assert.Contains("The owners hold different records, or not all of them answer", explained, StringComparison.Ordinal);
+        Assert.Contains("Some replicas are out of sync or did not respond", explained, StringComparison.Ordinal);
         Assert.Matches(@"│ n2 +│ owner │ refused +│ +- │ - +│ the lane to n2 is closed +│", explained);
         Assert.Equal(
             """

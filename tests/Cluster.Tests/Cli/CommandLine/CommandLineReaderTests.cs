@@ -8,7 +8,7 @@ public sealed class CommandLineReaderTests
     [Theory]
     [InlineData("--josn is not an option of put; did you mean --json?", "put", "name", "--josn")]
     [InlineData("--port is not an option of get; did you mean --server?", "get", "name", "--port", "8081")]
-    [InlineData("There is no command incr; did you mean put?", "incr", "hits")]
+    [InlineData("Unknown command incr; did you mean add?", "incr", "hits")]
     [InlineData("--josn is not an option of delete; did you mean --json?", "delete", "--josn")]
     [InlineData("--josn is not an option of cluster join; did you mean --json?", "cluster", "join", "n4", "--josn")]
     [InlineData("--sotr is not an option of export; did you mean --sort?", "export", "--sotr")]
@@ -21,22 +21,22 @@ public sealed class CommandLineReaderTests
     [InlineData("-sever is not an option of get; did you mean --server?", "get", "k", "-sever", "127.0.0.1:1")]
     [InlineData("-x is not an option of get.", "get", "-x")]
     [InlineData("--josn is not an option.", "--josn")]
-    [InlineData("--file needs a value, and --ttl looks like an option.", "put", "k", "--file", "--ttl", "5")]
-    [InlineData("--file needs a value, and --josn looks like an option.", "put", "k", "--file", "--josn")]
+    [InlineData("--file needs a value, but --ttl looks like an option.", "put", "k", "--file", "--ttl", "5")]
+    [InlineData("--file needs a value, but --josn looks like an option.", "put", "k", "--file", "--josn")]
     [InlineData("--timeout needs a value.", "get", "k", "--timeout")]
-    [InlineData("There is no command set; did you mean put?", "set", "name", "john")]
-    [InlineData("There is no command del; did you mean delete?", "del", "name")]
-    [InlineData("There is no command ls; did you mean list?", "ls")]
-    [InlineData("There is no command keys; did you mean list?", "keys", "*")]
-    [InlineData("There is no command stauts; did you mean status?", "stauts")]
-    [InlineData("There is no command join; did you mean cluster join?", "join", "n4")]
-    [InlineData("There is no command jion; did you mean join?", "cluster", "jion", "n4")]
-    [InlineData("There is no command nodes; did you mean cluster show?", "cluster", "nodes")]
-    [InlineData("There is no command frobnicate.", "frobnicate")]
+    [InlineData("Unknown command set; did you mean put?", "set", "name", "john")]
+    [InlineData("Unknown command del; did you mean delete?", "del", "name")]
+    [InlineData("Unknown command ls; did you mean list?", "ls")]
+    [InlineData("Unknown command keys; did you mean list?", "keys", "*")]
+    [InlineData("Unknown command stauts; did you mean status?", "stauts")]
+    [InlineData("Unknown command join; did you mean cluster join?", "join", "n4")]
+    [InlineData("Unknown command jion; did you mean join?", "cluster", "jion", "n4")]
+    [InlineData("Unknown command nodes; did you mean cluster show?", "cluster", "nodes")]
+    [InlineData("Unknown command frobnicate.", "frobnicate")]
     [InlineData("cluster needs a command.", "cluster")]
     [InlineData("cluster join needs NODE.", "cluster", "join")]
     [InlineData("node needs --config FILE.", "node")]
-    [InlineData("world is one word too many for put.", "put", "greeting", "hello", "world")]
+    [InlineData("Unexpected argument for put: world.", "put", "greeting", "hello", "world")]
     public async Task Wrong_word_should_be_named_with_the_one_that_was_meant(string message, params string[] args)
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -60,7 +60,7 @@ public sealed class CommandLineReaderTests
             var run = await CliRun.Of([.. words, "--help"]);
             if (run.ExitCode == ExitCode.Success) continue;
 
-            var command = Regex.Match(run.Error, "Here it is `akkakv ([a-z ]*[a-z])").Groups[1].Value;
+            var command = Regex.Match(run.Error, "Use `akkakv ([a-z ]*[a-z])").Groups[1].Value;
             var help = await CliRun.Of([.. command.Split(' '), "--help"]);
             Assert.True(help.ExitCode == ExitCode.Success && command.Length > 0, $"{program} {string.Join(' ', words)}: {run.Error}");
         }

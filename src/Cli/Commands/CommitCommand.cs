@@ -1,0 +1,95 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace AkkaKv.Cli;
+
+/// <summary>
+/// <c>akkakv cluster commit</c>. A strong rule takes effect a few ring epochs after its commit, so the command waits for it. The commit
+/// has succeeded either way: a rule that is still pending produces a warning, not a failure.
+/// </summary>
+internal static class CommitCommand
+{
+    private const string Description =
+        "Apply the staged changes. Waits up to --timeout for new strong rules to take effect. Partition moves continue in the background.";
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    public static Command Create(Terminal terminal)
+    {
+        var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for strong rules to take effect" };
+        var command = new Command("commit", Description) { noWait };
+        var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for strong rules");
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            using var connection = client.Connect(parsed, terminal);
+            var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/commit", AttemptLimit = RequestTimeout };
+            var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            if (!response.IsSuccess) throw AdminQuestion.Refusal(response);
+            var commit = AdminQuestion.Read<RingState>(response);
+            var isJson = client.IsJson(parsed);
+            if (!isJson)
+                terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"ring epoch: {commit.RingEpoch}\nmoves: {commit.Moves}"));
+
+            var pending = commit.PendingRules;
+            // Rules do not advance while partitions move, which can take hours.
+            if (pending.Count > 0 && commit.Moves == 0 && !parsed.GetValue(noWait))
+            {
+                if (!isJson) terminal.Error.WriteLine("Waiting for strong rules to take effect...");
+                pending = await WaitForRulesAsync(connection, commit, client.TimeoutOf(parsed), terminal.Time, cancellationToken);
+            }
+
+            if (isJson) WriteJson(response, pending, terminal);
+            else ReportRules(commit, pending, new CommandText(terminal.Program, parsed), terminal);
+            return (int)ExitCode.Success;
+        });
+        return command;
+    }
+
+    /// <summary>Returns the prefixes that are still pending when the wait ends.</summary>
+    private static async Task<IReadOnlyList<string>> WaitForRulesAsync(
+        KvClient connection, RingState commit, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var (started, pending) = (time.GetTimestamp(), commit.PendingRules);
+        using var timer = new PeriodicTimer(PollInterval, time);
+        try
+        {
+            while (pending.Count > 0 && time.GetElapsedTime(started) < timeout && await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                var response = await connection.AskEachOnceAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
+                // Behind a load balancer, the response may come from a node that has not seen the commit yet.
+                if (response.IsSuccess && AdminQuestion.Read<RingState>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
+                    pending = [.. pending.Intersect(ring.PendingRules)];
+            }
+        }
+        catch (CliException)
+        {
+            // Losing the connection does not undo the commit. The caller reports the rules as pending.
+        }
+
+        return pending;
+    }
+
+    private static void WriteJson(KvAnswer response, IReadOnlyList<string> pending, Terminal terminal)
+    {
+        var result = AdminQuestion.Read<JsonObject>(response);
+        result["pendingRules"] = JsonSerializer.SerializeToNode(pending);
+        terminal.WriteJsonLine(json => result.WriteTo(json));
+    }
+
+    private static void ReportRules(RingState commit, IReadOnlyList<string> pending, CommandText commands, Terminal terminal)
+    {
+        foreach (var prefix in commit.PendingRules.Except(pending)) terminal.WriteLine($"The strong rule for '{prefix}' is in effect.");
+        if (pending.Count == 0) return;
+        terminal.Warn(
+            string.Join('\n', pending.Select(prefix => $"The strong rule for '{prefix}' is committed but still pending.")),
+            commands.Complete("It takes effect once all nodes are up and in sync. Run `akkakv cluster rules` to check."));
+    }
+
+    private sealed record RingState(ulong RingEpoch, int Moves)
+    {
+        public IReadOnlyList<string> PendingRules { get; init; } = [];
+    }
+}

@@ -1,0 +1,52 @@
+using Microsoft.AspNetCore.Http;
+
+namespace AkkaKv.Cli.Tests;
+
+public sealed class CommitCommandTests
+{
+    private const string Pending = """{"ringEpoch":5,"moves":0,"pendingRules":["lock/"]}""";
+    private const string Stale = """{"ringEpoch":4,"pendingRules":[]}""";
+    private const string Active = """{"ringEpoch":7,"pendingRules":[]}""";
+
+    [Fact]
+    public async Task Commit_should_wait_for_a_strong_rule_and_ignore_stale_nodes()
+    {
+        var (run, requests) = await CommitAsync([Pending, Stale, Pending, Active]);
+
+        Assert.Equal((ExitCode.Success, 4), (run.ExitCode, requests));
+        Assert.Equal("ring epoch: 5\nmoves: 0\nThe strong rule for 'lock/' is in effect.\n", run.Text);
+    }
+
+    [Theory]
+    [InlineData(Pending, 1, "--no-wait")]
+    [InlineData("""{"ringEpoch":5,"moves":9,"pendingRules":["lock/"]}""", 1)]
+    [InlineData(Pending, 2)]
+    public async Task Unconfirmed_rule_should_be_reported_as_pending(string response, int expectedRequests, params string[] options)
+    {
+        var (run, requests) = await CommitAsync([response, "not JSON"], options);
+
+        Assert.Equal((ExitCode.Success, expectedRequests), (run.ExitCode, requests));
+        Assert.Contains("The strong rule for 'lock/' is committed but still pending.", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Pending)]
+    [InlineData("""{"ringEpoch":5,"moves":0}""")]
+    public async Task Json_should_list_the_rules_that_are_pending_after_the_wait(string response)
+    {
+        var (run, _) = await CommitAsync([response, Active], "--json");
+
+        Assert.Equal(("""{"ringEpoch":5,"moves":0,"pendingRules":[]}""", ""), (run.Text.TrimEnd(), run.Error));
+    }
+
+    private static async Task<(CliRun Run, int Requests)> CommitAsync(string[] responses, params string[] options)
+    {
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            await context.Response.WriteAsync(responses[server.Seen.Count - 1]);
+            return true;
+        };
+        return (await CliRun.Of(["cluster", "commit", "-s", server.Address.Authority, .. options]), server.Seen.Count);
+    }
+}
