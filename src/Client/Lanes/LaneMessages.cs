@@ -89,7 +89,11 @@ public enum LaneVerdict
 /// <param name="Session">The session of the hello.</param>
 /// <param name="Self">The hello of the node that answers.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessage;
+public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessage
+{
+    /// <summary>True if the responding node was connected to the recipient's previous process until that process ended.</summary>
+    public bool HasWitnessedRestart { get; init; }
+}
 
 /// <summary>Refuses a <see cref="LaneHello"/>, or a frame of an unknown session.</summary>
 /// <param name="Session">The session of that hello or frame.</param>

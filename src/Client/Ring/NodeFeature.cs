@@ -33,4 +33,7 @@ public enum NodeFeature
 
     /// <summary>Counters with a time to live (<see cref="MessageKind.AddWithExpiry"/>). No ring requires this feature.</summary>
     CounterExpiry = 7,
+
+    /// <summary>Recovery of strong keys: <see cref="Partition.Survivors"/> and <see cref="RingDocument.RevisionFloor"/>.</summary>
+    StrongRecovery = 8,
 }

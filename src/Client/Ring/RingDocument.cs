@@ -77,6 +77,14 @@ public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
     /// <summary>The phase of the move; <see cref="MovePhase.None"/> exactly if <see cref="Next"/> is empty.</summary>
     public MovePhase Phase { get; init; }
 
+    /// <summary>
+    /// After a recovery, the members that may hold the only copy of a strong write. Empty unless the recovery's move is pending.
+    /// </summary>
+    public ImmutableArray<int> Survivors { get; init; } = [];
+
+    /// <summary>All members that receive writes: old owners, new owners and survivors.</summary>
+    internal IEnumerable<int> Holders => Owners.Union(Next).Union(Survivors);
+
     /// <summary>The owners that answer reads.</summary>
     public ImmutableArray<int> Readers => Phase == MovePhase.Moved ? Next : Owners;
 
@@ -138,6 +146,9 @@ public sealed record RingDocument
     /// invalid.
     /// </summary>
     public int Generation { get; init; }
+
+    /// <summary>The lowest revision of any strong key. A recovery raises it above the revisions of lost writes.</summary>
+    public long RevisionFloor { get; init; }
 
     /// <summary>
     /// The number of partitions after a merge of partitions that is under way, a power of two below the present number; 0 for no change.

@@ -19,6 +19,7 @@ public static class RingCodec
             ReadQuorum = (uint)ring.ReadQuorum,
             ContextKey = ByteString.CopyFrom(ring.ContextKey.AsSpan()),
             Generation = (uint)ring.Generation,
+            RevisionFloor = (ulong)ring.RevisionFloor,
             PartitionsWanted = (uint)ring.PartitionsWanted,
         };
         wire.Members.AddRange(ring.Members.Select(ToWire));
@@ -37,6 +38,7 @@ public static class RingCodec
             var wirePartition = new Wire.Partition { ChangedInEpoch = (ulong)partition.ChangedInEpoch, Phase = (uint)partition.Phase };
             wirePartition.Owners.AddRange(partition.Owners.Select(owner => (uint)owner));
             wirePartition.Next.AddRange(partition.Next.Select(owner => (uint)owner));
+            wirePartition.Survivors.AddRange(partition.Survivors.Select(owner => (uint)owner));
             wire.Partitions.Add(wirePartition);
         }
 
@@ -64,6 +66,7 @@ public static class RingCodec
                 DataCenters = [.. wire.DataCenters.Select(wished => new DataCenterReplicas(wished.Name, (int)wished.Replicas))],
                 ConflictRules = [.. wire.ConflictRules.Select(rule => new ConflictRule([.. rule.Prefix.Span], (ConflictPolicy)rule.Policy))],
                 Generation = (int)wire.Generation,
+                RevisionFloor = (long)wire.RevisionFloor,
                 PartitionsWanted = (int)wire.PartitionsWanted,
                 Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
                 UnknownFields = Unknown(wire),
@@ -113,5 +116,6 @@ public static class RingCodec
         {
             Next = [.. wire.Next.Select(owner => (int)owner)],
             Phase = (MovePhase)wire.Phase,
+            Survivors = [.. wire.Survivors.Select(owner => (int)owner)],
         };
 }

@@ -114,6 +114,7 @@ internal sealed partial class PeerLaneActor
     private void Lose(string reason)
     {
         _log.Warning("The lane to {0} is lost: {1}", _peer.Name, reason);
+        NoteLaneEnd();
         CloseOutgoing();
         _lane.Outbox.Close();
         _offeredSession = 0;

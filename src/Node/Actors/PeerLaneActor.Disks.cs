@@ -5,6 +5,22 @@ namespace AkkaKv.Node;
 /// <content>The check of the peer's disk, and the reaction to the peer's check of this node's disk.</content>
 internal sealed partial class PeerLaneActor
 {
+    /// <summary>When the peer sent its latest message, by its wall clock.</summary>
+    private long _peerSentAt;
+
+    /// <summary>The start number of the peer's process whose end this node has witnessed; null if the lane just went silent.</summary>
+    private ulong? _witnessedStart;
+
+    /// <summary>
+    /// A lane that breaks right after a message means that the peer's process has ended. A silent peer may still be writing behind a
+    /// network partition. The send time counts, because a node that was paused receives old messages.
+    /// </summary>
+    private void NoteLaneEnd()
+    {
+        var age = Math.Max(_node.Clocks.PhysicalMilliseconds - _peerSentAt, Now - _lastHeard);
+        _witnessedStart = WhyClosed is null && age < _node.Settings.LaneSilence.TotalMilliseconds ? _peerStarts : null;
+    }
+
     private LaneHello Hello(ulong session) => new(
         _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, session, RingEpoch, _disk.Directory.Starts)
     {

@@ -192,11 +192,14 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
 
         if (VerdictOn(hello, out var why) is var verdict and not LaneVerdict.None)
         {
+            if (verdict is LaneVerdict.Outdated or LaneVerdict.Doubtful or LaneVerdict.Repeated)
+                _peers.OutdatedDisks[_peer.ReplicaId] = new OutdatedDisk(_peer.Name, why, _node.Time.GetUtcNow());
             _log.Warning("The lane of {0} is refused ({1}): {2}", hello.Name, verdict, why);
             Sender.Tell(new LaneRefused(hello.Session, why) { Verdict = verdict });
             return;
         }
 
+        _peers.OutdatedDisks.TryRemove(_peer.ReplicaId, out _);
         _peers.Memories.Note(hello);
         _peers.Addresses.NoteLane(_peer.ReplicaId, hello.LanePort);
         _peerProcess = hello.Process;
@@ -206,6 +209,7 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         // The peer has restarted, so the requests that this node sent to it are lost.
         if (_lane.Outbox.IsOpen && hello.Starts != _peerStarts) Lose("the peer was started again");
         _peerStarts = hello.Starts;
+        _peerSentAt = hello.PhysicalMilliseconds;
         _lastHeard = Now;
         NoteSender();
         if (hello.Session != _peerSession)
@@ -220,7 +224,7 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         }
 
         _peerSession = hello.Session;
-        Sender.Tell(new LaneWelcome(hello.Session, Hello(hello.Session)));
+        Sender.Tell(new LaneWelcome(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = hello.Starts == _witnessedStart + 1 });
         if (!_lane.Outbox.IsOpen) SayHello();
     }
 
@@ -229,7 +233,7 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         if (welcome.Session != _offeredSession) return;
         if (welcome.Self.Replica != _peer.ReplicaId || welcome.Self.ClusterId != _node.Ring?.Document.ClusterId) return;
         _occupiedSince = null;
-        _disk.Identity.Confirmed(_peer.ReplicaId);
+        _disk.Identity.Confirmed(_peer.ReplicaId, welcome.HasWitnessedRestart);
         _life.LookAtIdentity();
         if (_lane.Outbox.IsOpen || VerdictOn(welcome.Self, out _) != LaneVerdict.None) return;
         if (_peers.Features.RefusalOf(welcome.Self) is { } refusal)
@@ -280,6 +284,7 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         _lastHeard = Now;
         if (!_isOpenFromThere || frame.RingEpoch != _peerRingEpoch) NoteFromThere(true, frame.RingEpoch);
         _peers.Liveness.Heard(_peer.ReplicaId, _lastHeard);
+        _peerSentAt = frame.PhysicalMilliseconds;
         _node.Clocks.Observe(_peer.ReplicaId, frame.PhysicalMilliseconds);
         if (!_node.Clock.Observe(frame.Clock)) _node.Meters.StampsNotFollowed.Add(1);
         if (_lane.Received(frame) is { } ack && _incoming?.Send(ack) != true) _remote.Tell(ack);

@@ -143,6 +143,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_serving >= ServingLimit) return new ReplicaRefusal(RefusalReason.Overloaded, "too many exchanges are under way");
         if (!_disk.Identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node waits for {_disk.Identity.WaitingFor}");
+        if (_disk.Gate.WhyUnverified(request) is { } unverified) return unverified;
         if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
         if (request is PurgeNumbersQuery query)
         {

@@ -78,6 +78,8 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
         if (ring.Conflicts.HasStrong && LostPart.OthersOf(ring, part.Partition, node.Self) is { } others)
         {
             if (others.IsEmpty) return null;
+            // A recovery settles every key itself, and needs this node's vote to do so.
+            if (!ring.PartitionAt(part.Partition).Survivors.IsEmpty) others = [];
             foreach (var other in others.Where(other => !_settled.Contains((store, part.Partition, renewedIn, other))))
             {
                 if (await SettleAsync(ring, other, store, part, cancellation).ConfigureAwait(false) is { } refusal)

@@ -66,8 +66,12 @@ internal sealed record CoordinatorEnvironment(
     public ulong MinimumFencingToken { get; init; }
 
     /// <summary>What the coordinator of strong keys knows.</summary>
-    public RegisterEnvironment Registers =>
-        new(Self, Process, Time, Clocks, Random) { IsReachable = IsReachable, MinimumFencingToken = MinimumFencingToken };
+    public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random)
+    {
+        IsReachable = IsReachable,
+        MinimumFencingToken = MinimumFencingToken,
+        HintAfterMilliseconds = HintAfterMilliseconds,
+    };
 
     /// <summary>Random bits, drawn for each coordinator; not 0. They are a part of its ballots for strong keys.</summary>
     public ulong Process { get; init; } = 1;

@@ -22,6 +22,9 @@ namespace AkkaKv.Node;
 /// another process with this replica id is alive (<see cref="LaneVerdict.Occupied"/>). The disk is then accepted only after that peer has
 /// confirmed it. Objections also count after the time limit: a disk that proves to be outdated while the node serves is taken out of
 /// service.</para>
+/// <para>The time limit is not enough for strong keys: an old disk has forgotten votes, so it could grant a lock twice. The replica
+/// votes only once the disk is <see cref="IsVerified">verified</see>, either by more than half of the other members or by a witness. A
+/// witness was connected to the previous process until it ended, so it knows how far the disk had come.</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
 internal sealed class IdentityCheck
@@ -32,7 +35,10 @@ internal sealed class IdentityCheck
     private readonly HashSet<ReplicaId> _confirmedBy = [];
     private readonly Dictionary<ReplicaId, string> _doubts = [];
     private readonly HashSet<ReplicaId> _outlivedBy = [];
+    private readonly UnverifiedProgress? _progress;
     private HashSet<ReplicaId>? _others;
+    private bool _hasWitness;
+    private volatile bool _isVerified;
     private long? _beganAt;
     private volatile bool _isConfirmed;
     private volatile bool _lacksPurgeNumbers;
@@ -41,15 +47,20 @@ internal sealed class IdentityCheck
     /// <param name="time">The clock.</param>
     /// <param name="isNeeded">False if there is nothing to verify.</param>
     /// <param name="patience">The time limit for waiting for peers.</param>
-    public IdentityCheck(TimeProvider time, bool isNeeded, TimeSpan patience)
+    /// <param name="progress">Released when the disk is verified.</param>
+    public IdentityCheck(TimeProvider time, bool isNeeded, TimeSpan patience, UnverifiedProgress? progress = null)
     {
         _time = time;
         _patience = patience;
-        _isConfirmed = !isNeeded;
+        _progress = progress;
+        _isConfirmed = _isVerified = !isNeeded;
     }
 
     /// <summary>True if the replica may answer.</summary>
     public bool IsConfirmed => _isConfirmed && !_lacksPurgeNumbers;
+
+    /// <summary>True if peers, and not just the time limit, have shown that the disk is current. Required to vote on strong keys.</summary>
+    public bool IsVerified => _isVerified;
 
     /// <summary>
     /// True while a replica that has joined an existing ring does not have the purge numbers of another member yet. Before that, it could
@@ -84,11 +95,15 @@ internal sealed class IdentityCheck
     }
 
     /// <summary>Notes that a peer has confirmed the disk.</summary>
-    public void Confirmed(ReplicaId by)
+    /// <param name="by">The peer.</param>
+    /// <param name="isWitness">True if the peer was connected to the previous process until it ended.</param>
+    public void Confirmed(ReplicaId by, bool isWitness = false)
     {
         lock (_gate)
         {
             _confirmedBy.Add(by);
+            // A witness only shows that the previous process had this disk, which proves nothing if that process was unverified.
+            _hasWitness |= isWitness && _progress is not { IsCarriedOver: true };
             _doubts.Remove(by);
             _outlivedBy.Remove(by);
         }
@@ -120,14 +135,15 @@ internal sealed class IdentityCheck
     /// <summary>Checks the confirmations and the time limit. Must be called repeatedly until the disk is accepted.</summary>
     public void Look()
     {
-        if (_isConfirmed) return;
         lock (_gate)
         {
             if (_others is null) return;
             _beganAt ??= _time.GetTimestamp();
             if (_doubts.Count > 0) return;
-            var confirming = _others.Count(_confirmedBy.Contains);
-            if (_others.Count == 0 || confirming > _others.Count / 2 || _time.GetElapsedTime(_beganAt.Value) >= _patience) _isConfirmed = true;
+            var hasMajority = _others.Count == 0 || _others.Count(_confirmedBy.Contains) > _others.Count / 2;
+            if (hasMajority || _hasWitness) _isVerified = true;
+            if (_isVerified) _progress?.Release();
+            if (hasMajority || _time.GetElapsedTime(_beganAt.Value) >= _patience) _isConfirmed = true;
         }
     }
 }

@@ -31,7 +31,7 @@ internal readonly record struct LostPart(int Partition, ReadOnlyMemory<byte> Fro
     public static ImmutableArray<ReplicaId>? OthersOf(Ring ring, int partition, ReplicaId self)
     {
         var places = ring.Document.Partitions[partition];
-        var owners = places.Owners.Union(places.Next).Select(place => ring.Document.Members[place]).ToList();
+        var owners = places.Holders.Select(place => ring.Document.Members[place]).ToList();
         return owners.Exists(owner => owner.ReplicaId == self)
             ? [.. owners.Where(owner => owner.IsPresent && owner.ReplicaId != self).Select(owner => owner.ReplicaId)]
             : null;

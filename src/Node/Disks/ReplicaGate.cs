@@ -19,12 +19,27 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     public ReplicaRefusal? WhyNot(ReplicaRequest request)
     {
         if (!identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node waits for {identity.WaitingFor}");
+        if (WhyUnverified(request) is { } unverified) return unverified;
         foreach (var ranges in lost)
         {
             if (!ranges.IsEmpty) return WhyLost(request);
         }
 
         return null;
+    }
+
+    /// <summary>Refuses a request on which strong keys depend while the disk is unverified; null otherwise.</summary>
+    public ReplicaRefusal? WhyUnverified(ReplicaRequest request)
+    {
+        var isRefused = !identity.IsVerified && request switch
+        {
+            RegisterRequest => true,
+            ReplicaRead read => Ring()?.Conflicts.IsStrong(read.Key.Span) == true,
+            // A new owner settles only the strong keys that its source holds.
+            TransferQuery => Ring()?.Conflicts.HasStrong == true,
+            _ => false,
+        };
+        return isRefused ? new ReplicaRefusal(RefusalReason.Unconfirmed, "too few peers have confirmed that its disk is current") : null;
     }
 
     /// <summary>True if a row of [from, until) may be lost in any store, or is that of a strong key that is not settled yet.</summary>

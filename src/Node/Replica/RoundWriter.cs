@@ -123,6 +123,7 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
             else if (write.Work.Request is KeepHints keep) Keep(round, write, row, keep);
+            else if (write.Work.Request is KeepRegisterHint hint) Keep(round, write, row, hint);
             else if (write.Work.Request is SettleHint settle) Settle(round, write, row, settle);
             else if (write.Work.Request is HintSettled settled) Settle(round, write, row, new SettleHint(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
         }
@@ -241,6 +242,12 @@ internal sealed class RoundWriter(
         if (isForbidden) AnswerNow(write, new ReplicaRefusal(RefusalReason.Changed, "the owner has promised to accept nothing so old"));
         else round.AnswerLater(write, Stored);
         return true;
+    }
+
+    private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepRegisterHint hint)
+    {
+        if (row.Record is { } record) Hints?.Keep(round, hint.Key, hint.Target, record, recordBytes: 0);
+        round.AnswerLater(write, Stored);
     }
 
     private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepHints keep)

@@ -17,7 +17,7 @@ namespace AkkaKv.Node;
 /// MintRequest                  -> Minted when it is applied, ReplicaStored when synced
 /// ReplicaStore                 -> ReplicaStored when synced
 /// RegisterRequest              -> RegisterVote when synced
-/// KeepHints, SettleHint, HintSettled  -> ReplicaStored when synced
+/// KeepHints, KeepRegisterHint, SettleHint, HintSettled  -> ReplicaStored when synced
 /// ReplicaScan                  -> ReplicaRows
 /// RemoveRequest, PruneRequest   -> PurgeApplied when synced
 /// StoreBarrier                 -> ReplicaStored when all before it is synced
@@ -254,6 +254,9 @@ internal sealed class StoreReplica
                 break;
             case KeepHints keep:
                 Enqueue(asker, work, RowKey.Of(keep.Store.Key.Span));
+                break;
+            case KeepRegisterHint hint:
+                Enqueue(asker, work, RowKey.Of(hint.Key.Span));
                 break;
             case SettleHint settle:
                 Enqueue(asker, work, RowKey.Of(settle.Key.Span));

@@ -61,7 +61,15 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
     {
         var place = ring.PartitionAt(partition);
         if (!isWrite || place.Phase == MovePhase.None) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
-        var groups = Groups(ring.MembersAt(place.Owners)).AddRange(Groups(ring.MembersAt(place.Next)));
+        var old = ring.MembersAt(place.Owners);
+        if (place.Phase == MovePhase.Moved && StrongOwners.NeedsRecovery(ring.Document, place))
+        {
+            // Only strong keys keep this move open. Old owners get ordinary writes for reads under an older ring, which lost ones cannot serve.
+            old = old.RemoveAll(owner => !owner.IsPresent);
+            if (old.Length < ring.Document.ReadQuorum) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
+        }
+
+        var groups = Groups(old).AddRange(Groups(ring.MembersAt(place.Next)));
         var isShorter = groups.Any(group => group.Required > group.Owners.Length) && groups.Any(group => group.Required <= group.Owners.Length);
         return new QuorumRequirement(level, isShorter ? [.. groups.Select(group => group with { Required = Math.Min(group.Required, group.Owners.Length) })] : groups);
 
@@ -80,6 +88,21 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
             QuorumGroup Near(Func<int, int> required) =>
                 ring.In(owners, near) is { IsEmpty: false } here ? Of(near, here, required) : Of("", owners, required);
         }
+    }
+
+    /// <summary>
+    /// What strong keys require: a majority of the owners. A move adds a majority of the new owners, and a recovery adds all survivors.
+    /// </summary>
+    public static QuorumRequirement OfStrongKeys(Ring ring, int partition)
+    {
+        var place = ring.PartitionAt(partition);
+        QuorumGroup[] groups =
+        [
+            Of("", ring.MembersAt(place.Owners), Majority),
+            Of("", ring.MembersAt(place.Next), Majority),
+            Of("", ring.MembersAt(place.Survivors).RemoveAll(survivor => !survivor.IsPresent), count => count),
+        ];
+        return new QuorumRequirement(Consistency.Quorum, [.. groups.Where(group => !group.Owners.IsEmpty)]);
     }
 
     /// <summary>The group that lacks the most answers, given a function that counts the answers of each group.</summary>

@@ -27,6 +27,7 @@ internal sealed class Ring
     private readonly ImmutableArray<ImmutableArray<RingMember>> _owners;
     private readonly ImmutableArray<ImmutableArray<ReplicaId>> _ownerIds;
     private readonly ImmutableArray<ImmutableArray<ReplicaId>> _writerIds;
+    private readonly QuorumRequirement?[] _majorities;
 
     // Requirements that were asked for before. There are at most two for each partition, data centre and consistency level that the ring
     // can meet.
@@ -46,6 +47,7 @@ internal sealed class Ring
     {
         Validate(document);
         Document = document;
+        _majorities = new QuorumRequirement?[document.Partitions.Length];
         _shift = 64 - BitOperations.Log2((uint)document.Partitions.Length);
         // Many partitions share one list of owners, so each distinct list is created once.
         var lists = new Dictionary<ImmutableArray<int>, OwnerList>(PlacesComparer.Instance);
@@ -62,7 +64,7 @@ internal sealed class Ring
         _ownerIds = [.. document.Partitions.Select(partition => idsOf[partition.Readers])];
         _writerIds = [.. document.Partitions.Select((partition, place) => partition.Phase == MovePhase.None
             ? _ownerIds[place]
-            : [.. _ownerIds[place].Concat(MembersAt(partition.Owners).Concat(MembersAt(partition.Next)).Select(member => member.ReplicaId)).Distinct()])];
+            : [.. _ownerIds[place].Concat(partition.Holders.Select(holder => document.Members[holder].ReplicaId)).Distinct()])];
         foreach (var list in OwnerLists)
         {
             _copies += list.Owners.Length * list.Partitions;
@@ -137,8 +139,8 @@ internal sealed class Ring
         return XxHash3.HashToUInt64(bytes);
     }
 
-    /// <summary>What strong keys require: a majority of the owners; while the partition moves, one of the old and one of the new ones.</summary>
-    public QuorumRequirement MajorityOf(int partition) => RequirementOf(partition, Consistency.Quorum, 0, "", isWrite: true);
+    /// <inheritdoc cref="QuorumRequirement.OfStrongKeys"/>
+    public QuorumRequirement MajorityOf(int partition) => _majorities[partition] ??= QuorumRequirement.OfStrongKeys(this, partition);
 
     /// <summary>The owners of a partition, in order of preference.</summary>
     public ImmutableArray<RingMember> OwnersOf(int partition) => _owners[partition];
@@ -189,7 +191,13 @@ internal sealed class Ring
         ? Document.Replicas
         : WishedIn(dataCenter);
 
-    private int WishedIn(string dataCenter) => Document.DataCenters.FirstOrDefault(wished => wished.Name == dataCenter)?.Replicas ?? 0;
+    private int WishedIn(string dataCenter) => Document.DataCenters.FirstOrDefault(wished => wished.Name == dataCenter) switch
+    {
+        null => 0,
+        // The nodes of a data center that is being retired serve requests until they have left.
+        { Replicas: 0 } => Quorums.Replicas,
+        var wished => wished.Replicas,
+    };
 
     /// <summary>The data centre of a member, for consistency levels and stand-ins; empty if the ring has only one.</summary>
     public string DataCenterOf(RingMember member) => Document.DataCenters.IsEmpty ? "" : member.DataCenter;
@@ -301,8 +309,10 @@ internal sealed class Ring
         {
             if (partition.Next.IsEmpty != (partition.Phase == MovePhase.None) || !Enum.IsDefined(partition.Phase))
                 throw new InvalidDataException($"A partition is in the phase {partition.Phase} of a move to {string.Join(',', partition.Next)}.");
-            if (partition.Owners.Concat(partition.Next).Any(place => place < 0 || place >= document.Members.Length))
+            if (partition.Holders.Any(place => place < 0 || place >= document.Members.Length))
                 throw new InvalidDataException($"A partition has an owner outside the list of {document.Members.Length} members.");
+            if (!partition.Survivors.IsEmpty && partition.Phase != MovePhase.Pending)
+                throw new InvalidDataException("A partition lists survivors of a recovery, but has no pending move.");
             if (partition.Owners.IsEmpty || partition.Owners.Distinct().Count() != partition.Owners.Length)
                 throw new InvalidDataException($"A partition has the owners {string.Join(',', partition.Owners)}, not distinct ones.");
             // The list of owners before a move may have another length, because N has changed or some of them are lost.

@@ -29,6 +29,12 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>Ranges of the node's rows that are lost and not fetched yet.</summary>
     public int LostRanges { get; init; }
 
+    /// <summary>True if the node serves ordinary keys from a disk that its peers have not verified.</summary>
+    public bool IsDiskUnverified { get; init; }
+
+    /// <summary>The peers whose disks the node has rejected.</summary>
+    public ImmutableArray<OutdatedDisk> OutdatedDisks { get; init; } = [];
+
     /// <summary>The hints that the node holds for members that it reaches, and when the oldest was made.</summary>
     public ImmutableArray<(string Name, HintTotals Held, DateTimeOffset Oldest)> Hints { get; init; } = [];
 
@@ -63,6 +69,8 @@ internal sealed record ClusterView(string Name, Ring Ring)
             ClocksOff = [.. context.Clocks.PeersOff().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
             WhyReadOnly = disk.WhyReadOnly,
             FreeShare = DiskSpace.Of(context.Settings.DataDirectory) is (var free, > 0 and var size) ? (double)free / size : null,
+            IsDiskUnverified = disk.Identity is { IsConfirmed: true, IsVerified: false },
+            OutdatedDisks = [.. peers.OutdatedDisks.Values.OrderByDescending(outdated => outdated.RejectedAt).DistinctBy(outdated => outdated.Name)],
             LostRanges = disk.Lost.Sum(lost => lost.All.Length),
             Hints =
             [
@@ -92,6 +100,12 @@ internal sealed record ClusterView(string Name, Ring Ring)
         };
     }
 }
+
+/// <summary>A peer that returned with older data than it had before.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Reason">The evidence, as a clause.</param>
+/// <param name="RejectedAt">When it was last rejected.</param>
+internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset RejectedAt);
 
 /// <summary>A member that a node cannot ask for anything.</summary>
 /// <param name="Name">Its name.</param>

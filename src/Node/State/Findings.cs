@@ -16,6 +16,9 @@ internal static class Findings
     /// <summary>Moves without progress for this long are a finding. One large partition may take minutes.</summary>
     public static readonly TimeSpan MovePatience = TimeSpan.FromMinutes(10);
 
+    /// <summary>How long a rejected disk is reported. The node is often rebuilt before an operator looks.</summary>
+    public static readonly TimeSpan OutdatedDiskRetention = TimeSpan.FromHours(1);
+
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
         .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document), .. Moves(view), .. Hints(view),
@@ -26,13 +29,29 @@ internal static class Findings
     public static IEnumerable<Finding> Copies(RingDocument ring) =>
         RingCopies.Findings(ring).Select(finding => new Finding("copies", finding.DataCenter, finding.What, finding.NextStep));
 
+    /// <summary>The finding that strong keys wait for an operator's recovery; null if none do.</summary>
+    public static Finding? RecoveryNeeded(RingDocument ring)
+    {
+        var partitions = ring.Partitions.Count(partition => StrongOwners.NeedsRecovery(ring, partition));
+        if (partitions == 0) return null;
+        var lost = ring.Members.Where(member => member.State == RingMemberState.Lost).Select(member => $"--lost {Quoted(member.Name)}");
+        return new Finding(
+            "recovery-needed", "",
+            Text($"Without the removed members, strong keys in {partitions} partitions have no majority and are unavailable."),
+            "Make sure that the removed members are stopped, then recover. Strong writes that only they held will be lost.")
+        {
+            Command = $"akkakv cluster recover {string.Join(' ', lost.Distinct())}",
+        };
+    }
+
     private static IEnumerable<Finding> Keys(ClusterView view)
     {
+        if (RecoveryNeeded(view.Ring.Document) is { } needed) yield return needed;
         if (view.PartitionsWithoutMajority > 0)
         {
             yield return new Finding(
                 "no-majority", "", Text($"Strong keys of {view.PartitionsWithoutMajority} partitions are refused: no majority of their owners can be reached."),
-                "Start the members that are down, or restore the network to them.");
+                "Start the members that are down, or restore the network to them. If they are lost permanently, use 'akkakv cluster recover'.");
         }
 
         if (view.PartitionsWithoutWriteQuorum == 0) yield break;
@@ -64,6 +83,21 @@ internal static class Findings
             yield return new Finding(
                 "disk-space", view.Name, Text($"The disk of {view.Name} is nearly full: {100 * view.FreeShare:0.#} % are free."),
                 "Free some space, enlarge the disk, or let more nodes join. A node with a full disk takes no writes.");
+        }
+
+        if (view.IsDiskUnverified && view.Ring.Conflicts.HasStrong)
+        {
+            yield return new Finding(
+                "disk-unverified", view.Name,
+                $"{view.Name} does not vote on strong keys: too few members have confirmed that its disk is not an old copy.",
+                "Start the members that are down. If they are lost permanently, use 'akkakv cluster recover'.");
+        }
+
+        foreach (var disk in view.OutdatedDisks.Where(disk => view.Now - disk.RejectedAt < OutdatedDiskRetention))
+        {
+            yield return new Finding(
+                "disk-outdated", disk.Name, $"{disk.Name} started with an outdated disk and was rejected: {disk.Reason}.",
+                "It is rebuilt from the other owners when a majority of the members is up. If you did not restore a backup, check the disk.");
         }
 
         if (view.LostRanges > 0)

@@ -18,6 +18,7 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     private readonly NodeSettings _settings;
     private readonly DiskSpace _space;
+    private readonly UnverifiedProgress? _unverified;
 
     private NodeDisk(NodeSettings settings, DataDirectory directory, ImmutableArray<IStorageEngine> stores, IFileSystem files, TimeProvider time)
     {
@@ -27,7 +28,9 @@ internal sealed class NodeDisk : IAsyncDisposable
         Stores = stores;
         RingTaken = new RingTaken(stores.Length);
         Lost = [.. stores.Select((_, index) => new LostRanges(files, directory.StorePath(index)))];
-        Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin);
+        if (directory.IsRestart)
+            _unverified = new UnverifiedProgress(files, directory.PathOf(UnverifiedProgress.FileName), directory.Starts, SyncedProgress);
+        Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin, _unverified);
         Gate = new ReplicaGate(Identity, Lost);
         Transfers = new TransferLog(files, directory.PathOf("transfers"));
         foreach (var store in stores) Hints.Load(store);
@@ -67,7 +70,9 @@ internal sealed class NodeDisk : IAsyncDisposable
     public ulong Process { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
     /// <summary>How far each store is synced. Peers remember it, to notice if this node comes back with an older disk.</summary>
-    public ImmutableArray<StoreProgress> Progress =>
+    public ImmutableArray<StoreProgress> Progress => _unverified?.ToReport(SyncedProgress) ?? SyncedProgress;
+
+    private ImmutableArray<StoreProgress> SyncedProgress =>
         [.. Stores.Select((store, index) => new StoreProgress(Directory.StoreIds[index], store.SyncedSequence))];
 
     /// <summary>True while all stores take writes.</summary>

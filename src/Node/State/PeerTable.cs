@@ -55,6 +55,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _slow.Values.SelectMany(slow => slow)
         .GroupBy(slow => slow.Replica).Select(slow => (slow.Key, slow.Max(one => one.Milliseconds)));
 
+    /// <summary>The members, present or former, whose disks this node has rejected as outdated.</summary>
+    public ConcurrentDictionary<ReplicaId, OutdatedDisk> OutdatedDisks { get; } = new();
+
     /// <summary>How many members of the ring are reachable now, this node included; 0 without a ring.</summary>
     public int ConnectedMembers => context.Ring?.Members.Count(member => IsReachable(member.ReplicaId)) ?? 0;
 

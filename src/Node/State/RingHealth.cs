@@ -38,7 +38,8 @@ internal static class RingHealth
     {
         if (node.Ring is not { Conflicts.HasStrong: true } ring) return 0;
         var reachable = Reachable(peers, ring);
-        return ring.OwnerLists.Where(list => Count(reachable, list.Owners) <= list.Owners.Length / 2).Sum(list => list.Partitions);
+        return Enumerable.Range(0, ring.Document.Partitions.Length)
+            .Count(partition => ring.MajorityOf(partition).Unreachable(reachable.Contains) is not null);
     }
 
     /// <summary>False if this node can neither read nor write any key with the default quorums. Clients should then use another node.</summary>

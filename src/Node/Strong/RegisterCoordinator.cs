@@ -26,6 +26,9 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>The timeout of requests that no client waits for, such as those that settle keys.</summary>
     public long DefaultTimeoutMilliseconds => 20 * ResendMilliseconds;
 
+    /// <summary>How long an owner may lag behind the majority before a hint is stored for it; null to store no hints.</summary>
+    public long? HintAfterMilliseconds { get; init; }
+
     /// <summary>Whether a replica can be asked now.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
 
@@ -51,6 +54,7 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
 internal sealed class RegisterCoordinator
 {
     private readonly IRegisterPort _port;
+    private readonly RegisterHints _hints;
 
     /// <summary>The proposers of all keys with requests under way.</summary>
     private readonly Dictionary<byte[], RegisterProposer> _proposers = new(RowKeyComparer.Instance);
@@ -69,11 +73,10 @@ internal sealed class RegisterCoordinator
     {
         Environment = environment;
         _port = port;
+        _hints = new RegisterHints(StoreHint);
         _ring = ring;
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
         Leases = new LeaseArbiter(environment.MinimumFencingToken);
-        // A revision that jumps to the minimum token must still be bounded by its round.
-        _lastRound = (environment.MinimumFencingToken + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound;
     }
 
     public RegisterEnvironment Environment { get; }
@@ -96,7 +99,7 @@ internal sealed class RegisterCoordinator
     public LeaseArbiter Leases { get; }
 
     /// <summary>When <see cref="Sweep"/> may have something to do, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
-    public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt;
+    public long DueAt => Math.Min(_hints.DueAt, _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt);
 
     /// <summary>What to answer while this node's clock is not good enough to judge expiries; else null.</summary>
     public ClockOff? ClockFault => Environment.Clocks.MayJudge ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
@@ -120,6 +123,13 @@ internal sealed class RegisterCoordinator
     /// <param name="then">Called with the reason if that fails, else with null.</param>
     public void Settle(ReadOnlyMemory<byte> key, Action<RequestFailure?> then)
     {
+        if (StrongOwners.NeedsRecovery(_ring.Document, _ring.PartitionAt(_ring.PartitionOf(Token.Of(key.Span)))))
+        {
+            // Nothing can be decided before a recovery, which settles every key. Ordinary keys must not wait for it.
+            then(null);
+            return;
+        }
+
         var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure)) { Deadline = Now + Environment.DefaultTimeoutMilliseconds };
         Ask(_ring, new RegisterQuery(key), call.Deadline.Value, tally =>
         {
@@ -144,12 +154,24 @@ internal sealed class RegisterCoordinator
     /// <summary>Takes a replica's answer to the request with that number, or a refusal made by this node.</summary>
     public void Answer(ulong number, ReplicaReply reply)
     {
-        if (!_asked.Remove(number, out var asked)) return;
+        if (!_asked.Remove(number, out var asked))
+        {
+            _hints.OnResponse(number, reply);
+            return;
+        }
+
         var (broadcast, owner) = asked;
         broadcast.Tally.Add(owner, reply);
         _lastRound = Math.Max(_lastRound, broadcast.Tally.HighestRound);
-        if (broadcast.Tally.IsEnough) End(broadcast, broadcast.OnMajority);
-        else if (broadcast.Tally.IsImpossible) End(broadcast, broadcast.OnFailure);
+        if (broadcast.Tally.IsEnough)
+        {
+            if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
+            End(broadcast, broadcast.OnMajority);
+        }
+        else if (broadcast.Tally.IsImpossible)
+        {
+            End(broadcast, broadcast.OnFailure);
+        }
     }
 
     /// <summary>The lane to a replica was lost: it will not answer what it was asked.</summary>
@@ -163,6 +185,7 @@ internal sealed class RegisterCoordinator
     public void Sweep()
     {
         var now = Now;
+        _hints.Sweep(now);
         if (now >= _firstDueAt)
         {
             _firstDueAt = _asked.Values.Select(asked => asked.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
@@ -184,7 +207,13 @@ internal sealed class RegisterCoordinator
     }
 
     /// <summary>A ballot that this process has not used, above every one that it has heard of.</summary>
-    internal Ballot NewBallot() => new(++_lastRound, Environment.Process);
+    internal Ballot NewBallot()
+    {
+        // A revision that jumps to the minimum token or to the ring's floor must still be bounded by its round.
+        var jump = Math.Max(Environment.MinimumFencingToken, (ulong)_ring.Document.RevisionFloor);
+        _lastRound = Math.Max(_lastRound, (jump + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound);
+        return new Ballot(++_lastRound, Environment.Process);
+    }
 
     /// <summary>
     /// The ballot for the write after one that the owners have accepted. They have promised it with their consent. REQUIRES: they were asked to
@@ -238,6 +267,23 @@ internal sealed class RegisterCoordinator
         }
     }
 
+    private void TrackLaggingOwners(RegisterBroadcast broadcast, ReadOnlyMemory<byte> key)
+    {
+        if (Environment.HintAfterMilliseconds is not { } delay) return;
+        foreach (var owner in broadcast.Tally.Unavailable) StoreHint(key, owner);
+        foreach (var number in broadcast.Numbers)
+        {
+            // The key is copied because it may share a buffer with a large value.
+            if (_asked.TryGetValue(number, out var asked)) _hints.Track(number, key.ToArray(), asked.Owner, Now + delay);
+        }
+    }
+
+    private void StoreHint(ReadOnlyMemory<byte> key, ReplicaId owner)
+    {
+        if (owner == Environment.Self || _ring.MemberOf(owner) is null) return;
+        _port.Ask(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), Now + Environment.DefaultTimeoutMilliseconds, _ring.Epoch);
+    }
+
     private bool IsOutdated(RegisterBroadcast broadcast) =>
         _ring.PartitionAt(_ring.PartitionOf(broadcast.Request.RowToken!.Value)).ChangedInEpoch > broadcast.RingEpoch;
 
@@ -245,6 +291,7 @@ internal sealed class RegisterCoordinator
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Answer(off);
+        else if (!newest.IsDeleted && newest.Revision < (ulong)_ring.Document.RevisionFloor) Propose(call);
         else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Answer(call.Shown(newest, now));
         else Propose(call);
     }, tally =>

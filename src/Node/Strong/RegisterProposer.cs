@@ -111,6 +111,13 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         informed -= _waiting.Take(informed).Count(call => call.IsOver);
         _waiting.RemoveAll(call => call.IsOver);
 
+        if (held.Revision < (ulong)ring.Document.RevisionFloor)
+        {
+            // A recovery may have lost later revisions. The owners must accept the raised one before a client sees it.
+            held = held with { Revision = (ulong)ring.Document.RevisionFloor };
+            if (!held.IsDeleted) informed = 0;
+        }
+
         // No more than the register remembers: after a failure each of them must be recognised.
         var batch = _waiting.GetRange(0, Math.Min(_waiting.Count, Register.RememberedLimit));
         _waiting.RemoveRange(0, batch.Count);

@@ -28,6 +28,9 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     /// <summary>The highest round that an owner has named.</summary>
     public ulong HighestRound { get; private set; }
 
+    /// <summary>The owners that could not be reached, or could not vote.</summary>
+    public IEnumerable<ReplicaId> Unavailable => _answers.Where(answer => answer.Vote == Vote.Absent).Select(answer => answer.Owner);
+
     /// <summary>True once a majority consents.</summary>
     public bool IsEnough => IsMajority(answer => answer.Vote == Vote.Yes);
 

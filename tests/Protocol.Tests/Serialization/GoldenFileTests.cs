@@ -75,6 +75,18 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
         Assert.Equal(Structure.Of(Samples.Ring), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
+    public void A_recovered_ring_is_what_it_was()
+    {
+        var ring = Samples.RingWithMoves.Needing(NodeFeature.StrongRecovery) with
+        {
+            RevisionFloor = 1L << 50,
+            Partitions = [new Partition([0, 2], 9) { Next = [0, 2, 3], Phase = MovePhase.Pending, Survivors = [0, 2] }],
+        };
+        Check("ring-document-recovered-v1", RingCodec.Encode(ring), bytes =>
+            Assert.Equal(Structure.Of(ring), Structure.Of(RingCodec.Decode(bytes))));
+    }
+
+    [Fact]
     public void A_ring_with_moves_is_what_it_was() => Check(
         "ring-document-moves-v1", RingCodec.Encode(Samples.RingWithMoves), bytes =>
             Assert.Equal(Structure.Of(Samples.RingWithMoves), Structure.Of(RingCodec.Decode(bytes))));
@@ -136,6 +148,7 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
         string[] others =
         [
             "record-hashes-v1", "record-shell-v1", "ring-document-conflicts-v1", "ring-document-v1", "ring-document-data-centers-v1",
+            "ring-document-recovered-v1",
             "ring-document-moves-v1", "ring-document-features-v1", "ring-document-fewer-partitions-v1", "context-token-v1",
             "node-identity-v1", "ring-acceptor-state-v1", "node-identity-in-store-v1", "peer-memories-v1", "lost-ranges-v1", "retired-directory-v1", "partition-epochs-v1", "kept-purge-numbers-v1",
         ];

@@ -30,6 +30,28 @@ public sealed class RingCopiesTests
         }
     }
 
+    [Theory]
+    [InlineData("e e e w w w", 0, "e 3/3 W2 R2")]
+    [InlineData("e e e w w w", 3, "e 3/3 W2 R2")]
+    [InlineData("e e e w w w n n n", 1, "e 3/3 n 3/3 W2 R2")]
+    public void Data_center_should_retire_in_one_plan_in_any_order(string nodes, int position, string expected)
+    {
+        var ring = Founded(nodes.Split(' '));
+        List<RingEdit> edits = [new LeaveEdit("n4"), new LeaveEdit("n5"), new LeaveEdit("n6")];
+        edits.Insert(position, ReplicasEdit.Parse(["w=0"]));
+        for (var count = 1; count < edits.Count; count++)
+        {
+            Assert.NotNull(RingPlan.Of(ring, edits[..count]).Obstacle);
+            Assert.Throws<RingChangeException>(() => RingChange.Apply(ring, edits[..count]));
+        }
+
+        var moving = RingPlan.Of(ring, edits).After;
+        var read = Assert.Single(new Ring(moving).RequirementOf(0, Consistency.Default, moving.ReadQuorum, "e").Groups);
+        Assert.Equal((2, 3), (read.Required, read.Owners.Length));
+        Assert.Equal(expected, Text(Finished(moving)));
+        Assert.Equal(Text(ring), Text(Finished(RingChange.Cancelled(moving))));
+    }
+
     [Fact]
     public void Nobody_who_is_there_should_leave_where_a_copy_would_go_with_it()
     {
@@ -38,7 +60,7 @@ public sealed class RingCopiesTests
         Assert.Equal("e 2/2 W2 R2", Text(Finished(RingChange.Apply(ring, [new ReplicasEdit(2), new LeaveEdit("n3")]))));
         Assert.Contains("data centre 'w'", Fault(ReplicasEdit.Parse(["w=2"])), StringComparison.Ordinal);
         Assert.Contains("1 to 100", Fault(new ReplicasEdit(101)), StringComparison.Ordinal);
-        Assert.Contains("Members stand in", Fault(new ReplicasEdit(0)), StringComparison.Ordinal);
+        Assert.Contains("still has members", Fault(new ReplicasEdit(0)), StringComparison.Ordinal);
 
         string Fault(RingEdit edit) => Assert.Throws<RingChangeException>(() => RingChange.Apply(ring, [edit])).Message;
     }

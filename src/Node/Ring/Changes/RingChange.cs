@@ -37,7 +37,8 @@ internal static class RingChange
         // If members are lost, there may be fewer nodes than replicas, and the ring continues with what it has. But no member may leave if
         // that would cause it.
         var stayed = RingCopies.Possible(next with { Members = edits.Where(edit => edit is not (LeaveEdit or PlaceEdit)).Aggregate(ring.Members, Edited) });
-        if (RingCopies.FaultOf(next, stayed) is { } fault) throw new RingChangeException(fault.Message);
+        if (RingCopies.FaultOf(next, stayed) is { } fault)
+            throw new RingChangeException(fault.Message) { IsIncomplete = !ring.DataCenters.IsEmpty };
         foreach (var cut in edits.OfType<PartitionsEdit>()) next = PartitionCut.Apply(next, cut.Partitions);
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
@@ -59,14 +60,14 @@ internal static class RingChange
 
     /// <summary>
     /// Cancels all pending moves. Members that were joining and own nothing yet are removed, members that were leaving stay, and the number
-    /// of partitions no longer changes. Partitions in the phase *moved* still finish.
+    /// of partitions no longer changes. Partitions in the phase *moved* still finish, and so do the moves of a recovery.
     /// </summary>
     public static RingDocument Cancelled(RingDocument ring)
     {
         var epoch = ring.Epoch + 1;
         ImmutableArray<Partition> partitions =
         [
-            .. ring.Partitions.Select(partition => partition.Phase == MovePhase.Pending
+            .. ring.Partitions.Select(partition => partition.Phase == MovePhase.Pending && partition.Survivors.IsEmpty
                 ? new Partition(partition.Owners, epoch) : partition),
         ];
         var owners = partitions.SelectMany(partition => partition.Target).ToHashSet();
@@ -82,6 +83,7 @@ internal static class RingChange
     /// <summary>
     /// The ring that an operator writes after a majority of the members was lost for good. Each partition is owned by its remaining owners
     /// until new copies exist. No vote decides this ring. Writes that only the lost members had acknowledged are lost.
+    /// <see cref="RingRecovery"/> adds what strong keys need.
     /// </summary>
     /// <param name="ring">The newest known ring.</param>
     /// <param name="lost">The names of the lost members.</param>
@@ -95,8 +97,10 @@ internal static class RingChange
         // Members that were removed as lost may be named too: with strong keys, their partitions may wait for this.
         if (lost.FirstOrDefault(name => !ring.Members.Any(member => member.Name == name && member.State != RingMemberState.Removed)) is { } unknown)
             throw new RingChangeException($"There is no member '{unknown}'.");
+        // The name of a member that is already lost does not refer to its successor of the same name.
+        var names = lost.Except(ring.Members.Where(member => member.State == RingMemberState.Lost).Select(member => member.Name)).ToList();
         ImmutableArray<RingMember> members =
-            [.. ring.Members.Select(member => lost.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member)];
+            [.. ring.Members.Select(member => names.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member)];
         if (!members.Any(member => member.TakesShare)) throw new RingChangeException("No member would be left.");
         var next = ring with { Epoch = epoch, Members = members, PartitionsWanted = 0 };
         var possible = RingCopies.Possible(next);
@@ -248,6 +252,7 @@ internal static class RingChange
     {
         // Another order of the same owners does not justify a move.
         if (partition.Target.Order().SequenceEqual(target.Order())) return partition;
+        if (!partition.Survivors.IsEmpty) return partition with { Next = target, ChangedInEpoch = epoch };
         return partition.Owners.Order().SequenceEqual(target.Order())
             ? new Partition(partition.Owners, epoch)
             : new Partition(partition.Owners, epoch) { Next = target, Phase = MovePhase.Pending };

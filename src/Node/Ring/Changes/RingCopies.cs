@@ -84,6 +84,10 @@ internal static class RingCopies
         return With(ring, [.. names.Select(name => wanted.FirstOrDefault(wished => wished.Name == name) ?? new DataCenterReplicas(name, most))]);
     }
 
+    /// <summary>Drops the data centers that need no replicas and whose nodes have all left.</summary>
+    public static RingDocument WithoutRetired(RingDocument ring) =>
+        ring.DataCenters.Any(wished => wished.Replicas == 0) ? Numbered(ring, ring.DataCenters) : ring;
+
     /// <summary>
     /// Sets N to the number of owners that the partitions have, if a cancelled change of N left another number than the nodes allow.
     /// </summary>
@@ -92,6 +96,8 @@ internal static class RingCopies
         DataCenterReplicas Held(DataCenterReplicas wished)
         {
             var counts = ring.Partitions.Select(partition => In(ring, partition.Target, wished.Name).Count()).Distinct().ToList();
+            // The retirement of this data center was cancelled.
+            if (wished.Replicas == 0 && NodesIn(ring, wished.Name) > 0) return wished with { Replicas = Math.Max(1, counts.Max()) };
             return counts.Count > 1 || counts[0] == Math.Min(wished.Replicas, NodesIn(ring, wished.Name)) && counts[0] > 0 ? wished : wished with { Replicas = counts[0] };
         }
 
@@ -143,6 +149,9 @@ internal static class RingCopies
             .Concat(ring.Members.Where(member => member.TakesShare).Select(member => member.DataCenter)).Distinct(),
     ];
 
+    private static bool IsRetiring(RingDocument ring, string dataCenter) => !ring.DataCenters.IsEmpty
+        && ring.Members.Any(member => member.DataCenter == dataCenter && member.State != RingMemberState.Removed);
+
     private static int NodesIn(RingDocument ring, string dataCenter) =>
         ring.Members.Count(member => member.TakesShare && (ring.DataCenters.IsEmpty || member.DataCenter == dataCenter));
 
@@ -153,10 +162,17 @@ internal static class RingCopies
         if (asked.Select(wished => wished.Replicas).SequenceEqual(Wanted(ring).Select(wished => wished.Replicas))) return ring;
         var gone = asked.Where(wished => wished.Replicas == 0).Select(wished => wished.Name).ToList();
         if (gone.FirstOrDefault(name => NodesIn(ring, name) > 0) is { } inhabited)
-            throw new RingChangeException($"Members stand in data centre '{inhabited}', so it must hold at least 1 copy of every key. Let them leave first.");
+        {
+            throw new RingChangeException(
+                $"Data center '{inhabited}' still has members, so it needs at least 1 copy. To retire it, stage 'akkakv cluster leave' for each.")
+            {
+                IsIncomplete = !ring.DataCenters.IsEmpty && gone.Count < asked.Length,
+            };
+        }
+
         var next = Numbered(ring, asked);
         var (before, after) = (QuorumsOf(ring), QuorumsOf(next));
-        if (Wanted(ring).Any(wished => !after.MayFollow(before, wished.Replicas)))
+        if (Wanted(ring).Any(wished => wished.Replicas > 0 && !after.MayFollow(before, wished.Replicas)))
         {
             throw new RingChangeException(Text(
                 $"With W={before.Write} and R={before.Read} reads could miss writes on the way from {before.Replicas} to {after.Replicas} copies. Change the number by 1 at a time."));
@@ -168,8 +184,9 @@ internal static class RingCopies
     /// <summary>Sets other numbers of replicas, with the quorums that give the same guarantees.</summary>
     private static RingDocument Numbered(RingDocument ring, ImmutableArray<DataCenterReplicas> asked)
     {
-        ImmutableArray<DataCenterReplicas> left = [.. asked.Where(wished => wished.Replicas > 0)];
-        if (left.IsEmpty) throw new RingChangeException("No copy would be left.");
+        if (asked.All(wished => wished.Replicas == 0)) throw new RingChangeException("No copy would be left.");
+        // A data center stays listed until its nodes have left, so that quorums remain local while its partitions move.
+        ImmutableArray<DataCenterReplicas> left = [.. asked.Where(wished => wished.Replicas > 0 || IsRetiring(ring, wished.Name))];
         var quorums = QuorumsOf(ring).For(left.Max(wished => wished.Replicas));
         return ring.Needing(NodeFeature.WantedReplicas) with
         {

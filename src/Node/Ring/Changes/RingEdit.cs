@@ -91,7 +91,7 @@ internal sealed record PartitionsEdit(int Partitions) : RingEdit
 /// </param>
 internal sealed record ReplicasEdit(int? Everywhere) : RingEdit
 {
-    /// <summary>N by the name of the data centre; 0 for one whose nodes have all left.</summary>
+    /// <summary>N by the name of the data centre; 0 for one whose nodes all leave or have left.</summary>
     public ImmutableSortedDictionary<string, int> ByDataCenter { get; init; } = ImmutableSortedDictionary<string, int>.Empty;
 
     /// <inheritdoc/>
@@ -148,4 +148,7 @@ internal sealed class RingChangeException : Exception
         : base(message)
     {
     }
+
+    /// <summary>True if the edits may be part of retiring a data center, which takes several. They can be staged, but not committed yet.</summary>
+    public bool IsIncomplete { get; init; }
 }

@@ -42,7 +42,7 @@ internal static class RingMoves
         var epoch = ring.Epoch + 1;
         ImmutableArray<Partition> partitions = [.. ring.Partitions.Select((partition, number) => Stepped(ring, partition, number, epoch, progress))];
         var members = Settled(ring, partitions, progress);
-        var next = ring with { Epoch = epoch, Members = members, Partitions = partitions };
+        var next = RingCopies.WithoutRetired(ring with { Epoch = epoch, Members = members, Partitions = partitions });
         var isStepped = !partitions.SequenceEqual(ring.Partitions) || !members.SequenceEqual(ring.Members);
         if (!isStepped) return RuleChange.Next(ring, progress) ?? PartitionCut.Joined(ring) ?? RingChange.Replanned(ring);
         // Partitions in the phase *moved* could not get other owners. Those that are done now are planned again in the same step.
@@ -59,6 +59,8 @@ internal static class RingMoves
     public static IEnumerable<int> PullersOf(RingDocument ring, Partition partition)
     {
         var arrivals = ArrivalsOf(partition);
+        // Every survivor must be read by another member. One outsider reads them all, and so do any two members together.
+        if (!partition.Survivors.IsEmpty && arrivals.All(partition.Survivors.Contains)) arrivals = arrivals.Union(partition.Next.Take(2));
         if (partition.Owners.All(partition.Next.Contains)) return arrivals;
         return arrivals.Union(GatherersOf(ring, partition));
     }
@@ -80,13 +82,15 @@ internal static class RingMoves
 
     /// <summary>
     /// The members from which a new owner pulls: the owner that it replaces, or all other present owners if that one is lost, the list
-    /// grows, or the new owner was one before.
+    /// grows, or the new owner was one before. After a recovery, it pulls from all survivors.
     /// </summary>
     /// <param name="ring">The ring.</param>
     /// <param name="partition">A partition that moves.</param>
     /// <param name="arrival">The place of the member that pulls.</param>
     public static ImmutableArray<int> SourcesOf(RingDocument ring, Partition partition, int arrival)
     {
+        if (!partition.Survivors.IsEmpty)
+            return [.. partition.Owners.Union(partition.Survivors).Where(holder => holder != arrival && ring.Members[holder].IsPresent)];
         var departures = partition.Owners.Except(partition.Next).ToList();
         var arrivals = ArrivalsOf(partition).ToList();
         var source = -1;
@@ -134,7 +138,7 @@ internal static class RingMoves
     private static Partition Stepped(RingDocument ring, Partition partition, int number, long epoch, IMoveProgress progress) => partition.Phase switch
     {
         MovePhase.Pending when PullersOf(ring, partition).All(place => progress.HasPulled(ring.Members[place].ReplicaId, number, partition.ChangedInEpoch)) =>
-            partition with { Phase = MovePhase.Moved, ChangedInEpoch = epoch },
+            partition with { Phase = MovePhase.Moved, ChangedInEpoch = epoch, Survivors = [] },
         MovePhase.Moved when IsCutOff(ring, partition, progress) => new Partition(partition.Next, epoch),
         _ => partition,
     };
@@ -153,7 +157,7 @@ internal static class RingMoves
     private static ImmutableArray<RingMember> Settled(RingDocument ring, ImmutableArray<Partition> partitions, IMoveProgress progress)
     {
         var readers = partitions.SelectMany(partition => partition.Readers).ToHashSet();
-        var all = partitions.SelectMany(partition => partition.Owners.Concat(partition.Next)).ToHashSet();
+        var all = partitions.SelectMany(partition => partition.Holders).ToHashSet();
         return
         [
             .. ring.Members.Select((member, place) => member.State switch

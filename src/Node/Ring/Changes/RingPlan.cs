@@ -19,6 +19,9 @@ internal sealed record PlannedStream(RingMember Source, RingMember Target, int P
 /// <param name="After">The ring that would follow it.</param>
 internal sealed record RingPlan(RingDocument Before, RingDocument After)
 {
+    /// <summary>Why the plan cannot be committed until more edits are staged; null if it can.</summary>
+    public string? Obstacle { get; private init; }
+
     /// <summary>The share of every member that is present before or after the change.</summary>
     public IEnumerable<PlannedShare> Shares
     {
@@ -46,6 +49,19 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
     /// <summary>The number of failures at which W and R can still be met, now and during the change.</summary>
     public (int Now, int Meanwhile) FailuresSurvived => (RingMoves.FailuresSurvived(Before), RingMoves.FailuresSurvived(After));
 
+    /// <summary>Plans a list of edits. Throws <see cref="RingChangeException"/> if they are invalid, not merely incomplete.</summary>
+    public static RingPlan Of(RingDocument ring, IReadOnlyCollection<RingEdit> edits)
+    {
+        try
+        {
+            return new RingPlan(ring, edits.Count == 0 ? ring : RingChange.Apply(ring, edits));
+        }
+        catch (RingChangeException refusal) when (refusal.IsIncomplete)
+        {
+            return new RingPlan(ring, ring) { Obstacle = refusal.Message };
+        }
+    }
+
     /// <summary>A lower bound for the duration of the moves.</summary>
     /// <param name="bytesPerPartition">The estimated size of one copy of a partition.</param>
     /// <param name="bytesPerSecond">The rate at which each node pulls.</param>
@@ -57,53 +73,4 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
 
     private static Dictionary<int, int> Counted(RingDocument ring) =>
         ring.Partitions.SelectMany(partition => partition.Target).GroupBy(place => place).ToDictionary(owner => owner.Key, owner => owner.Count());
-}
-
-/// <summary>The edits that were staged at this node and are not committed yet. Thread-safe.</summary>
-internal sealed class StagedEdits
-{
-    private readonly Lock _gate = new();
-    private readonly List<RingEdit> _edits = [];
-
-    /// <summary>The edits, in the order in which they were staged.</summary>
-    public IReadOnlyList<RingEdit> All
-    {
-        get
-        {
-            lock (_gate) return [.. _edits];
-        }
-    }
-
-    /// <summary>
-    /// Stages an edit. Throws <see cref="RingChangeException"/> if the ring or its members do not allow it together with the edits before.
-    /// </summary>
-    public void Add(RingDocument ring, RingEdit edit, NodeFeatures features)
-    {
-        lock (_gate)
-        {
-            features.Check(ring, RingChange.Apply(ring, [.. _edits, edit]));
-            _edits.Add(edit);
-        }
-    }
-
-    /// <summary>Removes one edit. Throws <see cref="RingChangeException"/> if a later one needs it.</summary>
-    public void TakeBack(RingDocument ring, RingEdit edit)
-    {
-        lock (_gate)
-        {
-            List<RingEdit> rest = [.. _edits];
-            rest.Remove(edit);
-            if (rest.Count > 0) _ = RingChange.Apply(ring, [.. rest]);
-            _edits.Remove(edit);
-        }
-    }
-
-    /// <summary>Removes edits that were committed or cancelled.</summary>
-    public void Remove(IEnumerable<RingEdit> edits)
-    {
-        lock (_gate)
-        {
-            foreach (var edit in edits) _edits.Remove(edit);
-        }
-    }
 }

@@ -12,6 +12,10 @@ internal static class StrongOwners
     /// <summary>True if some keys are strong.</summary>
     public static bool Have(RingDocument ring) => ring.ConflictRules.Any(rule => rule.Policy == ConflictPolicy.Strong);
 
+    /// <summary>True if the strong keys of a partition are unavailable until a recovery, because too many of its owners were removed.</summary>
+    public static bool NeedsRecovery(RingDocument ring, Partition partition) =>
+        partition.Owners.Count(place => ring.Members[place].IsPresent) <= partition.Owners.Length / 2 && Have(ring);
+
     /// <summary>
     /// True if the remaining owners of a list that becomes shorter must first pull what the others have. If one owner goes without a successor, every
     /// majority of the rest still meets every majority of before. If more go, a register that was agreed on could be at too few of them.

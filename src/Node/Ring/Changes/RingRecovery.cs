@@ -1,0 +1,62 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Builds the rings that an operator forces with <c>akkakv cluster recover</c>, and protects strong keys in them. Pure.</summary>
+/// <remarks>
+/// <para>After a recovery, an acknowledged strong write may be on a single survivor, so a majority of the survivors can miss it. An
+/// affected partition therefore lists its <see cref="Partition.Survivors"/> and starts a move, even if its owners stay the same. While
+/// the move is pending, every survivor must vote. The pull settles each key that any survivor holds, and then majorities suffice
+/// again.</para>
+/// <para>No survivor knows the revisions of lost writes, so all strong keys continue from <see cref="RingDocument.RevisionFloor"/>.</para>
+/// </remarks>
+internal static class RingRecovery
+{
+    /// <summary>More revisions than a key can use between two recoveries.</summary>
+    private const long RevisionGap = 1L << 44;
+
+    /// <summary>The ring after members were lost permanently.</summary>
+    public static RingDocument AfterLoss(RingDocument ring, IReadOnlyCollection<string> lost)
+    {
+        var next = RingChange.Recovered(ring, lost);
+        return WithSurvivors(ring, next, partition =>
+            partition.Phase != MovePhase.None || partition.Owners.Any(place => !next.Members[place].IsPresent));
+    }
+
+    /// <summary>The ring after all members were restored from backups, which may have been taken at different times.</summary>
+    /// <param name="ring">The newest known ring.</param>
+    /// <param name="canGather">True if all members support <see cref="NodeFeature.StrongRecovery"/>.</param>
+    public static RingDocument AfterRestore(RingDocument ring, bool canGather)
+    {
+        var next = canGather && StrongOwners.Have(ring)
+            ? WithSurvivors(ring, RingChange.Recovered(ring, []), _ => true)
+            : ring with { Epoch = ring.Epoch + RingChange.RecoveryEpochs };
+        return next with { Generation = ring.Generation + 1 };
+    }
+
+    /// <summary>Raises the revision floor of a recovered ring above every revision that may have been lost.</summary>
+    /// <param name="ring">The recovered ring.</param>
+    /// <param name="now">Keeps the floor rising if the previous floor was lost too, as when one backup is restored twice.</param>
+    /// <param name="minimumToken">The configured minimum fencing token, to which revisions may have jumped.</param>
+    public static RingDocument WithRevisionFloor(RingDocument ring, DateTimeOffset now, long minimumToken)
+    {
+        if (!ring.Features.Contains(NodeFeature.StrongKeys)) return ring;
+        // Microseconds stay below 2^53, so JavaScript clients still read tokens exactly.
+        var byClock = minimumToken + (now.ToUnixTimeMilliseconds() * 1_000);
+        return ring with { RevisionFloor = Math.Max(Math.Max(ring.RevisionFloor, minimumToken) + RevisionGap, byClock) };
+    }
+
+    private static RingDocument WithSurvivors(RingDocument ring, RingDocument next, Func<Partition, bool> isAffected)
+    {
+        if (!StrongOwners.Have(ring)) return next;
+        return next.Needing(NodeFeature.StrongRecovery) with { Partitions = [.. ring.Partitions.Zip(next.Partitions, Gathering)] };
+
+        Partition Gathering(Partition before, Partition after)
+        {
+            var survivors = before.Holders.Where(place => next.Members[place].IsPresent).ToList();
+            return isAffected(before) && survivors.Count > 0
+                ? after with { Next = after.Target, Phase = MovePhase.Pending, Survivors = [.. survivors] }
+                : after;
+        }
+    }
+}
