@@ -97,4 +97,13 @@ internal enum StrongBug
 
     /// <summary>An owner whose disk is an old copy keeps the rows of that copy.</summary>
     RestoredCopyKeepsRows,
+
+    /// <summary>A restored disk votes as soon as the time limit for confirmations has passed.</summary>
+    UnverifiedDiskVotes,
+
+    /// <summary>After a recovery, a majority of the survivors decides at once.</summary>
+    RecoveredWithoutGathering,
+
+    /// <summary>After a recovery, revisions continue from those that the survivors hold.</summary>
+    RecoveredWithoutRevisionFloor,
 }

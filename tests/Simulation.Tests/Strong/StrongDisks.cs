@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
@@ -10,7 +11,7 @@ internal sealed class StrongDisks(StrongRun run)
 {
     private const long LookMicroseconds = 20_000;
 
-    /// <summary>The copies of the disks: for a planted mistake.</summary>
+    /// <summary>The latest backup of each disk.</summary>
     private readonly Dictionary<(SimNode Node, string Key), Row> _backups = [];
 
     /// <summary>The owners whose records of a key are settled since the loss.</summary>
@@ -18,25 +19,53 @@ internal sealed class StrongDisks(StrongRun run)
 
     private SimNode? _lost;
 
+    /// <summary>The node that runs on a backup which no peer has rejected yet.</summary>
+    private (SimNode Node, ReplicaGate Gate)? _restored;
+
     /// <summary>The ring that was decided because of the loss.</summary>
     private long _epoch;
 
     /// <summary>The process that has begun to rebuild.</summary>
     private int _incarnation;
 
-    public bool AreWhole => _lost is null;
+    public bool AreWhole => _lost is null && _restored is null;
 
     private Simulation Simulation => run.Simulation;
 
-    /// <summary>True if a node votes on nothing and answers nothing.</summary>
-    public bool IsLost(SimNode node) => _lost == node;
+    /// <summary>Why a node refuses a request because of its disk; null if it does not.</summary>
+    public ReplicaRefusal? RefusalOf(SimNode node, ReplicaRequest request) =>
+        _lost == node ? new ReplicaRefusal(RefusalReason.Rebuilding, "its rows were lost")
+        : _restored is { } restored && restored.Node == node && run.Bug != StrongBug.UnverifiedDiskVotes ? restored.Gate.WhyNot(request)
+        : null;
+
+    /// <summary>
+    /// A node restarts from its backup. Half of its peers confirm the disk, and the time limit passes. Later, a peer that remembers more
+    /// rejects the disk, and the node is rebuilt.
+    /// </summary>
+    public void Restore(SimNode node)
+    {
+        if (!AreWhole || !node.IsUp) return;
+        Replace(node, fromBackup: true);
+        node.Start();
+        var peers = Simulation.Members.Where(peer => peer != node).Select(peer => peer.Id).ToList();
+        var identity = new IdentityCheck(node.Time, isNeeded: true, patience: TimeSpan.Zero);
+        identity.Use(peers);
+        foreach (var peer in peers.Take(peers.Count / 2)) identity.Confirmed(peer);
+        _restored = (node, new ReplicaGate(identity, []) { Ring = () => node.Ring });
+        run.Sight("disk restored");
+        Simulation.Events.After(Simulation.Chance.Between(10_000, 300_000), () =>
+        {
+            _restored = null;
+            if (!node.IsUp) node.Start();
+            Lose(node);
+        });
+    }
 
     /// <summary>A node ends, and finds an empty disk when it starts again.</summary>
     public void Lose(SimNode node)
     {
         if (!AreWhole || !node.IsUp) return;
-        node.Crash();
-        foreach (var key in run.Keys) node.Disk.Write(RowKey.Of(Encoding.UTF8.GetBytes(key)), _backups.GetValueOrDefault((node, key)));
+        Replace(node, fromBackup: run.Bug == StrongBug.RestoredCopyKeepsRows);
         run.Sight("disk lost");
         Simulation.Events.After(Simulation.Chance.Between(1_000, 50_000), () =>
         {
@@ -51,13 +80,20 @@ internal sealed class StrongDisks(StrongRun run)
         Look();
     }
 
-    /// <summary>Copies a node's disk. The next time that it loses its rows, it finds those of the copy.</summary>
+    /// <summary>Copies a node's disk.</summary>
     public void BackUp(SimNode node)
     {
         foreach (var key in run.Keys)
         {
             if (node.Disk.RowOf(key) is { } row) _backups[(node, key)] = row;
         }
+    }
+
+    private void Replace(SimNode node, bool fromBackup)
+    {
+        node.Crash();
+        foreach (var key in run.Keys)
+            node.Disk.Write(RowKey.Of(Encoding.UTF8.GetBytes(key)), fromBackup ? _backups.GetValueOrDefault((node, key)) : null);
     }
 
     /// <summary>Begins to rebuild, and begins again where that has failed or its process has ended.</summary>

@@ -98,7 +98,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
 
         void Handle(Action<ReplicaReply> answer)
         {
-            if (disks.IsLost(owner)) answer(new ReplicaRefusal(RefusalReason.Rebuilding, "its rows were lost"));
+            if (disks.RefusalOf(owner, request) is { } refusal) answer(refusal);
             else owner.Replica.Handle(request, null, DotSet.Empty, (reply, _) => answer(reply), ringEpoch);
         }
 

@@ -30,7 +30,7 @@ internal sealed class StrongRun : IStrongRun
     private StrongRun(int seed, StrongBug bug, bool isTraced)
     {
         Bug = bug;
-        _shape = StrongShape.Draw(seed).For(bug);
+        _shape = bug == StrongBug.None ? StrongShape.Draw(seed).WithOperator(seed) : StrongShape.Draw(seed).For(bug);
         Simulation = Simulation.With(_shape.Faults, seed, _shape.Nodes, _shape.Replicas, InStores(bug), isTraced, _shape.Spares);
         Use(Simulation.Ring.Document with
         {
@@ -151,13 +151,15 @@ internal sealed class StrongRun : IStrongRun
 
         var faults = new FaultSchedule(Simulation);
         faults.Begin();
-        List<StrongClient> clients = [.. Enumerable.Range(0, Chance.Between(2, 5)).Select(_ => new StrongClient(this, Chance.Between(_shape.Requests.Least, _shape.Requests.Most)))];
-        foreach (var client in clients) Simulation.Events.After(Chance.Between(0, _shape.StartsWithinMilliseconds * 1_000), client.Next);
+        var clients = StartClients();
         NowAndThen(_shape.PurgeEvery, () => new StrongPurges(this).Purge(Chance.OneOf(Keys)));
         NowAndThen(_shape.GiveEvery, () => Give(Chance.OneOf(Simulation.Nodes), Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
         NowAndThen(_shape.LoseEvery, () => _disks.Lose(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
         if (Bug == StrongBug.RestoredCopyKeepsRows) NowAndThen(_shape.LoseEvery, () => _disks.BackUp(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
-        Simulation.RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
+        NowAndThen(_shape.RestoreEvery, () => _disks.BackUp(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
+        NowAndThen(_shape.RestoreEvery, () => _disks.Restore(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
+        WaitFor(clients);
+        for (var recovery = 0; recovery < _shape.Recoveries; recovery++) Recover();
         _isCalm = true;
         Simulation.Faults = Faults.None;
         faults.End();
@@ -170,6 +172,35 @@ internal sealed class StrongRun : IStrongRun
             for (var read = 0; read < LastReads; read++) ReadFromSomeMajority(key);
         }
 
+        CheckHistories();
+    }
+
+    private List<StrongClient> StartClients()
+    {
+        var (least, most) = _shape.Requests;
+        var clients = Enumerable.Range(0, Chance.Between(2, 5)).Select(_ => new StrongClient(this, Chance.Between(least, most))).ToList();
+        foreach (var client in clients) Simulation.Events.After(Chance.Between(0, _shape.StartsWithinMilliseconds * 1_000), client.Next);
+        return clients;
+    }
+
+    private void WaitFor(List<StrongClient> clients) =>
+        Simulation.RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
+
+    private void Recover()
+    {
+        var isDrained = false;
+        Simulation.Events.After(1_000, () => isDrained = true);
+        Simulation.RunUntil(() => isDrained, "the last retries arrived");
+        CheckHistories();
+        var recovery = new StrongRecovery(this, Keys[0]);
+        recovery.Recover();
+        NowAndThen(15, Simulation.Moves.Step);
+        WaitFor(StartClients());
+        recovery.CheckRevisions();
+    }
+
+    private void CheckHistories()
+    {
         foreach (var (key, history) in _histories)
         {
             var fault = Workload == StrongWorkload.Leases ? LeaseChecker.FaultOf(history)

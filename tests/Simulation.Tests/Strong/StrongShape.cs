@@ -49,6 +49,12 @@ internal sealed record StrongShape
     /// <summary>Between disks that lose their rows. None does while partitions move.</summary>
     public int LoseEvery { get; init; }
 
+    /// <summary>Between disks that are restored from a backup.</summary>
+    public int RestoreEvery { get; init; }
+
+    /// <summary>How many times members are lost and the operator recovers.</summary>
+    public int Recoveries { get; init; }
+
     /// <summary>True if the registers remember so many writes from the beginning that each further writer displaces one.</summary>
     public bool IsMemoryFull { get; init; }
 
@@ -79,6 +85,15 @@ internal sealed record StrongShape
         };
     }
 
+    /// <summary>Adds recoveries or restored disks to some seeds.</summary>
+    public StrongShape WithOperator(int seed)
+    {
+        var chance = new Chance(seed ^ 0x0be7);
+        if (chance.Of(0.15)) return Recovering(chance.Between(1, 2));
+        // A purge needs all members, so it cannot run while those that would reject the disk are down.
+        return PurgeEvery == 0 && chance.Of(0.5) ? this with { RestoreEvery = LoseEvery } : this;
+    }
+
     /// <summary>Faults for strong keys.</summary>
     public static Faults DrawFaults(Chance chance)
     {
@@ -106,7 +121,6 @@ internal sealed record StrongShape
     /// <summary>The shape with everything in it that brings a planted mistake to light. For the rarer ones there is little else.</summary>
     public StrongShape For(StrongBug bug)
     {
-        if (bug == StrongBug.None) return this;
         var drawn = this with { Workload = StrongWorkload.Registers };
         var calm = drawn with
         {
@@ -160,9 +174,15 @@ internal sealed record StrongShape
             >= StrongBug.PurgedByMajority and <= StrongBug.PurgedWithoutRevisions => lossy with { PurgeEvery = 2 },
             StrongBug.EmptyDiskVotes or StrongBug.RebuiltFromOneOwner => lossy with { LoseEvery = 30 },
             StrongBug.RestoredCopyKeepsRows => calm with { PurgeEvery = 2, LoseEvery = 60, Faults = Faults.None },
+            StrongBug.UnverifiedDiskVotes => lossy with { RestoreEvery = 100 },
+            StrongBug.RecoveredWithoutGathering or StrongBug.RecoveredWithoutRevisionFloor =>
+                lossy.Recovering(1) with { Replicas = 6, Nodes = 6, Requests = (1, 3) },
             _ => drawn,
         };
 
         static Faults Lossy(Faults faults) => faults with { LossChance = 0.2 };
     }
+
+    private StrongShape Recovering(int times) =>
+        this with { Recoveries = times, Workload = StrongWorkload.Counters, Keys = ["strong"], LoseEvery = 0, PurgeEvery = 0 };
 }

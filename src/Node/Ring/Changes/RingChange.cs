@@ -97,10 +97,8 @@ internal static class RingChange
         // Members that were removed as lost may be named too: with strong keys, their partitions may wait for this.
         if (lost.FirstOrDefault(name => !ring.Members.Any(member => member.Name == name && member.State != RingMemberState.Removed)) is { } unknown)
             throw new RingChangeException($"There is no member '{unknown}'.");
-        // The name of a member that is already lost does not refer to its successor of the same name.
-        var names = lost.Except(ring.Members.Where(member => member.State == RingMemberState.Lost).Select(member => member.Name)).ToList();
         ImmutableArray<RingMember> members =
-            [.. ring.Members.Select(member => names.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member)];
+            [.. ring.Members.Select(member => lost.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member)];
         if (!members.Any(member => member.TakesShare)) throw new RingChangeException("No member would be left.");
         var next = ring with { Epoch = epoch, Members = members, PartitionsWanted = 0 };
         var possible = RingCopies.Possible(next);
