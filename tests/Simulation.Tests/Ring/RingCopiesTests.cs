@@ -36,7 +36,7 @@ public sealed class RingCopiesTests
     [InlineData("e e e w w w n n n", 1, "e 3/3 n 3/3 W2 R2")]
     public void Data_center_should_retire_in_one_plan_in_any_order(string nodes, int position, string expected)
     {
-        var ring = Founded(nodes.Split(' '));
+        var ring = Finished(RingChange.Apply(Founded(nodes.Split(' ')), [new ReplicasEdit(3)]));
         List<RingEdit> edits = [new LeaveEdit("n4"), new LeaveEdit("n5"), new LeaveEdit("n6")];
         edits.Insert(position, ReplicasEdit.Parse(["w=0"]));
         for (var count = 1; count < edits.Count; count++)

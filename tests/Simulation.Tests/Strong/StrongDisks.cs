@@ -28,6 +28,8 @@ internal sealed class StrongDisks(StrongRun run)
     /// <summary>The process that has begun to rebuild.</summary>
     private int _incarnation;
 
+    public bool IsBackupInUse => _restored is not null;
+
     public bool AreWhole => _lost is null && _restored is null;
 
     private Simulation Simulation => run.Simulation;

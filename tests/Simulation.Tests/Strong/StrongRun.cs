@@ -161,6 +161,7 @@ internal sealed class StrongRun : IStrongRun
         WaitFor(clients);
         for (var recovery = 0; recovery < _shape.Recoveries; recovery++) Recover();
         _isCalm = true;
+        Simulation.RunUntil(() => !_disks.IsBackupInUse, "a restored disk was rejected");
         Simulation.Faults = Faults.None;
         faults.End();
         Simulation.Settle();
