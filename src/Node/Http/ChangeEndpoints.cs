@@ -43,13 +43,13 @@ internal static class ChangeEndpoints
     {
         act(node, ring);
         var edits = node.Administration.Staged.All;
-        var after = edits.Count == 0 ? ring.Document : RingChange.Apply(ring.Document, edits);
+        var plan = RingPlan.Of(ring.Document, edits);
         var json = KvJson.Object(body =>
         {
-            Write(body, node, edits, new RingPlan(ring.Document, after));
+            Write(body, node, edits, plan);
             if (http.Request.Query["ring"] != "true") return;
             body.WriteStartObject("ring");
-            ShortRing.Write(body, after);
+            ShortRing.Write(body, plan.After);
             body.WriteEndObject();
         });
         await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, json).ConfigureAwait(false);
@@ -81,14 +81,27 @@ internal static class ChangeEndpoints
         var lost = http.Request.Query["lost"].ToString().Split(',', StringSplitOptions.RemoveEmptyEntries);
         var isRestored = http.Request.Query["restored"] == "true";
         if (lost.Length == 0 == !isRestored) throw new RingChangeException("Say which members are lost (lost=n1,n2), or that the cluster was restored from a backup (restored=true).");
+        var features = node.Peers.Features;
         var next = isRestored
-            ? ring.Document with { Epoch = ring.Epoch + RingChange.RecoveryEpochs, Generation = ring.Document.Generation + 1 }
-            : RingChange.Recovered(ring.Document, lost);
-        // A member of an older release cannot use a ring that asks for more copies than there are nodes.
-        if (node.Peers.Features.ObstacleTo(ring.Document, next) is not null) next = RingChange.Recovered(ring.Document, lost, isLowered: true);
+            ? RingRecovery.AfterRestore(ring.Document, features.AllKnow(NodeFeature.StrongRecovery))
+            : RingRecovery.AfterLoss(ring.Document, [.. lost.Where(name => !HasRunningSuccessor(node, ring, name))]);
+        if (features.ObstacleTo(ring.Document, next) is { } obstacle)
+        {
+            // A survivor of an older release would vote on strong keys before they are gathered.
+            if (ring.Conflicts.HasStrong) throw new RingChangeException(obstacle);
+            // The first release cannot use a ring that asks for more copies than there are nodes.
+            next = RingChange.Recovered(ring.Document, lost, isLowered: true);
+        }
+
+        next = RingRecovery.WithRevisionFloor(next, node.Context.Time.GetUtcNow(), node.Context.Settings.MinimumFencingToken);
         node.Administration.Changes!.Force(next);
         await AnswerAsync(http, next).ConfigureAwait(false);
     });
+
+    /// <summary>True if a lost member was replaced by a reachable node of the same name, which a recovery must keep.</summary>
+    private static bool HasRunningSuccessor(NodeParts node, Ring ring, string name) =>
+        ring.Document.Members.Any(member => member.Name == name && member.State == RingMemberState.Lost)
+        && ring.Members.Any(member => member.Name == name && node.Peers.IsReachable(member.ReplicaId));
 
     private static Task MovesAsync(HttpContext http, Action<NodeMoves> act) => GuardAsync(http, async (node, ring) =>
     {
@@ -112,7 +125,8 @@ internal static class ChangeEndpoints
     });
 
     private static string StateOfMoves(NodeParts node, Ring ring, MoveReport report) =>
-        ring.IsMoving ? (node.Administration.Moves!.IsPaused ? "paused" : "moving")
+        Findings.RecoveryNeeded(ring.Document) is { } needed ? $"blocked: strong keys wait for '{needed.Command}'"
+        : ring.IsMoving ? (node.Administration.Moves!.IsPaused ? "paused" : "moving")
         : report.HoldsOnlyItsOwn ? "done: every partition is where it belongs"
         : "nearly done: this node has copies to hand on or to delete";
 
@@ -238,6 +252,8 @@ internal static class ChangeEndpoints
         body.WriteStartArray("edits");
         foreach (var edit in edits) body.WriteStringValue(edit.TextIn(ring));
         body.WriteEndArray();
+        if (plan.Obstacle is { } obstacle) body.WriteString("warning", $"This plan cannot be committed yet. {obstacle}");
+        else if (Findings.RecoveryNeeded(plan.After) is { } needed) body.WriteString("warning", $"{needed.What} Run: {needed.Command}");
         body.WriteStartArray("waiting");
         foreach (var waiting in node.Peers.Waiting.Outside(ring)) body.WriteStringValue(waiting.Name);
         body.WriteEndArray();
