@@ -10,6 +10,8 @@ internal enum ExitCode
     ConditionFailed = 4,
     Unavailable = 5,
     Siblings = 6,
+    CannotExecute = 126,
+    CommandNotFound = 127,
     Interrupted = 130,
     OutputClosed = 141,
 }
@@ -28,6 +30,8 @@ internal static class ExitCodes
         ExitCode.ConditionFailed => "a condition (--if-version, --if-match, --if-absent) did not hold; nothing was written",
         ExitCode.Unavailable => "no server answered, or not enough replicas are reachable; try again later",
         ExitCode.Siblings => "the key has concurrent versions: write the merged value with their context",
+        ExitCode.CannotExecute => "lock: the command cannot be executed",
+        ExitCode.CommandNotFound => "lock: the command was not found",
         ExitCode.Interrupted => "stopped by Ctrl-C or SIGTERM before the end",
         ExitCode.OutputClosed => "nobody reads the output any more, as after `| head`",
         _ => throw new ArgumentOutOfRangeException(nameof(code)),

@@ -19,6 +19,9 @@ internal sealed class StopSignals : IDisposable
     /// </summary>
     public bool IgnoreInterrupt { get; set; }
 
+    /// <summary>Set while <c>akkakv lock</c> forwards signals to its command. No signal stops this process then.</summary>
+    public bool IsForwarding { get; set; }
+
     public static StopSignals Listen()
     {
         var signals = new StopSignals();
@@ -37,7 +40,7 @@ internal sealed class StopSignals : IDisposable
 
     private void OnSignal(PosixSignalContext context)
     {
-        if (IgnoreInterrupt && context.Signal == PosixSignal.SIGINT)
+        if (IsForwarding || (IgnoreInterrupt && context.Signal == PosixSignal.SIGINT))
         {
             context.Cancel = true;
             return;

@@ -11,14 +11,15 @@ public sealed class AkkaKvLock(IAkkaKvClient client, string name, TimeSpan? dura
     private readonly TimeSpan _duration = duration ?? TimeSpan.FromSeconds(30);
 
     /// <inheritdoc/>
-    public string Name => name;
+    public string Name { get; } = name ?? throw new ArgumentNullException(nameof(name));
 
     /// <inheritdoc cref="IDistributedLock.TryAcquireAsync"/>
     public async ValueTask<AkkaKvLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
+        if (timeout != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
         var lease = timeout == Timeout.InfiniteTimeSpan
-            ? await client.AcquireAsync(name, _duration, cancellationToken).ConfigureAwait(false)
-            : await client.TryAcquireAsync(name, _duration, timeout, cancellationToken).ConfigureAwait(false);
+            ? await client.AcquireAsync(Name, _duration, cancellationToken).ConfigureAwait(false)
+            : await client.TryAcquireAsync(Name, _duration, timeout, cancellationToken).ConfigureAwait(false);
         return lease is null ? null : new AkkaKvLockHandle(lease);
     }
 
@@ -26,7 +27,7 @@ public sealed class AkkaKvLock(IAkkaKvClient client, string name, TimeSpan? dura
     /// <exception cref="TimeoutException">Somebody else had the lock for that long.</exception>
     public async ValueTask<AkkaKvLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"Somebody else has the lock {name}. Wait longer, or try again later.");
+            ?? throw new TimeoutException($"Somebody else has the lock {Name}. Wait longer, or try again later.");
 
     /// <inheritdoc/>
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>

@@ -9,7 +9,8 @@ namespace AkkaKv.DistributedLock;
 public sealed class AkkaKvLockProvider(IAkkaKvClient client, string prefix = "lock/", TimeSpan? duration = null) : IDistributedLockProvider
 {
     /// <summary>A lock with a name. Locks with the same name exclude each other, in all processes.</summary>
-    public AkkaKvLock CreateLock(string name) => new(client, prefix + name, duration);
+    public AkkaKvLock CreateLock(string name) =>
+        new(client, prefix + (name ?? throw new ArgumentNullException(nameof(name))), duration);
 
     IDistributedLock IDistributedLockProvider.CreateLock(string name) => CreateLock(name);
 }

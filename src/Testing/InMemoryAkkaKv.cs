@@ -19,17 +19,31 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     private readonly Lock _gate = new();
     private readonly Queue<(RequestFailure Failure, bool TakesEffect)> _failures = new();
 
-    /// <summary>An empty cluster.</summary>
+    /// <summary>An empty cluster of ordinary keys. Unlike a real one, it allows locks and counters on every key.</summary>
     /// <param name="options">Serializer and clock; null for the defaults. Nothing connects anywhere.</param>
     public InMemoryAkkaKv(AkkaKvOptions? options = null)
+        : this(strongPrefixes: default(byte[][]), options)
+    {
+    }
+
+    private InMemoryAkkaKv(byte[][]? strongPrefixes, AkkaKvOptions? options)
     {
         Options = (options ?? new AkkaKvOptions()).Connected();
-        _cluster = new MemoryCluster(Options.TimeProvider);
+        _cluster = new MemoryCluster(Options.TimeProvider, strongPrefixes);
         _replica = _cluster.AddReplica();
     }
 
     /// <inheritdoc/>
     public AkkaKvOptions Options { get; }
+
+    /// <summary>
+    /// An empty cluster that enforces the rules of strong keys: locks and counters need one, a write with a stale context is refused, and
+    /// the other side of a <see cref="Partition"/> cannot use them.
+    /// </summary>
+    /// <param name="prefixes">The prefixes of strong keys, as in <c>akkakv.cluster.consistency.strong</c>.</param>
+    /// <param name="options">Serializer and clock; null for the defaults.</param>
+    public static InMemoryAkkaKv WithStrongPrefixes(IEnumerable<string> prefixes, AkkaKvOptions? options = null) =>
+        new([.. prefixes.Select(prefix => KeyText.ToBytes(prefix).ToArray())], options);
 
     /// <inheritdoc/>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
@@ -47,7 +61,7 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
 
     /// <summary>
     /// A second client, behind a cut network: it sees what is there now, and from then on neither sees the other's writes. Disposing it ends the cut, and
-    /// both sides' writes are merged here.
+    /// both sides' writes are merged here. It is on the minority side, where strong keys, locks and counters are unavailable.
     /// </summary>
     public IAkkaKvClient Partition() => new CutOffClient(Options, _replica, _cluster.AddReplica(_replica));
 

@@ -8,10 +8,11 @@ namespace AkkaKv.Testing;
 /// <summary>
 /// One side of a cluster in memory. It answers as a coordinator does that reaches all owners, under the default conflict policy. Thread-safe.
 /// </summary>
-internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
+internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool hasMajority)
 {
     private readonly Lock _gate = new();
     private readonly SortedSet<MemoryRow> _rows = [];
+    private readonly MemoryResults _results = new();
     private bool _isClosed;
     private long _lastToken;
 
@@ -52,7 +53,15 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
 
     private static string ETagOf(Record record) => record.VersionsHash().ToString("x16", CultureInfo.InvariantCulture);
 
-    private ClientReply AnswerOne(IClientRequest request) => RequestLimits.FaultOf(request, RequestLimits.DefaultValueBytes) ?? request switch
+    private string VersionOf(MemoryRow row, VersionVector? vector = null) =>
+        cluster.IsStrong(row.Key) ? row.Revision.ToString(CultureInfo.InvariantCulture) : Print(vector ?? row.Record!.Vector);
+
+    private ClientReply AnswerOne(IClientRequest request) =>
+        RequestLimits.FaultOf(request, RequestLimits.DefaultValueBytes)
+        ?? (request is ClientRequest keyed ? cluster.CheckStrongRules(keyed, hasMajority) : null)
+        ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key)) ? _results.Once(write, Execute) : Execute(request));
+
+    private ClientReply Execute(IClientRequest request) => request switch
     {
         Get get => Read(get),
         Add add => Add(add),
@@ -66,24 +75,26 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
     private ClientReply Read(Get get)
     {
         if (FaultOf(get, out _) is { } fault) return fault;
-        if (!_rows.TryGetValue(new MemoryRow(get.Key), out var row)) return new NotFound(default);
-        return row.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) ? new NotFound(ContextOf(row)) : Found(row);
+        var sought = new MemoryRow(get.Key);
+        if (!_rows.TryGetValue(sought, out var row)) return new NotFound(cluster.IsStrong(get.Key) ? ContextOf(sought) : default);
+        return row.Record!.IsDeletedAt(cluster.Time.GetUtcNow())
+            ? new NotFound(ContextOf(row))
+            : Found(row) with { IsAgreed = get.IsStrict && cluster.IsStrong(get.Key) };
     }
 
-    /// <summary>Here every key can be a lock.</summary>
     private ClientReply Acquire(Acquire acquire)
     {
         _rows.TryGetValue(new MemoryRow(acquire.Key), out var row);
         var lease = LeaseOf(row);
         var isOwn = lease?.Holder == acquire.Holder;
-        if (acquire.FencingToken != 0 && (!isOwn || lease!.FencingToken != acquire.FencingToken)) return Violated(new WriteCondition(WriteConditionKind.ETagIs), row?.Record)!;
+        if (acquire.FencingToken != 0 && (!isOwn || lease!.FencingToken != acquire.FencingToken)) return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
         if (lease is null && row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) == false) return new UnfitValue(UnfitValueReason.NoLease);
         if (lease is not null && !isOwn && lease.Duration - cluster.Time.GetElapsedTime(lease.Since) is var left && left > TimeSpan.Zero)
             return new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left);
         var reply = Write(new Put(acquire.Key, UnicodeText.ToUtf8(acquire.Name)) { WriteId = acquire.WriteId });
         if (reply is not Written done) return reply;
         row = RowOf(acquire.Key);
-        var token = isOwn ? lease!.FencingToken : ++_lastToken;
+        var token = isOwn ? lease!.FencingToken : cluster.IsStrong(row.Key) ? (long)row.Revision : ++_lastToken;
         row.Lease = new MemoryLease(acquire.Holder, token, acquire.Duration, cluster.Time.GetTimestamp(), row.Record!);
         return new Acquired(token, done.Context, done.ETag, done.Version);
     }
@@ -94,20 +105,18 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
         if (row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) != false) return new Deleted(default, "", "");
         return LeaseOf(row)?.Holder == release.Holder
             ? Write(new Delete(release.Key) { WriteId = release.WriteId })
-            : Violated(new WriteCondition(WriteConditionKind.ETagIs), row.Record)!;
+            : Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
     }
 
     /// <summary>The lease that a key holds, perhaps one that has run out; null if it holds none.</summary>
-    private static MemoryLease? LeaseOf(MemoryRow? row) => row?.Lease is { } lease && ReferenceEquals(lease.Record, row.Record) ? lease : null;
+    private static MemoryLease? LeaseOf(MemoryRow? row) =>
+        row?.Lease is { } lease && lease.Record.VersionsHash() == row.Record!.VersionsHash() ? lease : null;
 
-    /// <summary>Here every key counts, as if a rule made it strong.</summary>
     private ClientReply Add(Add add)
     {
         _rows.TryGetValue(new MemoryRow(add.Key), out var row);
-        if (row?.SumOf(add.WriteId) is { } known) return known;
         var held = row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? Found(row) : null;
-        // Siblings come only from a second client behind a cut, where nobody could write a strong key.
-        if (held is { Versions.Length: > 1 }) return new UnfitValue(UnfitValueReason.NoNumber);
+        if (held is { Versions.Length: > 1 } || LeaseOf(row) is not null) return new UnfitValue(UnfitValueReason.NoNumber);
         var (sum, unfit) = NumberText.Add(held?.Value, add.By);
         if (unfit is { } reason) return new UnfitValue(reason);
         var reply = Write(new Put(add.Key, NumberText.ToBytes(sum))
@@ -116,13 +125,10 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
             Context = add.Context,
             WriteId = add.WriteId,
             ContentType = held?.Versions[0].ContentType ?? "",
-            TimeToLive = held?.Versions[0].TimeToLive,
+            TimeToLive = held is null ? add.TimeToLive : held.Versions[0].TimeToLive,
             ExpiresAtUnixMilliseconds = held?.Versions[0].ExpiresAtUnixMilliseconds,
         });
-        if (reply is not Written done) return reply;
-        var added = new Added(sum, done.Context, done.ETag, done.Version);
-        RowOf(add.Key).Remember(add.WriteId, added);
-        return added;
+        return reply is Written done ? new Added(sum, done.Context, done.ETag, done.Version) : reply;
     }
 
     private ClientReply Write(WriteRequest request)
@@ -130,6 +136,14 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
         if (FaultOf(request, out var context) is { } fault) return fault;
         _rows.TryGetValue(new MemoryRow(request.Key), out var row);
         var (held, put) = (row?.Record, request as Put);
+        if (context is not null && cluster.IsStrong(request.Key))
+        {
+            // A strong key has no siblings: the context is a condition, unless the write has a stricter one.
+            if (request.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists && context.PurgeNumber != LiveRevisionOf(row))
+                return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
+            context = null;
+        }
+
         if (held is null && put is null && request.Condition.Kind == WriteConditionKind.None) return new Deleted(default, "", "");
         var actor = new VersionActor(id, 1);
         var written = new Sibling
@@ -145,15 +159,15 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
         };
 
         // A write that is repeated must not fail because of its own effect.
-        if (held?.Knows(written) != true && Violated(request.Condition, held) is { } violation) return violation;
+        if (held?.Knows(written) != true && Violated(request.Condition, row) is { } violation) return violation;
         var record = Record.Write(held, context?.Vector ?? held?.Vector ?? VersionVector.Empty, written);
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);
         row.Record = record;
         var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists } ? ValuesEnded(held, record) : 0;
         return put is null
-            ? new Deleted(ContextOf(row), ETagOf(record), Print(record.Vector)) { UnseenReplaced = unseen }
-            : new Written(ContextOf(row), ETagOf(record), Print(record.Vector)) { UnseenReplaced = unseen };
+            ? new Deleted(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen }
+            : new Written(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen };
     }
 
     /// <summary>How many concurrent values a write has superseded; a single one does not count.</summary>
@@ -184,15 +198,15 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
     {
         var (record, now) = (row.Record!, cluster.Time.GetUtcNow());
         return new Found(
-            [.. record.Versions.Select(version => VersionedValue.Of(version, Print(record.VectorOf(version)), now))],
-            ContextOf(row), ETagOf(record), Print(record.Vector), IsSloppy: false);
+            [.. record.Versions.Select(version => VersionedValue.Of(version, VersionOf(row, record.VectorOf(version)), now))],
+            ContextOf(row), ETagOf(record), VersionOf(row), IsSloppy: false);
     }
 
     /// <summary>What to answer if the condition does not hold, else null.</summary>
-    private RequestFailure? Violated(WriteCondition condition, Record? held)
+    private RequestFailure? Violated(WriteCondition condition, MemoryRow? row)
     {
-        var present = held?.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? held : null;
-        var (etag, version) = present is null ? ("", "") : (ETagOf(present), Print(present.Vector));
+        var present = row?.Record?.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? row.Record : null;
+        var (etag, version) = present is null ? ("", "") : (ETagOf(present), VersionOf(row!));
         return condition.Kind switch
         {
             WriteConditionKind.ETagIs when present is null || condition.Text != etag => new PreconditionFailed(etag, version),
@@ -218,7 +232,12 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id)
     private long? ExpiryOf(Put? put) => put?.TimeToLive is not { } time ? null
         : put.ExpiresAtUnixMilliseconds ?? cluster.Time.GetUtcNow().ToUnixTimeMilliseconds() + (long)Math.Ceiling(time.TotalMilliseconds);
 
-    private ReadOnlyMemory<byte> ContextOf(MemoryRow row) => cluster.Seal.Seal(new CausalContext(row.Record!.Vector, row.Token, 0));
+    private ReadOnlyMemory<byte> ContextOf(MemoryRow row) => cluster.Seal.Seal(cluster.IsStrong(row.Key)
+        ? new CausalContext(VersionVector.Empty, row.Token, LiveRevisionOf(row))
+        : new CausalContext(row.Record!.Vector, row.Token, 0));
+
+    /// <summary>What the context of a strong key holds: its revision, or 0 if it has no value.</summary>
+    private ulong LiveRevisionOf(MemoryRow? row) => row?.Record?.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? row.Revision : 0;
 
     private MemoryRow RowOf(ReadOnlyMemory<byte> key)
     {

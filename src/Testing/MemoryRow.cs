@@ -7,10 +7,6 @@ namespace AkkaKv.Testing;
 internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : IComparable<MemoryRow>
 {
     private const int TokenBytes = sizeof(ulong);
-    private const int SumsLimit = 64;
-
-    /// <summary>The answers to the latest additions, so that a repetition does not count again.</summary>
-    private readonly Queue<(WriteId Write, Added Answer)> _sums = new();
 
     public MemoryRow(ReadOnlyMemory<byte> key)
         : this(Token.Of(key.Span), key)
@@ -26,15 +22,8 @@ internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : ICompar
     /// <summary>The last lease of the key; null for none. It is over if its record is not the row's any more.</summary>
     public MemoryLease? Lease { get; set; }
 
-    /// <summary>The answer to an addition that was made before; null for a new one.</summary>
-    public Added? SumOf(WriteId? write) => _sums.FirstOrDefault(sum => write is { } id && sum.Write.IsSameWriteAs(id)).Answer;
-
-    public void Remember(WriteId? write, Added answer)
-    {
-        if (write is not { } id) return;
-        _sums.Enqueue((id, answer));
-        if (_sums.Count > SumsLimit) _sums.Dequeue();
-    }
+    /// <summary>The revision of a strong key. Only the majority side writes one, so its vector has a single entry.</summary>
+    public ulong Revision => Record!.Siblings[0].Dot.Counter;
 
     /// <summary>The place from which a scan goes on; null for a cursor that is none.</summary>
     public static MemoryRow? At(ReadOnlyMemory<byte> cursor) =>

@@ -65,10 +65,13 @@ internal static class CommandLineReader
     {
         var options = OptionsOf(command);
         var checkedWords = new List<string>();
+        var arguments = 0;
         for (var at = 0; at < words.Count; at++)
         {
             var word = words[at];
             if (word == EndOfOptions) return [.. checkedWords, .. words.Skip(at)];
+            if (!LooksLikeOption(word) && command.Arguments.ElementAtOrDefault(arguments++) is TrailingCommandArgument)
+                return [.. checkedWords, EndOfOptions, .. words.Skip(at)];
             if (!LooksLikeOption(word) || IsGlued(options, word))
             {
                 checkedWords.Add(word);

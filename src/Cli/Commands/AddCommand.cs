@@ -22,17 +22,20 @@ internal static class AddCommand
             {
                 var text = result.Tokens[0].Value;
                 if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
-                    result.AddError($"N is '{text}'. It must be a whole number of 64 bits, such as 5 or -5.");
+                    result.AddError($"N is '{text}'. It must be a 64-bit integer, such as 5 or -5.");
                 return number;
             },
         };
+        var timeToLive = Durations.LongOption("--ttl", "Time until the counter expires, if this creates it [default: never]");
         command.Add(by);
+        command.Add(timeToLive);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to keep trying");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.SendAsync(KvRequest.Add(key.Read(parsed), parsed.GetValue(by)), client.TimeoutOf(parsed), cancellationToken);
+            var request = KvRequest.Add(key.Read(parsed), parsed.GetValue(by), parsed.GetValue(timeToLive));
+            var answer = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!answer.IsSuccess)
                 throw answer.ToException();
             client.Show(parsed, terminal, answer, _ => terminal.WriteLine(SumOf(answer)));

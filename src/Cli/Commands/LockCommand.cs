@@ -6,7 +6,7 @@ namespace AkkaKv.Cli;
 internal static class LockCommand
 {
     private const string Description =
-        "Run a command while nobody else has the lock of a key, and pass its exit code on. The command finds the fencing token, a number that rises with "
+        "Run a command while holding a lock. Exits with its exit code. The command finds the fencing token, a number that rises with "
         + $"each holder, in ${GuardedCommand.TokenVariable}. The key must be strong: `akkakv cluster rule PREFIX strong`.";
 
     private static readonly TimeSpan _defaultDuration = TimeSpan.FromSeconds(30);
@@ -15,11 +15,11 @@ internal static class LockCommand
     {
         var command = new Command("lock", Description);
         var key = new Argument<string>("KEY") { Description = "The key of the lock; text" };
-        var words = new Argument<string[]>("COMMAND") { Description = "The command with its arguments, behind --", Arity = ArgumentArity.OneOrMore };
+        var words = new TrailingCommandArgument("COMMAND") { Description = "The command and its arguments; options of akkakv go before it" };
         var wait = Durations.Option("--wait", "How long to wait for the lock [default: as long as it takes]");
         var noWait = new Option<bool>("--no-wait") { Description = "Fail at once if somebody else has the lock" };
-        var duration = Durations.Option("--for", "How long the lock stays taken if this machine fails; without it, the lock is prolonged as long as the command runs [default: 30s]");
-        var keepRunning = new Option<bool>("--keep-running") { Description = "Let the command run on if the lock is lost, and only say so" };
+        var duration = Durations.Option("--for", "The lease duration; it is renewed while the command runs [default: 30s]");
+        var keepRunning = new Option<bool>("--keep-running") { Description = "If the lock is lost, only print a warning" };
         command.Add(key);
         command.Add(words);
         command.Add(wait);
@@ -43,9 +43,15 @@ internal static class LockCommand
     {
         try
         {
-            var lease = wait is { } limit ? await client.TryAcquireAsync(key, duration, limit, stop) : await client.AcquireAsync(key, duration, stop);
-            return lease ?? throw new CliException(
-                ExitCode.ConditionFailed, "Somebody else has the lock.", "`akkakv get KEY` shows who. --wait waits for it.", nameof(LeaseHeld));
+            return await client.AcquireAsync(key, duration, wait ?? TimeSpan.MaxValue, stop);
+        }
+        catch (AkkaKvException fault) when (fault.Failure is LeaseHeld held)
+        {
+            throw new CliException(
+                ExitCode.ConditionFailed,
+                $"Somebody else has the lock.\n{held.Message}",
+                "A --wait longer than the holder's --for outlasts an abandoned lease.",
+                nameof(LeaseHeld));
         }
         catch (AkkaKvException fault)
         {

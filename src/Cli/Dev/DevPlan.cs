@@ -14,6 +14,8 @@ internal sealed record DevPlan
     /// <summary>The number of nodes in a new folder, unless the user says otherwise.</summary>
     public const int NodesByDefault = 3;
 
+    private static readonly string[] ExamplePrefixes = ["lock/", "counter/"];
+
     private readonly int _httpPort;
     private readonly int _remotePort;
 
@@ -46,6 +48,11 @@ internal sealed record DevPlan
 
     /// <summary>The log file of all nodes, if they run inside one process.</summary>
     public string LogPath => Path.Combine(Folder, "dev.log");
+
+    /// <summary>The strong prefixes of a new cluster: those of the documented examples, unless the user gives them a policy.</summary>
+    private IEnumerable<string> StrongPrefixes =>
+        ExamplePrefixes.Where(prefix => !Settings.Any(setting => setting.Contains(prefix, StringComparison.Ordinal)
+            && setting.Contains("conflicts", StringComparison.Ordinal)));
 
     private int Replicas => Math.Min(ReplicasWanted, _founders);
 
@@ -103,6 +110,7 @@ internal sealed record DevPlan
             replicas = {{Replicas}}
             write-quorum = {{Quorum}}
             read-quorum = {{Quorum}}
+            consistency.strong = [{{string.Join(", ", StrongPrefixes.Select(Quote))}}]
             auto-commit = {{(Grows ? "on" : "off")}}
           }
         {{Scaling?.Config}}}

@@ -62,10 +62,10 @@ internal sealed record KvRequest
         Headers = conditions?.Headers ?? [],
     };
 
-    public static KvRequest Add(ReadOnlySpan<byte> key, long by) => new()
+    public static KvRequest Add(ReadOnlySpan<byte> key, long by, TimeSpan? timeToLive = null) => new()
     {
         Method = HttpMethod.Post,
-        Target = TargetOf("/kv:add", key, ("by", by.ToString(CultureInfo.InvariantCulture))),
+        Target = TargetOf("/kv:add", key, ("by", by.ToString(CultureInfo.InvariantCulture)), ("ttl", SecondsOf(timeToLive))),
         WriteId = WriteIds.NextStamp(),
         TakesTimeout = true,
     };

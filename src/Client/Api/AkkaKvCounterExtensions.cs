@@ -12,13 +12,22 @@ public static class AkkaKvCounterExtensions
         /// <param name="by">What is added; may be negative.</param>
         /// <param name="cancellationToken">Ends the wait, not the request.</param>
         /// <exception cref="AkkaKvException">
-        /// Nothing was added: the key is not strong, its value is no whole number of 64 bits, or the sum would be none. After an
-        /// <see cref="AkkaKvTimeoutException"/> nobody knows.
+        /// Nothing was added: the key is not strong, its value is not a 64-bit integer, or the sum would overflow. After an
+        /// <see cref="AkkaKvTimeoutException"/> the outcome is unknown.
         /// </exception>
-        public async Task<long> AddAsync(string key, long by = 1, CancellationToken cancellationToken = default)
-        {
-            var add = new Add(KeyText.ToBytes(key), by);
-            return ((Added)await RequestMaker.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
-        }
+        public async Task<long> AddAsync(string key, long by = 1, CancellationToken cancellationToken = default) =>
+            await SumAsync(client, new Add(KeyText.ToBytes(key), by), cancellationToken).ConfigureAwait(false);
+
+        /// <summary>Adds to a counter, and returns the sum. If this creates the counter, it sets its time to live in the same step.</summary>
+        /// <param name="key">The key. It must be strong.</param>
+        /// <param name="by">The amount to add; may be negative.</param>
+        /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
+        /// <param name="cancellationToken">Ends the wait, not the request.</param>
+        /// <exception cref="AkkaKvException">As without a time to live; also if a node's release does not support one.</exception>
+        public async Task<long> AddAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+            await SumAsync(client, new Add(KeyText.ToBytes(key), by) { TimeToLive = timeToLive }, cancellationToken).ConfigureAwait(false);
     }
+
+    private static async Task<long> SumAsync(IAkkaKvClient client, Add add, CancellationToken cancellationToken) =>
+        ((Added)await RequestMaker.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
 }

@@ -2,27 +2,40 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Locks: at any time, one holder at most has the lease of a key.</summary>
+/// <summary>Locks: at most one caller holds the lease of a key at a time. Waiters get it in order of arrival.</summary>
 public static class AkkaKvLeaseExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Waits until the lease of a key is free, takes it, and prolongs it until it is disposed.</summary>
+        /// <summary>Waits for the lease of a key, and renews it until it is disposed.</summary>
         /// <param name="key">The key. It must be strong (<c>akkakv cluster rule PREFIX strong</c>), and hold nothing else.</param>
-        /// <param name="duration">How long the lease outlives its holder, 100 ms to a day. A holder that cannot reach the cluster loses it by then.</param>
+        /// <param name="duration">How long the lease lasts without a renewal, 100 ms to a day.</param>
         /// <param name="cancellationToken">Ends the wait.</param>
-        /// <exception cref="AkkaKvException">The cluster cannot give the lease; that somebody else has it is no failure.</exception>
-        public async Task<AkkaKvLease> AcquireAsync(string key, TimeSpan duration, CancellationToken cancellationToken = default) =>
-            (await LeaseRequest.AcquireAsync(client, key, duration, wait: null, cancellationToken).ConfigureAwait(false))!;
+        /// <exception cref="AkkaKvException">The cluster cannot grant the lease.</exception>
+        public Task<AkkaKvLease> AcquireAsync(string key, TimeSpan duration, CancellationToken cancellationToken = default) =>
+            client.AcquireAsync(key, duration, TimeSpan.MaxValue, cancellationToken);
 
-        /// <summary>The same, unless the lease is not free within a time.</summary>
+        /// <summary>Waits a limited time for the lease of a key, and renews it until it is disposed.</summary>
         /// <param name="key">The key.</param>
-        /// <param name="duration">How long the lease outlives its holder, 100 ms to a day.</param>
-        /// <param name="wait">How long to wait for the lease; none by default.</param>
+        /// <param name="duration">How long the lease lasts without a renewal, 100 ms to a day.</param>
+        /// <param name="wait">How long to wait for the lease.</param>
         /// <param name="cancellationToken">Ends the wait.</param>
-        /// <returns>Null if somebody else has the lease.</returns>
-        /// <exception cref="AkkaKvException">The cluster cannot give the lease.</exception>
-        public Task<AkkaKvLease?> TryAcquireAsync(string key, TimeSpan duration, TimeSpan wait = default, CancellationToken cancellationToken = default) =>
-            LeaseRequest.AcquireAsync(client, key, duration, wait, cancellationToken);
+        /// <exception cref="AkkaKvException">The lease is still held (<see cref="LeaseHeld"/>), or cannot be granted.</exception>
+        public async Task<AkkaKvLease> AcquireAsync(string key, TimeSpan duration, TimeSpan wait, CancellationToken cancellationToken = default)
+        {
+            var (lease, refusal) = await LeaseRequest.AcquireAsync(client, key, duration, wait, cancellationToken).ConfigureAwait(false);
+            return lease ?? throw new AkkaKvException(refusal!, key);
+        }
+
+        /// <summary>Acquires the lease of a key if it becomes free in time, and renews it until it is disposed.</summary>
+        /// <param name="key">The key.</param>
+        /// <param name="duration">How long the lease lasts without a renewal, 100 ms to a day.</param>
+        /// <param name="wait">How long to wait for the lease; no wait by default.</param>
+        /// <param name="cancellationToken">Ends the wait.</param>
+        /// <returns>Null if another caller holds the lease, or is ahead in the queue.</returns>
+        /// <exception cref="AkkaKvException">The cluster cannot grant the lease.</exception>
+        public async Task<AkkaKvLease?> TryAcquireAsync(
+            string key, TimeSpan duration, TimeSpan wait = default, CancellationToken cancellationToken = default) =>
+            (await LeaseRequest.AcquireAsync(client, key, duration, wait, cancellationToken).ConfigureAwait(false)).Lease;
     }
 }

@@ -187,7 +187,6 @@ public static class HttpDoor
             var wait = failure switch
             {
                 Overloaded overloaded => overloaded.RetryAfter,
-                LeaseHeld held => held.RunsOutIn,
                 _ => TimeSpan.FromSeconds(1),
             };
             http.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);

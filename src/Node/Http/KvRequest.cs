@@ -17,10 +17,12 @@ internal sealed class KvRequest
     private static readonly string[] PutParameters = ["key", "value", "w", "strict", "timeout", "version", "replicas", "ttl"];
     private static readonly string[] DeleteParameters = ["key", "w", "strict", "timeout", "version", "replicas"];
     private static readonly string[] GetParameters = ["key", "r", "timeout", "strict", "replicas"];
-    private static readonly string[] AddParameters = ["key", "by", "timeout", "version"];
-    private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "timeout"];
+    private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
+    private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
     private static readonly string[] ScanParameters = ["prefix", "values", "limit", "cursor", "timeout"];
+
+    private const int MaximumWaitSeconds = 600;
 
     private readonly HttpRequest _http;
     private readonly RequestTarget _target;
@@ -118,7 +120,14 @@ internal sealed class KvRequest
         var by = 1L;
         if (_target.TextOf("by") is { } text && !long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out by))
             throw new BadHttpInput($"by is '{text}'; it must be a whole number from {long.MinValue} to {long.MaxValue}.");
-        return new Add(RequiredKey(), by) { Timeout = Timeout, Context = Context, WriteId = WriteIdOf(), Condition = Condition() };
+        return new Add(RequiredKey(), by)
+        {
+            Timeout = Timeout,
+            Context = Context,
+            WriteId = WriteIdOf(),
+            Condition = Condition(),
+            TimeToLive = TimeToLive(),
+        };
     }
 
     /// <summary>Reads a request for a lease. Without a holder, it is for a new one.</summary>
@@ -132,6 +141,12 @@ internal sealed class KvRequest
         if (token != 0 && _target.TextOf("holder") is null) throw new BadHttpInput("A token needs its holder: give both as the answer named them.");
         return new Acquire(RequiredKey(), Holder() ?? Guid.NewGuid(), duration) { FencingToken = token, Name = _target.TextOf("name") ?? "", Timeout = Timeout };
     }
+
+    /// <summary>Reads how long a request for a lease waits in the queue; zero by default.</summary>
+    public TimeSpan ReadWait() => _target.TextOf("wait") is not { } text ? TimeSpan.Zero
+        : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds <= MaximumWaitSeconds
+            ? TimeSpan.FromSeconds((double)seconds)
+            : throw new BadHttpInput($"wait is '{text}'; it must be seconds from 0 to {MaximumWaitSeconds}.");
 
     public Release ReadRelease()
     {

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>POST /kv:acquire</c> takes or prolongs the lease of a strong key, <c>POST /kv:release</c> ends it.</summary>
+/// <summary><c>POST /kv:acquire</c> takes or renews the lease of a strong key, <c>POST /kv:release</c> ends it.</summary>
 internal static class LeaseEndpoints
 {
     private const string AcquirePath = "/kv:acquire";
@@ -16,8 +16,13 @@ internal static class LeaseEndpoints
 
     private static async Task AcquireAsync(HttpContext http)
     {
-        var acquire = new KvRequest(http.Request, AcquirePath).ReadAcquire();
-        var reply = await HttpDoor.AskAsync(http, acquire, acquire.Timeout).ConfigureAwait(false);
+        var request = new KvRequest(http.Request, AcquirePath);
+        var (acquire, wait) = (request.ReadAcquire(), request.ReadWait());
+        var time = http.RequestServices.GetRequiredService<NodeParts>().Context.Time;
+        var started = time.GetTimestamp();
+        // A caller that disconnects stops the polling, and so loses its place.
+        var (reply, sentAt) = await LeaseWait.RunAsync(
+            (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), acquire, wait, time, http.RequestAborted).ConfigureAwait(false);
         if (reply is not Acquired acquired)
         {
             await HttpDoor.FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
@@ -31,6 +36,7 @@ internal static class LeaseEndpoints
             json.WriteString("holder", acquire.Holder.ToString("N"));
             json.WriteNumber("token", acquired.FencingToken);
             json.WriteNumber("ttl", acquire.Duration.TotalSeconds);
+            if (wait > TimeSpan.Zero) json.WriteNumber("waited", Math.Floor(time.GetElapsedTime(started, sentAt).TotalMilliseconds) / 1000);
         })).ConfigureAwait(false);
     }
 

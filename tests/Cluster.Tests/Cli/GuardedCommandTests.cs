@@ -30,7 +30,46 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         Assert.Equal(7, await RunAsync(lease, isKeptRunning: false, "test $AKKAKV_FENCING_TOKEN = 1 && exit 7"));
         var fault = await Assert.ThrowsAsync<CliException>(() => GuardedCommand.RunAsync(["/no/such/program"], lease, isKeptRunning: false, Terminal()));
-        Assert.Equal(ExitCode.Usage, fault.ExitCode);
+        Assert.Equal(ExitCode.CommandNotFound, fault.ExitCode);
+    }
+
+    [ProgramFact("setsid")]
+    public async Task Command_should_start_as_it_does_under_env()
+    {
+        using var folder = new TemporaryFolder();
+        await using var lease = await _kv.AcquireAsync("lock", Duration);
+        await File.WriteAllTextAsync(folder["script"], "test \"$1\" = 'a b' && test $# = 2 && kill -PIPE $$\n");
+        Assert.Equal(ExitCode.CannotExecute, (await FaultOf(Run(folder["script"]))).ExitCode);
+        Assert.Equal(0, await Run("chmod", "+x", folder["script"]));
+        // The script has no #! line, and SIGPIPE has its default action.
+        Assert.Equal(128 + Posix.SigPipe, await Run(folder["script"], "a b", ""));
+        // This file is in the working directory, but not in PATH.
+        Assert.Equal(ExitCode.CommandNotFound, (await FaultOf(Run("akkakv.dll"))).ExitCode);
+
+        Task<int> Run(params string[] words) => GuardedCommand.RunAsync(words, lease, isKeptRunning: false, Terminal());
+    }
+
+    [ProgramTheory("setsid")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Orphan_should_not_outlive_the_command_or_the_lease(bool isLost)
+    {
+        using var folder = new TemporaryFolder();
+        await using var lease = await _kv.AcquireAsync("lock", Duration);
+        var orphan = $"(setsid sleep 200 & echo $! > '{folder["pid"]}'); touch '{folder["ready"]}'";
+        var run = RunAsync(lease, isKeptRunning: false, isLost ? $"trap '' TERM; {orphan}; sleep 200" : orphan).WaitAsync(Limit);
+        await Wait.UntilAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
+        if (isLost)
+        {
+            await LoseAsync(lease);
+            Assert.Equal("LeaseLost", (await FaultOf(run)).Error);
+        }
+        else
+        {
+            Assert.Equal(0, await run);
+        }
+
+        Assert.False(Directory.Exists($"/proc/{(await File.ReadAllTextAsync(folder["pid"])).Trim()}"));
     }
 
     [Fact]

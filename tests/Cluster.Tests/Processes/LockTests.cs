@@ -1,5 +1,6 @@
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -11,11 +12,22 @@ public sealed class LockTests
     {
         await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/", "counter/"]""");
         var server = cluster.HttpOf(0, "").ToString();
-        Assert.Equal(("1\n", ""), await AddAsync());
+        Assert.Equal(("1\n", ""), await AddAsync("--ttl", "1h"));
         Assert.Equal(("-4\n", ""), await AddAsync("-5"));
 
         Assert.Equal(7, (int)(await LockAsync("--", "bash", "-c", "exit 7")).ExitCode);
         await using var kv = AkkaKvCluster.Connect(server);
+        Assert.NotNull(Assert.IsType<Found>(await kv.SendAsync(new Get("counter/a"))).Versions[0].TimeToLive);
+        await kv.PutAsync("counter/a", "1");
+        // Options end at the command's first word.
+        Assert.Equal(3, (int)(await LockAsync("bash", "-c", "exit $#", "bash", "--json", "--", "--help")).ExitCode);
+        foreach (var file in "b.json b.jsonl b.csv b.tsv".Split(' ').Select(cluster.PathOf))
+        {
+            await using (await kv.AcquireAsync("lock/a", TimeSpan.FromMinutes(10)))
+                Assert.Equal(ExitCode.Success, (await CliRun.Of("export", file, "--server", server)).ExitCode);
+            Assert.Equal(ExitCode.Success, (await CliRun.Of("import", file, "--server", server)).ExitCode);
+        }
+
         await using (await kv.AcquireAsync("lock/a", TimeSpan.FromMinutes(10)))
         {
             var refused = await LockAsync("--no-wait", "--", "false");

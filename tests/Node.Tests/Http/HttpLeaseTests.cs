@@ -46,6 +46,25 @@ public sealed class HttpLeaseTests
     }
 
     [Fact]
+    public async Task Waiting_request_should_be_queued_and_tokens_should_start_at_the_minimum()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, Settings + "\nakkakv.locks.minimum-token = 5000");
+        await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit });
+        var first = await kv.AcquireAsync("lock/a", TimeSpan.FromMinutes(10));
+        Assert.Equal(5000, first.FencingToken);
+        Assert.Equal(HttpStatusCode.Locked, (await PostAsync(cluster[1], "acquire?key=lock/a&ttl=600&wait=0.05")).Status);
+
+        var waiting = PostAsync(cluster[1], "acquire?key=lock/a&ttl=600&wait=600");
+        await Eventually.HoldsAsync(
+            async () => (await PostAsync(cluster[2], "acquire?key=lock/a&ttl=600&wait=0.2")).Message.Contains("queue: 1", StringComparison.Ordinal),
+            "the request is queued");
+        await first.DisposeAsync();
+        var granted = (await waiting).Json;
+        Assert.Equal(5002, granted.GetProperty("token").GetInt64());
+        Assert.True(granted.TryGetProperty("waited", out _));
+    }
+
+    [Fact]
     public async Task Lease_that_cannot_be_given_should_say_why()
     {
         await using var cluster = await TestCluster.StartAsync(
@@ -58,7 +77,7 @@ public sealed class HttpLeaseTests
         foreach (var wrong in new[]
         {
             "acquire?ttl=30", "acquire?key=lock/a", "acquire?key=lock/a&ttl=0.05", "acquire?key=lock/a&ttl=86401", "acquire?key=lock/a&ttl=30&holder=anna",
-            "acquire?key=lock/a&ttl=30&token=4", "acquire?key=lock/a&ttl=30&by=1", "release?key=lock/a",
+            "acquire?key=lock/a&ttl=30&token=4", "acquire?key=lock/a&ttl=30&by=1", "release?key=lock/a", "acquire?key=lock/a&ttl=30&wait=601",
         })
         {
             Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), await FaultOf(wrong));

@@ -1,0 +1,65 @@
+using AkkaKv.Testing;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>What happens to the processes under <c>akkakv lock</c> when it gets a signal. Linux only, as is <c>setsid</c>.</summary>
+[Trait("Category", "Slow")]
+public sealed class LockSignalTests(LockSignalTests.Nodes nodes) : IClassFixture<LockSignalTests.Nodes>
+{
+    /// <summary>Finds the process of <c>akkakv lock</c>, the parent of the supervisor.</summary>
+    private const string FindAkkaKv = "read -r _ _ _ akkakv _ < /proc/$PPID/stat";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private readonly string _key = $"lock/{Guid.NewGuid():N}";
+
+    [ProgramTheory("setsid")]
+    [InlineData("TERM", "")]
+    [InlineData("USR1", "")]
+    [InlineData("KILL", "trap '' TERM;")]
+    [InlineData("STOP", "trap '' TERM;")]
+    public async Task Daemon_of_the_command_should_be_gone_before_the_next_holder_starts(string signal, string trap)
+    {
+        var file = nodes.Cluster.PathOf(signal);
+        var script = $"{FindAkkaKv}; {trap} (setsid sleep 200 & echo $! > '{file}'); echo ready; kill -{signal} $akkakv; sleep 200";
+        await using var first = AkkaKvProcess.Start(Arguments(script, duration: "6s"));
+        await first.WaitForLineAsync("ready", Limit);
+        await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [nodes.Cluster.AddressOf(0).Authority], Timeout = Limit / 2 });
+        await using var next = await kv.AcquireAsync(_key, Limit, wait: Limit);
+        Assert.False(Directory.Exists($"/proc/{(await File.ReadAllTextAsync(file)).Trim()}"), first.Log);
+    }
+
+    [ProgramFact("setsid")]
+    public async Task Signals_should_be_forwarded_and_the_terminal_should_stay_usable()
+    {
+        var script = $"""
+            {FindAkkaKv}
+            for signal in INT TERM TERM USR2; do
+              seen=; trap seen=1 $signal; kill -$signal $akkakv
+              until [ "$seen" ]; do sleep .05; done
+            done
+            echo asking; read -r name; trap 'exit 9' INT; echo "hello $name"; while :; do sleep .05; done
+            """;
+        await using var run = AkkaKvProcess.StartOnTerminal(Arguments(script, duration: "5m"));
+        foreach (var (prompt, typed) in new[] { ("asking", "Ann\n"u8.ToArray()), ("hello Ann", "\u0003"u8.ToArray()) })
+        {
+            await run.WaitForLineAsync(prompt, Limit);
+            await run.Input.WriteAsync(typed);
+            await run.Input.FlushAsync();
+        }
+
+        Assert.Equal(9, await run.WaitForExitAsync(Limit));
+    }
+
+    private string[] Arguments(string script, string duration) =>
+        ["lock", _key, .. nodes.Cluster.ServerOptions, "--timeout", "1m", "--for", duration, "--", "sh", "-c", script];
+
+    public sealed class Nodes : IAsyncLifetime
+    {
+        internal ProcessCluster Cluster { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
+
+        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    }
+}
