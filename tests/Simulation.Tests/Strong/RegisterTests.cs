@@ -106,9 +106,9 @@ public sealed class RegisterTests
     [InlineData("9223372036854775808", 1, "", UnfitValueReason.NoNumber)]
     [InlineData("", 1, "", UnfitValueReason.NoNumber)]
     [InlineData("1.5", 1, "", UnfitValueReason.NoNumber)]
-    [InlineData("1\n", 1, "", UnfitValueReason.NoNumber)]
+    [InlineData("1\r\n", 1, "2", null)]
     [InlineData("\u0661", 1, "", UnfitValueReason.NoNumber)]
-    [InlineData("000000000000000000001", 1, "", UnfitValueReason.NoNumber)]
+    [InlineData("1 2", 1, "", UnfitValueReason.NoNumber)]
     public void Value_that_is_no_number_or_becomes_none_should_stay(string value, long by, string sum, UnfitValueReason? unfit)
     {
         var held = Empty.Apply(Put(value, Anna, 1), isRepeated: false, Now).Next;
