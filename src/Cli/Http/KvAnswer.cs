@@ -61,7 +61,8 @@ internal sealed class KvAnswer
     {
         if (ReadError()?.Error != "StaleWrite") return null;
         using var json = JsonDocument.Parse(Body);
-        return json.RootElement.TryGetProperty("stamp", out var text) && ulong.TryParse(text.ToString(), CultureInfo.InvariantCulture, out var stamp)
+        return json.RootElement.TryGetProperty("stamp", out var text)
+            && ulong.TryParse(text.ToString(), CultureInfo.InvariantCulture, out var stamp)
             ? stamp
             : 0;
     }

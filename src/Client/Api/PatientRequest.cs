@@ -28,7 +28,8 @@ internal static class PatientRequest
         while (true)
         {
             ClientReply reply;
-            if (request is WriteRequest write) (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
+            if (request is WriteRequest write)
+                (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
             else reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
             if (reply is not RequestFailure { IsTransient: true } || time.GetElapsedTime(began) > Patience * (request.Timeout ?? client.Options.Timeout))
                 return (reply, request);

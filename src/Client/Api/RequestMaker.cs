@@ -51,7 +51,8 @@ internal static class RequestMaker
     public static async Task<ClientReply> AskAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
     {
         ClientReply reply;
-        if (request is WriteRequest write) (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
+        if (request is WriteRequest write)
+            (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
         else reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
         return reply is RequestFailure failure ? throw ExceptionOf(failure, request) : reply;
     }

@@ -3,7 +3,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Assigns write ids before a write reaches the <see cref="IAkkaKvClient"/>, so that a timeout exception can carry the write to retry.</summary>
+/// <summary>
+/// Assigns write ids before a write reaches the <see cref="IAkkaKvClient"/>, so that a timeout exception can carry the write to retry.
+/// </summary>
 internal static class WriteSender
 {
     private static readonly ConditionalWeakTable<IAkkaKvClient, WriterPool> Pools = [];
@@ -41,7 +43,8 @@ internal static class WriteSender
         var reply = await client.SendAsync(sent.Writes is [var only] ? only : sent, cancellationToken).ConfigureAwait(false);
         return
         [
-            .. batch.Writes.Select((write, i) => Complete(pool, write, sent.Writes[i].WriteId!.Value, (reply as MultiReply)?.Replies[i] ?? reply)),
+            .. batch.Writes.Select((write, i) =>
+                Complete(pool, write, sent.Writes[i].WriteId!.Value, (reply as MultiReply)?.Replies[i] ?? reply)),
         ];
     }
 

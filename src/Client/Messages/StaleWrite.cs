@@ -1,8 +1,8 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// A strong key rejected a write because its stamp is too old to rule out a duplicate. Nothing was written. The sender resends the write with a
-/// later stamp, so applications see this only if they set write ids themselves.
+/// A strong key rejected a write because its stamp is too old to rule out a duplicate. Nothing was written. The sender resends the write
+/// with a later stamp, so applications see this only if they set write ids themselves.
 /// </summary>
 /// <param name="Stamp">The stamp that the next attempt must exceed.</param>
 internal sealed record StaleWrite(ulong Stamp) : RequestFailure

@@ -65,8 +65,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="writer">See <see cref="UnderWay.Writer"/>.</param>
     /// <param name="failsFast">See <see cref="UnderWay.FailsFast"/>.</param>
     public Task<T?> SendAsync<T>(
-        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken, Activity? span = null,
-        (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
+        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken,
+        Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
         where T : ClientReply
     {
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T?>(cancellationToken);

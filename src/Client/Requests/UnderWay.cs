@@ -65,7 +65,8 @@ internal abstract class UnderWay(MessageKind kind, byte[] body, Token token, lon
     public abstract bool IsCompleted { get; }
 
     private bool IsWrite =>
-        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release;
+        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
+            or MessageKind.Acquire or MessageKind.Release;
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
     /// <param name="cancelled">Called on cancellation, on any thread.</param>

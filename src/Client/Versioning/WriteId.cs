@@ -16,8 +16,9 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
     private const string RetryMark = ";retry";
 
     /// <summary>
-    /// Converts between the id that a client sends and the id that a strong key stores, in either direction, by XORing the number into the source.
-    /// A client that keeps its source constant thus gets a separate writer for each write, and may have any number of writes in flight.
+    /// Converts between the id that a client sends and the id that a strong key stores, in either direction, by XORing the number into the
+    /// source. A client that keeps its source constant thus gets a separate writer for each write, and may have any number of writes in
+    /// flight.
     /// </summary>
     internal WriteId Alias
     {

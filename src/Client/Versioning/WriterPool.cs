@@ -2,11 +2,13 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Creates a client's write ids, so that a strong key recognizes a retry no matter how many writes have followed. Thread-safe.</summary>
+/// <summary>
+/// Creates a client's write ids, so that a strong key recognizes a retry no matter how many writes have followed. Thread-safe.
+/// </summary>
 /// <remarks>
-/// <para>A strong key stores the last result of each <em>writer</em>, for a bounded number of writers. A write borrows a writer until its result
-/// is known. A client therefore occupies about one entry per concurrent write of a key, not one per write. The writer of a write that timed out
-/// is never reused, so the application can still retry that write.</para>
+/// <para>A strong key stores the last result of each <em>writer</em>, for a bounded number of writers. A write borrows a writer until its
+/// result is known. A client therefore occupies about one entry per concurrent write of a key, not one per write. The writer of a write
+/// that timed out is never reused, so the application can still retry that write.</para>
 /// <para>Idle writers are striped by key and reused last in, first out, so that each key sees few of them.</para>
 /// </remarks>
 internal sealed class WriterPool(WriteIdSource stamps)
@@ -30,7 +32,8 @@ internal sealed class WriterPool(WriteIdSource stamps)
     }
 
     /// <summary>A later id from the same writer. REQUIRES: no attempt of the rejected write can still take effect.</summary>
-    public WriteId Restamp(WriteId rejected, StaleWrite stale) => (stamps.NextStamp(stale.Stamp) with { Source = rejected.Alias.Source }).Alias;
+    public WriteId Restamp(WriteId rejected, StaleWrite stale) =>
+        (stamps.NextStamp(stale.Stamp) with { Source = rejected.Alias.Source }).Alias;
 
     /// <summary>Completes a write. Unless it timed out, its id must not be sent again.</summary>
     public void Complete(Token key, WriteId id, ClientReply reply)
@@ -48,7 +51,8 @@ internal sealed class WriterPool(WriteIdSource stamps)
     {
         Span<byte> bytes = stackalloc byte[16];
         source.TryWriteBytes(bytes);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) ^ Interlocked.Increment(ref _writerCount));
+        BinaryPrimitives.WriteUInt64BigEndian(
+            bytes[8..], BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) ^ Interlocked.Increment(ref _writerCount));
         return new Guid(bytes);
     }
 }

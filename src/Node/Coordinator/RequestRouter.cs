@@ -284,7 +284,8 @@ internal sealed class RequestRouter<TClient>
     {
         if (routed.Request is not Get get) return false;
         var self = _environment.Self;
-        var isLocal = !routed.IsContended && coordinator != self && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsAble(self);
+        var isLocal = !routed.IsContended && coordinator != self
+            && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsAble(self);
         if (get.IsForwardable != isLocal) routed.Request = get with { IsForwardable = isLocal };
         return isLocal;
     }

@@ -30,7 +30,8 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
             if (reply is not RequestFailure { IsTransient: true } || timeout - watch.Elapsed < 2 * Pause)
                 return reply is RequestFailure { CoversAllAttempts: false } ? unknown ?? reply : reply;
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-            if (reply is RequestTimeout late && request is WriteRequest write) (unknown, request) = (late, RequestMaker.Again(write, reply));
+            if (reply is RequestTimeout late && request is WriteRequest write)
+                (unknown, request) = (late, RequestMaker.Again(write, reply));
         }
     }
 

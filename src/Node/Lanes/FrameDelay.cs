@@ -1,6 +1,8 @@
 namespace AkkaKv.Node;
 
-/// <summary>Estimates how much longer than usual a peer's frame was in transit, for example in the socket buffer of a paused process.</summary>
+/// <summary>
+/// Estimates how much longer than usual a peer's frame was in transit, for example in the socket buffer of a paused process.
+/// </summary>
 /// <remarks>
 /// The clocks need not agree: only changes of their offset count. A delay that persists becomes the new baseline, because it cannot be told
 /// from a clock that was set back.
@@ -10,7 +12,9 @@ internal sealed class FrameDelay
     private const long JitterMilliseconds = 20;
     private const long PersistentMilliseconds = 2_000;
 
-    /// <summary>The most that one gap between frames adds to <see cref="_delayedFor"/>, so that a pause alone does not move the baseline.</summary>
+    /// <summary>
+    /// The most that one gap between frames adds to <see cref="_delayedFor"/>, so that a pause alone does not move the baseline.
+    /// </summary>
     private const long GapLimitMilliseconds = 250;
 
     private long? _baseline;

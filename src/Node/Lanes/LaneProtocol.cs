@@ -157,7 +157,8 @@ internal sealed class LaneProtocol
 
         var deadline = item.Remaining == TimeSpan.Zero ? long.MaxValue : Now + (long)item.Remaining.TotalMilliseconds;
         // A strong write that timed out in transit must not overwrite what its client has written since.
-        if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true) deadline -= delayMilliseconds;
+        if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
+            deadline -= delayMilliseconds;
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);

@@ -88,7 +88,9 @@ internal static class RegisterAcceptor
     private static RegisterRecord HeldOf(ReadOnlyMemory<byte>? row, RegisterFloor floor) =>
         RegisterRecord.Of(row is { } bytes ? RegisterCodec.Decode(bytes) : null, floor);
 
-    /// <summary>What the owner has promised and accepted. A record holds the results of many writes, so it is decoded only where it must be.</summary>
+    /// <summary>
+    /// What the owner has promised and accepted. A record holds the results of many writes, so it is decoded only where it must be.
+    /// </summary>
     private static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {
         if (row is { } bytes && RegisterCodec.BallotsOf(bytes) is { Accepted: var accepted } ballots && accepted != default) return ballots;

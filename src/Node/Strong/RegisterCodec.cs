@@ -105,8 +105,8 @@ internal static class RegisterCodec
         [.. rows.Where(row => IsRegister(row.Record)).Select(row => RowKey.KeyOf(row.RowKey))];
 
     /// <summary>
-    /// The counter of a ballot in version vectors. No two proposals of a key share one (<see cref="RegisterRecord.Promise"/>), so counters order
-    /// accepted registers exactly as their full ballots do.
+    /// The counter of a ballot in version vectors. No two proposals of a key share one (<see cref="RegisterRecord.Promise"/>), so counters
+    /// order accepted registers exactly as their full ballots do.
     /// </summary>
     public static ulong CounterOf(Ballot ballot) => ballot.Round << ProposerBits | ballot.Proposer >> (64 - ProposerBits);
 

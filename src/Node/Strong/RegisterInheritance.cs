@@ -4,8 +4,9 @@ namespace AkkaKv.Node;
 
 /// <summary>Derives a register from the ordinary record of a key that becomes strong, for the first time or again. Pure.</summary>
 /// <remarks>
-/// An ordinary write drops the register but keeps its round in the version vector. Invariant: a register's revision is at most its round times
-/// <see cref="RevisionsPerRound"/>. A key that becomes strong again continues from that bound, so revisions and fencing tokens never decrease.
+/// An ordinary write drops the register but keeps its round in the version vector. Invariant: a register's revision is at most its round
+/// times <see cref="RevisionsPerRound"/>. A key that becomes strong again continues from that bound, so revisions and fencing tokens never
+/// decrease.
 /// </remarks>
 internal static class RegisterInheritance
 {
@@ -20,7 +21,9 @@ internal static class RegisterInheritance
     }
 
     /// <summary>The register that the next round starts from, given the records of some owners.</summary>
-    /// <returns>The register and the ballot that it was accepted with; no ballot if it is derived from ordinary records or floors.</returns>
+    /// <returns>
+    /// The register and the ballot that it was accepted with; no ballot if it is derived from ordinary records or floors.
+    /// </returns>
     public static (Register Register, Ballot Accepted) NewestOf(IReadOnlyList<RegisterRecord> records)
     {
         var newest = records.MaxBy(record => record.Accepted)!;
@@ -35,7 +38,9 @@ internal static class RegisterInheritance
         return (ordinary.Count == 0 ? Register.After(floor) : From(ordinary.Aggregate(Record.Merge), floor), default);
     }
 
-    /// <summary>True if an ordinary record was written after a register, which is then left over from an earlier time as a strong key.</summary>
+    /// <summary>
+    /// True if an ordinary record was written after a register, which is then left over from an earlier time as a strong key.
+    /// </summary>
     public static bool Supersedes(Record ordinary, RegisterRecord accepted) =>
         ordinary.Vector.CounterOf(VersionActor.Agreement) >= RegisterCodec.CounterOf(accepted.Accepted)
         && !RegisterCodec.OrdinaryOf(accepted).Vector.Descends(ordinary.Vector);

@@ -31,7 +31,8 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
         var before = row?.Register.Before;
         if (before is not null) floor = floor.Merge(RegisterInheritance.FloorOf(before));
         var empty = Register.After(floor);
-        return new RegisterRecord(Higher(row?.Promised ?? default, floor.Promised), default, before is null ? empty : empty.Inheriting(before));
+        return new RegisterRecord(
+            Higher(row?.Promised ?? default, floor.Promised), default, before is null ? empty : empty.Inheriting(before));
     }
 
     /// <summary>The record that an owner holds after it has accepted a register. The consent is also a promise for the next ballot.</summary>

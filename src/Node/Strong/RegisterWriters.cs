@@ -34,8 +34,8 @@ internal sealed class RegisterWriters(TimeProvider time)
     public static bool IsStamp(WriteId? id) => id?.Number >= First;
 
     /// <summary>
-    /// The highest stamp that a version, or an ordinary write that it replaced, can have had. The replaced writes are not stored, so this assumes
-    /// that their clients' clocks were not ahead.
+    /// The highest stamp that a version, or an ordinary write that it replaced, can have had. The replaced writes are not stored, so this
+    /// assumes that their clients' clocks were not ahead.
     /// </summary>
     public static ulong LatestStampBefore(Sibling version)
     {

@@ -113,7 +113,8 @@ internal sealed class RegisterHand : IRegisterPort
     private RegisterCoordinator Begin(Ring ring)
     {
         var time = new NodeClock(_events);
-        return new RegisterCoordinator(new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1)), this, ring);
+        return new RegisterCoordinator(
+            new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1)), this, ring);
     }
 
     /// <summary>What an owner answers: by its row, which it changes.</summary>

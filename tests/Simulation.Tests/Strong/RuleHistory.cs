@@ -4,7 +4,9 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Checks the history of a key that alternates between ordinary and strong. Clients read it, put distinct values, and retry puts.</summary>
+/// <summary>
+/// Checks the history of a key that alternates between ordinary and strong. Clients read it, put distinct values, and retry puts.
+/// </summary>
 /// <remarks>
 /// <list type="bullet">
 /// <item>A strong read shows each write acknowledged before it, or one that may have replaced that write. So do the final reads.</item>
@@ -109,7 +111,8 @@ internal sealed class RuleHistory
         {
             if (RevisionOf(earlier) is not { } previous) continue;
             var isSameValue = ValuesOf(earlier).SequenceEqual(ValuesOf(later));
-            var spansChange = _ordinary.Exists(period => Math.Min(earlier.Invoked, later.Invoked) < period.Until && period.From < later.Answered);
+            var spansChange =
+                _ordinary.Exists(period => Math.Min(earlier.Invoked, later.Invoked) < period.Until && period.From < later.Answered);
             var fault = earlier.Answered < later.Invoked && previous > revision ? "Revision decreased"
                 : previous == revision && !isSameValue ? "Revision reused"
                 : previous != revision && isSameValue && !spansChange ? "One value with two revisions"

@@ -5,8 +5,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seed of a key that becomes strong and ordinary twice, while clients write and read it through the nodes' real routers and coordinators, and
-/// members come and go. <see cref="RuleHistory"/> judges what the clients are told.
+/// One seed of a key that becomes strong and ordinary twice, while clients write and read it through the nodes' real routers and
+/// coordinators, and members come and go. <see cref="RuleHistory"/> judges what the clients are told.
 /// </summary>
 internal sealed class RuleRun : IStrongRun
 {

@@ -26,6 +26,7 @@ public sealed class StrongAvailabilityTests
     public void Readers_and_writers_at_every_node_should_finish_within_a_few_round_trips() => Seeded.Run(5, seed =>
     {
         const int RoundTripMilliseconds = 80;
+        var timeout = TimeSpan.FromMilliseconds(6 * RoundTripMilliseconds);
         var cluster = new StrongCluster(seed);
         var (simulation, replies) = (cluster.Simulation, new List<ClientReply>());
         cluster.Send<Written>(new Put(Key, "a"));
@@ -41,7 +42,7 @@ public sealed class StrongAvailabilityTests
         Assert.DoesNotContain(replies, reply => reply is not (Written or Found));
 
         void Repeat(SimNode node, ClientRequest request) => simulation.Events.After(simulation.Chance.Between(0, 100_000), () =>
-            simulation.Submit(node, new Call { Request = request with { Timeout = TimeSpan.FromMilliseconds(6 * RoundTripMilliseconds) } }, reply =>
+            simulation.Submit(node, new Call { Request = request with { Timeout = timeout } }, reply =>
             {
                 replies.Add(reply);
                 Repeat(node, request);

@@ -38,7 +38,8 @@ internal sealed class StrongCluster
     }
 
     /// <summary>Sends a request to an owner, and waits for a response of the expected type.</summary>
-    public T Send<T>(ClientRequest request, int owner = 0) => Assert.IsType<T>(Simulation.Answer(Owners[owner], new Call { Request = request }));
+    public T Send<T>(ClientRequest request, int owner = 0) =>
+        Assert.IsType<T>(Simulation.Answer(Owners[owner], new Call { Request = request }));
 
     /// <summary>Retries a write at the second owner.</summary>
     public T Retry<T>(WriteRequest write) => Send<T>(write with { WriteId = write.WriteId!.Value.AsRetry() }, owner: 1);

@@ -73,5 +73,6 @@ internal sealed class SimNetwork
     }
 
     private long Delay() =>
-        Faults.LatencyMicroseconds + (Chance.Of(Faults.SlowChance) ? Chance.Between(1_000, Faults.SlowMicroseconds) : Chance.Between(200, 2_000));
+        Faults.LatencyMicroseconds
+        + (Chance.Of(Faults.SlowChance) ? Chance.Between(1_000, Faults.SlowMicroseconds) : Chance.Between(200, 2_000));
 }
