@@ -7,7 +7,7 @@ namespace AkkaKv.Cli;
 internal static class AddCommand
 {
     private const string Description =
-        "Add to the number of a key, and print the sum. A key without a value counts as 0. It must be strong: `akkakv cluster rule PREFIX strong`.";
+        "Add to a counter and print the result. A missing key counts as 0. The key must be strong: `akkakv cluster rule PREFIX strong`.";
 
     public static Command Create(Terminal terminal)
     {

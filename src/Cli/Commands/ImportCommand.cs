@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 internal static class ImportCommand
 {
     private const string Description =
-        "Write every record of a file or of a database, even if nodes fail meanwhile.\n\n"
+        "Import records from a file or database. Writes are retried if nodes fail.\n\n"
         + "A file has JSON objects, a table as CSV, or lines with a tab between key and value; compressed by gzip or zstd or not, in UTF-8 or "
         + "UTF-16. Import also reads what `etcdctl get -w json`, `consul kv export` and redis-dump print.\n\n"
         + "A record has a key and a value, and may have contentType, and expiresAt or ttl. Other fields are an error, unless --key or --sql makes a "
