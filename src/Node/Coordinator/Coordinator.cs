@@ -205,6 +205,8 @@ internal sealed class Coordinator : IRegisterPort
         Operation operation = request switch
         {
             ClientRequest strong when Ring.Conflicts.IsStrong(strong.Key.Span) => new StrongOperation(this, ticket, Ring, deadline, strong),
+            WriteRequest retry when RetryLookupOperation.IsNeeded(retry, Ring) =>
+                new RetryLookupOperation(this, ticket, Ring, deadline, retry),
             WriteRequest write => new WriteOperation(this, ticket, Ring, deadline, write),
             Get get => new ReadOperation(this, ticket, Ring, deadline, get),
             Scan scan => new ScanOperation(this, ticket, Ring, deadline, scan),
@@ -391,6 +393,15 @@ internal sealed class Coordinator : IRegisterPort
         Count--;
         CountBehind++;
         _port.Reply(operation.Ticket, reply);
+    }
+
+    /// <summary>Passes a request that is still unanswered from one operation to the next.</summary>
+    internal void Continue(Operation finished, Operation next)
+    {
+        if (!finished.IsUnderWay) return;
+        finished.IsUnderWay = false;
+        next.Begin();
+        if (next.IsUnderWay) ScheduleCheck(next, Now);
     }
 
     /// <summary>Ends an operation whose client is answered already.</summary>

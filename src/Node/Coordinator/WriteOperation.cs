@@ -143,29 +143,6 @@ internal sealed partial class WriteOperation : Operation
     /// <inheritdoc/>
     public override void Begin()
     {
-        var mayHaveBeenStrong = _request.WriteId is { IsRetry: true } id && RegisterWriters.IsStamp(id)
-            && Ring.Document.Features.Contains(NodeFeature.StrongKeys);
-        if (mayHaveBeenStrong) FindDuplicate();
-        else Start();
-    }
-
-    /// <summary>Spends at most half of the time on the lookup, because an ordinary write must not depend on a majority.</summary>
-    private void FindDuplicate()
-    {
-        var call = new RegisterCall(_request, Finish, register => StrongOperation.ContextOf(Ring, _token, register))
-        {
-            Deadline = Coordinator.Now + ((Deadline - Coordinator.Now) / 2),
-        };
-        Coordinator.Registers.FindDuplicate(call, otherwise: () =>
-        {
-            // A new ring ends the lookup before this operation is told of it.
-            Use(Coordinator.Ring!);
-            if (IsUnderWay) Start();
-        });
-    }
-
-    private void Start()
-    {
         if (ClockFault is { } off)
         {
             Finish(off);
