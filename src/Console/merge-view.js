@@ -87,7 +87,11 @@ export class MergeView {
   /** True if the selection omits a value or an array item of a version. */
   #discardsFrom(index) {
     return [...this.#fields[index] ?? []].some(([field, text]) => {
-      if (this.#taken.get(field) === ALL) return itemsOf(text).some(item => !this.#unions.get(field).has(item));
+      if (this.#taken.get(field) === ALL) {
+        const items = itemsOf(text);
+        return new Set(items).size < items.length || items.some(item => !this.#unions.get(field).has(item));
+      }
+
       // The text of a binary value is only a preview.
       const isOtherBinary = this.#isWhole && this.#wholeTaken.value64 !== this.#versions[index].value64;
       return isOtherBinary || this.#selected(field) !== text;

@@ -45,7 +45,7 @@ export class NodeTable {
       h('caption', { class: 'sr' }, 'Nodes'),
       h('thead', {}, h('tr', {},
         column('Node'), column('State'), column('Last 4 min', 'roomy line'), column('Requests/s', 'number'), column('p99 (ms)', 'number'),
-        column('Ownership', 'number wide'), column('Pending hints', 'number roomy'))),
+        column('Owns', 'number wide'), column('Pending hints', 'number roomy'))),
       this.#rows);
   }
 
@@ -110,7 +110,7 @@ export class NodeTable {
       h('th', { scope: 'row', class: className },
         h('i', { class: `dot hue${live.ring.hueOf(member)} ${isUp ? '' : 'away'}` }),
         h('button', { class: 'plain', type: 'button', 'data-node': name, 'aria-expanded': String(isChosen) }, name),
-        standing?.isSelf && live.silentSince === null && h('span', { class: 'dim' }, ' (this node)')),
+        standing?.isSelf && live.silentSince === null && h('span', { class: 'dim' }, ' (local)')),
       h('td', { class: isUp ? 'dim' : 'bad' }, isUp && state !== 'member' ? state : standing?.state ?? 'unknown'),
       this.#figures([member], name));
     return [row, isChosen && this.#details(member, standing)];
