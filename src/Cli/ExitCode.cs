@@ -23,17 +23,17 @@ internal static class ExitCodes
 
     private static string Meaning(ExitCode code) => code switch
     {
-        ExitCode.Success => "done",
-        ExitCode.Failed => "failed, at least in part; standard error says why",
-        ExitCode.Usage => "the command line or a configuration file is wrong",
+        ExitCode.Success => "success",
+        ExitCode.Failed => "failure or partial failure; see standard error",
+        ExitCode.Usage => "invalid command line or configuration file",
         ExitCode.NotFound => "the key does not exist",
-        ExitCode.ConditionFailed => "a condition (--if-version, --if-match, --if-absent) did not hold; nothing was written",
-        ExitCode.Unavailable => "no server answered, or not enough replicas are reachable; try again later",
+        ExitCode.ConditionFailed => "a condition (--if-version, --if-match, --if-absent) failed; nothing was written",
+        ExitCode.Unavailable => "no server responded, or not enough replicas are reachable; try again later",
         ExitCode.Siblings => "the key has concurrent versions: write the merged value with their context",
         ExitCode.CannotExecute => "lock: the command cannot be executed",
         ExitCode.CommandNotFound => "lock: the command was not found",
-        ExitCode.Interrupted => "stopped by Ctrl-C or SIGTERM before the end",
-        ExitCode.OutputClosed => "nobody reads the output any more, as after `| head`",
+        ExitCode.Interrupted => "interrupted by Ctrl-C or SIGTERM",
+        ExitCode.OutputClosed => "the output pipe was closed, for example by `| head`",
         _ => throw new ArgumentOutOfRangeException(nameof(code)),
     };
 }

@@ -10,6 +10,7 @@ internal sealed class Guide
 {
     private static readonly int[] Members = [1, 2, 3];
     private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Terminal _terminal;
     private readonly IAnsiConsole _console;
@@ -99,6 +100,15 @@ internal sealed class Guide
     public Task WaitForReplicasAsync(string key) =>
         UntilAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), explained => explained.GetProperty("ownersAgree").GetBoolean());
 
+    /// <summary>Waits until a node knows that it cannot reach all owners of a key. Until then, requests time out instead of failing.</summary>
+    public async Task WaitForRejectionAsync(int number, string key)
+    {
+        using var client = Connect(ServerOf(number));
+        var probe = KvRequest.Get(Encoding.UTF8.GetBytes(key), "all", context: null);
+        await PollAsync(async () =>
+            await client.AskEachOnceAsync(probe, ProbeTimeout, Stop) is { IsSuccess: false, Error: ("NotEnoughReplicas", _) });
+    }
+
     /// <summary>Waits until the status of the cluster shows something.</summary>
     public Task UntilAsync(Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), holds);
 
@@ -107,11 +117,14 @@ internal sealed class Guide
 
     private Task UntilAsync(int number, Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), ServerOf(number), holds);
 
-    private async Task UntilAsync(KvRequest request, string servers, Func<JsonElement, bool> holds)
+    private Task UntilAsync(KvRequest request, string servers, Func<JsonElement, bool> holds) =>
+        PollAsync(async () => holds(await AskAsync(request, servers)));
+
+    private async Task PollAsync(Func<Task<bool>> isDone)
     {
         var began = _terminal.Time.GetTimestamp();
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(200), _terminal.Time);
-        while (!holds(await AskAsync(request, servers)))
+        while (!await isDone())
         {
             if (_terminal.Time.GetElapsedTime(began) > WaitLimit)
             {
@@ -139,10 +152,12 @@ internal sealed class Guide
 
     private async Task<JsonElement> AskAsync(KvRequest request, string servers)
     {
-        var asked = new ServerSet(servers.Split(',').Select(ServerAddress.Parse), _terminal.Time);
-        using var client = new KvClient(asked, RetryPolicy.Default, _terminal.Time, Access.None);
+        using var client = Connect(servers);
         return AdminQuestion.Read<JsonElement>(await client.SendAsync(request, WaitLimit, Stop));
     }
+
+    private KvClient Connect(string servers) =>
+        new(new ServerSet(servers.Split(',').Select(ServerAddress.Parse), _terminal.Time), RetryPolicy.Default, _terminal.Time);
 
     private void Show(string[] words) => _console.MarkupLineInterpolated($"\n[bold]$ akkakv {string.Join(' ', words.Select(CommandText.Quote))}[/]");
 

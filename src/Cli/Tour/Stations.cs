@@ -53,6 +53,7 @@ internal static class Stations
             {
                 await guide.RunAsync("put", "key0", "on all three disks", "--w", "3");
                 await guide.KillAsync(3);
+                await guide.WaitForRejectionAsync(1, "key0");
                 await guide.RunAsync("put", "key0", "needs three", "--w", "3", "--timeout", "1s");
                 await guide.RunAsync("put", "key0", "two are enough", "--w", "2");
                 await guide.StartAsync(3);
@@ -68,6 +69,7 @@ internal static class Stations
                 await guide.RunAsync("put", "feed", "before");
                 await guide.RunAsync("put", "bank/account", "100");
                 await guide.CutOffAsync(3);
+                await guide.WaitForRejectionAsync(3, "bank/account");
                 // Write both keys on both sides of the partition.
                 foreach (var key in (string[])["feed", "bank/account"])
                 {
@@ -154,6 +156,7 @@ internal static class Stations
                 await guide.WaitForReplicasAsync("key0");
                 await guide.RunAsync("explain", "key0");
                 await guide.KillAsync(3);
+                await guide.WaitForRejectionAsync(1, "key0");
                 await guide.RunAsync("put", "key0", "needs west too", "--w", "each-quorum", "--timeout", "1s");
                 await guide.RunAsync("put", "key0", "written without west");
                 await guide.RunAsync("get", "key0");

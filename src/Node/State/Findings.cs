@@ -50,26 +50,26 @@ internal static class Findings
         if (view.PartitionsWithoutMajority > 0)
         {
             yield return new Finding(
-                "no-majority", "", Text($"Strong keys of {view.PartitionsWithoutMajority} partitions are refused: no majority of their owners can be reached."),
+                "no-majority", "", Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is reachable."),
                 "Start the members that are down, or restore the network to them. If they are lost permanently, use 'akkakv cluster recover'.");
         }
 
         if (view.PartitionsWithoutWriteQuorum == 0) yield break;
         yield return new Finding(
-            "no-write-quorum", "", Text($"Keys of {view.PartitionsWithoutWriteQuorum} partitions cannot be written with the default quorum: too few of their owners can be reached."),
+            "no-write-quorum", "", Text($"{view.PartitionsWithoutWriteQuorum} partitions cannot accept writes with the default quorum: too few replicas are reachable."),
             "Start the members that are down, or restore the network to them.");
     }
 
     private static IEnumerable<Finding> Members(ClusterView view) => view.Absent.Select(member => member.IsDown
         ? new Finding(
             "member-down", member.Name, $"{member.Name} is down{By(member.Witnesses)}{Because(member)}.",
-            $"Start it again; the others keep what is written for it. If it is gone for good, let another node take its place: akkakv cluster replace {Quoted(member.Name)} NODE --lost.")
+            $"Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace {Quoted(member.Name)} NODE --lost.")
         {
             Since = member.Since,
         }
         : new Finding(
-            "member-suspected", member.Name, $"{view.Name} does not reach {member.Name}, and no other node confirms that it is down{Because(member)}.",
-            $"Look at the network between {view.Name} and {member.Name}.")
+            "member-suspected", member.Name, $"{view.Name} cannot reach {member.Name}, and no other node confirms that it is down{Because(member)}.",
+            $"Check the network between {view.Name} and {member.Name}.")
         {
             Since = member.Since,
         });
@@ -77,12 +77,12 @@ internal static class Findings
     private static IEnumerable<Finding> Disk(ClusterView view)
     {
         if (view.WhyReadOnly is { } outage)
-            yield return new Finding("disk", view.Name, $"{view.Name} takes no writes: {outage}.", "Reads go on, and the other owners take its writes.");
+            yield return new Finding("disk", view.Name, $"{view.Name} is read-only: {outage}.", "Reads continue, and the other replicas accept writes.");
         else if (view.FreeShare < LeastFreeShare)
         {
             yield return new Finding(
-                "disk-space", view.Name, Text($"The disk of {view.Name} is nearly full: {100 * view.FreeShare:0.#} % are free."),
-                "Free some space, enlarge the disk, or let more nodes join. A node with a full disk takes no writes.");
+                "disk-space", view.Name, Text($"The disk of {view.Name} is nearly full: {100 * view.FreeShare:0.#} % free."),
+                "Free some space, enlarge the disk, or add nodes. A node with a full disk rejects writes.");
         }
 
         if (view.IsDiskUnverified && view.Ring.Conflicts.HasStrong)
@@ -103,7 +103,7 @@ internal static class Findings
         if (view.LostRanges > 0)
         {
             yield return new Finding(
-                "lost-rows", view.Name, Text($"{view.Name} has lost rows in {view.LostRanges} ranges, and fetches them from the other owners."),
+                "lost-rows", view.Name, Text($"{view.Name} has lost rows in {view.LostRanges} ranges and is restoring them from other replicas."),
                 "Keep the other nodes running until that is done. A disk that loses rows again should be replaced.");
         }
     }
@@ -115,7 +115,7 @@ internal static class Findings
             : view.ClocksOff;
         return off.Select(clock => new Finding(
             "clock", clock.Name, Text($"The clock of {clock.Name} is {Math.Abs(clock.Lead) / 1000.0:0.0} s {(clock.Lead > 0 ? "ahead of" : "behind")} the others'."),
-            $"Set it, and let NTP keep it. Until then {clock.Name} may refuse requests."));
+            $"Synchronize it with NTP. Until then {clock.Name} may refuse requests."));
     }
 
     private static IEnumerable<Finding> Failures(ClusterView view)
@@ -125,9 +125,9 @@ internal static class Findings
         var most = RingCopies.Wanted(ring).Max(wished => wished.Replicas);
         var nextStep = !view.Absent.IsEmpty ? $"Start {string.Join(", ", view.Absent.Select(member => member.Name))} again."
             : !RingCopies.IsComplete(ring) || view.Ring.IsMoving ? "Wait until the partitions have moved."
-            : most < 3 ? "Three copies of each key survive a failure: let nodes join until there are three, then raise the number of copies (akkakv cluster replicas)."
-            : "Let nodes join.";
-        yield return new Finding("no-failure-survivable", "", "No further failure can be survived: some keys could not be written then.", nextStep);
+            : most < 3 ? "Tolerating a failure requires three replicas. Grow the cluster to three nodes, then raise the replica count (akkakv cluster replicas)."
+            : "Add nodes.";
+        yield return new Finding("no-failure-survivable", "", "Another node failure would make some keys unwritable.", nextStep);
     }
 
     private static IEnumerable<Finding> Moves(ClusterView view)
@@ -136,13 +136,13 @@ internal static class Findings
         if (pending + moved == 0) yield break;
         if (view.IsPaused)
         {
-            yield return new Finding("moves-paused", view.Name, $"{view.Name} has paused its moves of partitions.", "Let them go on.") { Command = "akkakv cluster resume" };
+            yield return new Finding("moves-paused", view.Name, $"{view.Name} has paused its partition moves.", "Resume them.") { Command = "akkakv cluster resume" };
             yield break;
         }
 
         yield return new Finding(
-            "moves-stand", "", Text($"{pending + moved} partitions are on their way to other owners, and {view.Name} sees no progress."),
-            "The nodes that give and take them must run; their logs say what they wait for. Moves that wait for data can be given up: akkakv cluster cancel.")
+            "moves-stand", "", Text($"{pending + moved} partitions are moving, but {view.Name} sees no progress."),
+            "Make sure the source and target nodes are running, and check their logs. To cancel unfinished moves: akkakv cluster cancel.")
         {
             Command = "akkakv cluster moves",
             Patience = MovePatience,
@@ -151,8 +151,8 @@ internal static class Findings
     }
 
     private static IEnumerable<Finding> Hints(ClusterView view) => view.Hints.Where(hint => view.Now - hint.Oldest >= HintPatience).Select(hint => new Finding(
-        "hints-wait", hint.Name, Text($"{view.Name} holds writes for {hint.Name} that it could not deliver yet: {hint.Held.Hints} keys."),
-        hint.Held.WithheldBecause.Length > 0 ? $"{hint.Name} refuses some: {hint.Held.WithheldBecause}." : $"The log of {view.Name} says why.")
+        "hints-wait", hint.Name, Text($"{view.Name} has undelivered hints for {hint.Name}: {hint.Held.Hints} keys."),
+        hint.Held.WithheldBecause.Length > 0 ? $"{hint.Name} refuses some: {hint.Held.WithheldBecause}." : $"Check the log of {view.Name}.")
     {
         Command = "akkakv hints",
         // A member that was away for long has old hints when it comes back, and gets them in seconds.
@@ -161,13 +161,13 @@ internal static class Findings
     });
 
     private static IEnumerable<Finding> Waiting(ClusterView view) => view.Waiting.Select(node => new Finding(
-        "node-waits", node.Name, $"{node.Name} waits outside of the ring.", "Let it in, then commit the change.")
+        "node-waits", node.Name, $"{node.Name} is waiting to join the ring.", "Stage the join, then commit it.")
     {
         Since = node.Since,
         Command = $"akkakv cluster join {Quoted(node.Name)}",
     });
 
-    private static string By(ImmutableArray<string> witnesses) => witnesses.IsEmpty ? "" : $", say {string.Join(" and ", witnesses)}";
+    private static string By(ImmutableArray<string> witnesses) => witnesses.IsEmpty ? "" : $" (reported by {string.Join(" and ", witnesses)})";
 
     private static string Because(AbsentMember member) => member.Reason.Length == 0 ? "" : $": {member.Reason}";
 

@@ -79,9 +79,9 @@ public sealed partial class ScreenTests
             """
             Cluster ID, ring epoch 1, 64 partitions
             3 replicas of each key; W=2, R=2 by default
-            n2 is down, say n0 and n1: WHY
-              Start it again; the others keep what is written for it. If it is gone for good, let another node take its place: akkakv cluster replace n2 NODE --lost.
-            No further failure can be survived: some keys could not be written then. Since TIME UTC.
+            n2 is down (reported by n0 and n1): WHY
+              Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace n2 NODE --lost.
+            Another node failure would make some keys unwritable. Since TIME UTC.
               Start n2 again.
             n0 has pending hints: n2 SOME
             No partitions are moving
@@ -144,7 +144,7 @@ public sealed partial class ScreenTests
         var run = await CliRun.Of([.. command, "--server", cluster.AddressOf(0).ToString()]);
         Assert.Equal("", run.Error);
         var text = Times().Replace(Versions().Replace(Ports().Replace(Ids().Replace(run.Text, "Cluster ID,"), "127.0.0.1:PORT"), "| VERSION"), "TIME");
-        text = Held().Replace(Reason().Replace(text, "say n0 and n1: WHY"), "n2 SOME");
+        text = Held().Replace(Reason().Replace(text, "n0 and n1): WHY"), "n2 SOME");
         // How it is doing at that moment.
         return string.Join('\n', Padded(text).Split('\n').Where(line => !Condition().IsMatch(line)));
     }
@@ -182,7 +182,7 @@ public sealed partial class ScreenTests
     [GeneratedRegex(@"\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ?")]
     private static partial Regex Times();
 
-    [GeneratedRegex("say n0 and n1: .*")]
+    [GeneratedRegex(@"n0 and n1\): .*")]
     private static partial Regex Reason();
 
     [GeneratedRegex(@"n2 \d+ keys \(.*\)")]

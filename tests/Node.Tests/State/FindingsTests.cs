@@ -31,10 +31,11 @@ public sealed class FindingsTests
 
         Assert.Equal(
             [
-                "n2 is down, say n1 and n3: it is silent.", "n1 does not reach n3, and no other node confirms that it is down.", "n1 takes no writes: the disk is full.",
-                "n1 has lost rows in 2 ranges, and fetches them from the other owners.", "The clock of n1 is 2.5 s behind the others'.",
-                "No further failure can be survived: some keys could not be written then.", "n1 holds writes for n3 that it could not deliver yet: 7 keys.",
-                "n4 waits outside of the ring.",
+                "n2 is down (reported by n1 and n3): it is silent.",
+                "n1 cannot reach n3, and no other node confirms that it is down.", "n1 is read-only: the disk is full.",
+                "n1 has lost rows in 2 ranges and is restoring them from other replicas.", "The clock of n1 is 2.5 s behind the others'.",
+                "Another node failure would make some keys unwritable.", "n1 has undelivered hints for n3: 7 keys.",
+                "n4 is waiting to join the ring.",
             ],
             findings.Select(finding => finding.What));
         Assert.All(findings, finding => Assert.NotEmpty(finding.NextStep));
@@ -49,7 +50,7 @@ public sealed class FindingsTests
 
         Assert.Equal(["no-write-quorum", "disk-space", "clock"], findings.Select(finding => finding.Kind));
         Assert.Contains(findings, finding => finding.What == "The clock of n2 is 61.0 s ahead of the others'.");
-        Assert.Contains(findings, finding => finding.What == "The disk of n1 is nearly full: 3.1 % are free.");
+        Assert.Contains(findings, finding => finding.What == "The disk of n1 is nearly full: 3.1 % free.");
     }
 
     /// <summary>A node names itself, and an operator pastes the command.</summary>
