@@ -127,7 +127,7 @@ export class ChangesPage {
   }
 
   #describe() {
-    const { bytes: size, edits, moves, seconds } = this.#plan;
+    const { bytes: size, edits, moves, seconds, warning } = this.#plan;
     const meanwhile = 'Reads and writes continue during the move.';
     const cost = `Moving ${count(moves, 'partition replica')} (${bytes(size)}) will take at least ${duration(seconds)}. ${meanwhile}`;
     const [title, text] = this.#isStaged ? [list(edits), moves === 0 ? 'No data needs to move.' : cost]

@@ -17,7 +17,7 @@ public sealed class StrongRecoveryTests
     [Fact]
     public async Task Ordinary_keys_should_stay_available_while_strong_keys_wait_for_a_recovery()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 5, Settings);
+        await using var cluster = await TestCluster.StartAsync(nodes: 5, Settings + "\nakkakv.cluster.expect = 5");
         await WriteAsync(cluster[0], "s.", "before");
         await Task.WhenAll(cluster[3].StopAsync(), cluster[4].StopAsync());
         await cluster.Http.PostAsync("/cluster/plan:remove?node=n4", "");
