@@ -5,53 +5,66 @@ namespace AkkaKv.Cli;
 internal static class ExportCommand
 {
     private const string Description =
-        "Write every key of the cluster in a form that import reads. A FILE appears only once it is complete. Its name says how it is written: .csv, "
-        + ".tsv, else JSON lines; compressed with .gz or .zst after that. JSON lines contain everything. A table cannot contain siblings and values "
-        + "that are not text; tsv lacks expiry and content type too. You are told before anything is written.";
+        "Export keys and values to a file. The extension selects the format: .csv, .tsv, or JSON Lines for any other name. Append .gz "
+        + "or .zst to compress. The file is replaced only when the export is complete. CSV does not support siblings or binary data. "
+        + "TSV does not support siblings, and omits expiration times and content types. Held locks are not exported.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("export", Description);
         var file = new Argument<string?>("FILE")
         {
-            Description = "The file to write; without it, or -, standard output",
+            Description = "Output file, or - for standard output [default: -]",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
-        var sort = new Option<bool>("--sort") { Description = "Sort by the bytes of the keys; holds everything in memory" };
+        var prefix = new Option<string>("--prefix") { Description = "Export only keys with this prefix", HelpName = "TEXT" };
+        var sort = new Option<bool>("--sort") { Description = "Sort by key in byte order (loads all records into memory)" };
         var siblings = new Option<string>("--siblings")
         {
-            Description = "Write all concurrent versions (json only) or the first",
+            Description = "Export all siblings (JSON only) or only the first",
             HelpName = "all|first",
             DefaultValueFactory = _ => "all",
         };
         siblings.AcceptOnlyFromAmong("all", "first");
-        var page = IntegerOption.Create("--page", "Rows to request at a time", 1, 1000, 1000);
+        var page = IntegerOption.Create("--page", "Number of keys per request", 1, 1000, 1000);
         command.Add(file);
         command.Add(format);
         command.Add(separator);
+        command.Add(prefix);
         command.Add(sort);
         command.Add(siblings);
         command.Add(page);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to keep trying for each page");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each page, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var path = parsed.GetValue(file);
             var recordFormat = RecordFormatOptions.Read(parsed, format, separator) ?? NamedFormat.Of(path);
             using var connection = client.Connect(parsed, terminal);
-            var exporter = new Exporter(connection, parsed.GetValue(page), client.TimeoutOf(parsed));
+            var exporter = new Exporter(connection, parsed.GetValue(page), client.TimeoutOf(parsed))
+            {
+                Prefix = parsed.GetValue(prefix) ?? "",
+                SkipsLeases = true,
+            };
             var rows = exporter.ReadAllAsync(cancellationToken);
             if (parsed.GetValue(sort))
                 rows = SortAsync(rows);
 
-            // Other formats than JSON cannot hold everything. Say so, or refuse, before the first line is written.
-            await using var target = ExportTarget.Open(path, terminal.Output, isHeldBack: recordFormat.Kind != FormatKind.Json);
+            // CSV and TSV can reject a row, so buffer them to avoid partial output.
+            await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);
             RowWriter written;
             await using (var compressed = NamedFormat.Compress(target.Stream, path))
-                written = await WriteAllAsync(rows, compressed ?? target.Stream, recordFormat, takeFirst: parsed.GetValue(siblings) == "first");
-            foreach (var warning in written.Warnings)
+            {
+                var output = compressed ?? target.Stream;
+                // Excel needs a byte order mark to detect UTF-8. Programs in a pipeline usually do not expect one.
+                if (recordFormat.Kind == FormatKind.Csv && target is AtomicFile)
+                    output.Write("\uFEFF"u8);
+                written = await WriteAllAsync(rows, output, recordFormat, takeFirst: parsed.GetValue(siblings) == "first");
+            }
+
+            foreach (var warning in Warnings(exporter, written))
                 await terminal.Error.WriteLineAsync(CliApplication.FaultPrefix + warning);
             await target.CompleteAsync();
             if (!ExportTarget.IsStandardOutput(path))
@@ -59,6 +72,16 @@ internal static class ExportCommand
             return (int)ExitCode.Success;
         });
         return command;
+    }
+
+    private static IEnumerable<string> Warnings(Exporter exporter, RowWriter writer)
+    {
+        if (exporter.SkippedLeases is > 0 and var leases)
+            yield return $"Skipped {leases:N0} held {(leases == 1 ? "lock" : "locks")}. Locks are not exported.";
+        else if (writer.Rows == 0 && exporter.Prefix.Length > 0)
+            yield return "No keys match the prefix. Prefixes are case-sensitive and do not support wildcards.";
+        foreach (var warning in writer.Warnings)
+            yield return warning;
     }
 
     private static async IAsyncEnumerable<KvRow> SortAsync(IAsyncEnumerable<KvRow> rows)
@@ -86,7 +109,7 @@ internal static class ExportCommand
     {
         if (!isJson)
         {
-            terminal.WriteLine($"{count:N0} records in {path}");
+            terminal.WriteLine($"Exported {count:N0} {(count == 1 ? "record" : "records")} to {path}");
             return;
         }
 

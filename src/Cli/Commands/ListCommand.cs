@@ -37,8 +37,6 @@ internal static class ListCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var (wanted, left) = (parsed.GetValue(prefix) ?? "", parsed.GetValue(limit) ?? long.MaxValue);
-            if (Encoding.UTF8.GetByteCount(wanted) > KeyArgument.LimitBytes)
-                throw CliException.Usage($"The prefix exceeds the maximum key length of {KeyArgument.LimitBytes:N0} bytes.");
             using var connection = client.Connect(parsed, terminal);
             var keys = new Exporter(connection, (int)Math.Min(left, PageRows), client.TimeoutOf(parsed)) { Prefix = wanted, OmitsValues = !parsed.GetValue(values) };
             var listed = 0L;

@@ -7,23 +7,23 @@ namespace AkkaKv.Cli;
 internal sealed class AtomicFile : ExportTarget
 {
     private readonly string _path;
-    private readonly string _fresh;
+    private readonly string _temporaryPath;
     private readonly FileStream _stream;
     private bool _isComplete;
 
     public AtomicFile(string path)
     {
         _path = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : Path.GetFullPath(path);
-        _fresh = $"{_path}.{Environment.ProcessId}.new";
+        _temporaryPath = $"{_path}.{Environment.ProcessId}.new";
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.Read, BufferSize = 64 * 1024 };
         if (OperatingSystem.IsWindows() || !File.Exists(_path))
         {
-            _stream = new FileStream(_fresh, options);
+            _stream = new FileStream(_temporaryPath, options);
             return;
         }
 
         options.UnixCreateMode = File.GetUnixFileMode(_path);
-        _stream = new FileStream(_fresh, options);
+        _stream = new FileStream(_temporaryPath, options);
         // The process's umask applies to new files, but not to this call.
         File.SetUnixFileMode(_stream.SafeFileHandle, options.UnixCreateMode.Value);
     }
@@ -34,7 +34,7 @@ internal sealed class AtomicFile : ExportTarget
     {
         _stream.Flush(flushToDisk: true);
         await _stream.DisposeAsync();
-        File.Move(_fresh, _path, overwrite: true);
+        File.Move(_temporaryPath, _path, overwrite: true);
         _isComplete = true;
     }
 
@@ -42,6 +42,6 @@ internal sealed class AtomicFile : ExportTarget
     {
         await _stream.DisposeAsync();
         if (!_isComplete)
-            File.Delete(_fresh);
+            File.Delete(_temporaryPath);
     }
 }

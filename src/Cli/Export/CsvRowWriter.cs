@@ -4,7 +4,7 @@ using CsvHelper;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Writes a table that spreadsheets open and import reads, with everything that a record has.</summary>
+/// <summary>Writes CSV with a header, including the content type and expiration time.</summary>
 internal sealed class CsvRowWriter : RowWriter
 {
     public static readonly string[] Columns = ["key", "value", "contentType", "expiresAt"];
@@ -14,7 +14,7 @@ internal sealed class CsvRowWriter : RowWriter
     public CsvRowWriter(Stream stream, RecordFormat format, bool takeFirst)
         : base(takeFirst)
     {
-        // Some programs cut spaces off at the ends of cells without quotes.
+        // Some programs trim unquoted cells.
         var options = new CsvWriterOptions { Separator = format.Separator?[0] ?? ',', NewLine = "\n", Quoting = CsvQuoting.WhenNeededOrWhitespace };
         _table = CsvWriter.Create(stream, options, leaveOpen: true);
         _table.WriteHeader(Columns);
@@ -26,7 +26,7 @@ internal sealed class CsvRowWriter : RowWriter
     {
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         if (!Utf8.IsValid(row.Key) || !Utf8.IsValid(value))
-            throw Refuse(row, "or its value is not text, which a table cannot contain", "Use --format json.");
+            throw Refuse(row, "or its value is binary, and CSV supports only text", "Use --format json.");
         _table.WriteField(FormulaGuard.Add(row.Key));
         _table.WriteField(FormulaGuard.Add(value!));
         _table.WriteField(FormulaGuard.Add(System.Text.Encoding.UTF8.GetBytes(contentType ?? "")));

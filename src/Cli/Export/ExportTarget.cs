@@ -10,13 +10,13 @@ internal abstract class ExportTarget : IAsyncDisposable
 
     /// <param name="path">A file, a link to one, a pipe or a device; null or - for standard output.</param>
     /// <param name="output">Standard output.</param>
-    /// <param name="isHeldBack">True to write nothing to the destination before the export is complete.</param>
-    public static ExportTarget Open(string? path, Stream output, bool isHeldBack)
+    /// <param name="isBuffered">True to write nothing to the destination before the export is complete.</param>
+    public static ExportTarget Open(string? path, Stream output, bool isBuffered)
     {
         if (IsStandardOutput(path))
-            return new StreamTarget(output, isHeldBack, isOwned: false);
+            return new StreamTarget(output, isBuffered, isOwned: false);
         return FileKind.IsSpecial(path!)
-            ? new StreamTarget(new FileStream(path!, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0), isHeldBack, isOwned: true)
+            ? new StreamTarget(new FileStream(path!, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0), isBuffered, isOwned: true)
             : new AtomicFile(path!);
     }
 
@@ -28,29 +28,29 @@ internal abstract class ExportTarget : IAsyncDisposable
     {
         private readonly Stream _target;
         private readonly bool _isOwned;
-        private readonly FileStream? _held;
+        private readonly FileStream? _buffer;
 
-        public StreamTarget(Stream target, bool isHeldBack, bool isOwned)
+        public StreamTarget(Stream target, bool isBuffered, bool isOwned)
         {
             (_target, _isOwned) = (target, isOwned);
-            if (isHeldBack)
-                _held = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
+            if (isBuffered)
+                _buffer = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
         }
 
-        public override Stream Stream => _held ?? _target;
+        public override Stream Stream => _buffer ?? _target;
 
         public override async Task CompleteAsync()
         {
-            if (_held is null)
+            if (_buffer is null)
                 return;
-            _held.Position = 0;
-            await _held.CopyToAsync(_target);
+            _buffer.Position = 0;
+            await _buffer.CopyToAsync(_target);
         }
 
         public override async ValueTask DisposeAsync()
         {
-            if (_held is not null)
-                await _held.DisposeAsync();
+            if (_buffer is not null)
+                await _buffer.DisposeAsync();
             if (_isOwned)
                 await _target.DisposeAsync();
         }

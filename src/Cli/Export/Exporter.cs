@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
@@ -26,9 +27,17 @@ internal sealed class Exporter
     /// <summary>True to read keys without their values.</summary>
     public bool OmitsValues { get; init; }
 
-    /// <exception cref="CliException">A page could not be read.</exception>
+    /// <summary>True to skip held leases. An imported lease would become a permanent value that blocks its lock.</summary>
+    public bool SkipsLeases { get; init; }
+
+    public long SkippedLeases { get; private set; }
+
+    /// <exception cref="CliException">The prefix is too long, or a page could not be read.</exception>
     public async IAsyncEnumerable<KvRow> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var prefix = Encoding.UTF8.GetBytes(Prefix);
+        if (prefix.Length > KeyArgument.LimitBytes)
+            throw CliException.Usage($"The prefix exceeds the maximum key length of {KeyArgument.LimitBytes:N0} bytes.");
         string? cursor = null;
         do
         {
@@ -37,8 +46,12 @@ internal sealed class Exporter
                 throw answer.ToException();
             foreach (var row in SplitLines(answer.Body).Select(line => Parse(line, answer, OmitsValues)))
             {
-                // Nodes of earlier releases include reserved keys.
-                if (!ReservedKeys.Contains(row.Key))
+                // Nodes of earlier releases include reserved keys and may ignore the prefix.
+                if (ReservedKeys.Contains(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
+                    continue;
+                if (SkipsLeases && row.Versions is [{ ContentType: Acquire.ListedContentType }])
+                    SkippedLeases++;
+                else
                     yield return row;
             }
 

@@ -3,10 +3,10 @@ using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The format and compression that the name of a file asks for.</summary>
+/// <summary>Selects the format and compression by file extension.</summary>
 internal static class NamedFormat
 {
-    /// <exception cref="CliException">The name is that of a format which export does not write.</exception>
+    /// <exception cref="CliException">The extension names an unsupported format.</exception>
     public static RecordFormat Of(string? path)
     {
         var name = Path.GetExtension(path) is ".gz" or ".zst" ? Path.GetFileNameWithoutExtension(path) : path;
@@ -14,12 +14,12 @@ internal static class NamedFormat
         {
             ".csv" => new RecordFormat(FormatKind.Csv),
             ".tsv" => new RecordFormat(FormatKind.Tsv),
-            ".xlsx" or ".xls" or ".ods" => throw CliException.Usage("Export writes no workbooks.", "Name the file .csv, which spreadsheets open."),
+            ".xlsx" or ".xls" or ".ods" => throw CliException.Usage("Workbook formats are not supported.", "Export to a .csv file instead."),
             _ => RecordFormat.Json,
         };
     }
 
-    /// <summary>A stream that compresses as the name says, and is complete when it is disposed; null if the name asks for none.</summary>
+    /// <summary>Returns a compressing stream, which must be disposed to complete the output, or null for no compression.</summary>
     public static Stream? Compress(Stream target, string? path) => Path.GetExtension(path) switch
     {
         ".gz" => new GZipStream(target, CompressionLevel.Optimal, leaveOpen: true),

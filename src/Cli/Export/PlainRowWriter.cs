@@ -9,7 +9,7 @@ internal sealed class PlainRowWriter : RowWriter
     private readonly RecordFormat _format;
     private readonly byte[] _separator;
 
-    /// <summary>The first lines, as much of them as import looks at.</summary>
+    /// <summary>The start of the output, which import uses to detect the format.</summary>
     private readonly ArrayBufferWriter<byte> _head = new();
 
     private bool _hasMark;
@@ -30,16 +30,16 @@ internal sealed class PlainRowWriter : RowWriter
         {
             if (_expiries > 0)
             {
-                yield return $"Plain lines hold no expiry. It is left out for {_expiries:N0} of {Rows:N0} values, which will never expire after an "
-                    + "import; --format json keeps it.";
+                yield return $"TSV omits the expiration time of {_expiries:N0} of {Rows:N0} values, so they will not expire after an "
+                    + "import. Use --format json to keep it.";
             }
 
             if (_contentTypes > 0)
-                yield return $"Plain lines hold no content type. It is left out for {_contentTypes:N0} of {Rows:N0} values; --format json keeps it.";
+                yield return $"TSV omits the content type of {_contentTypes:N0} of {Rows:N0} values. Use --format json to keep it.";
             if (_format.Separator is null or "\t" && !IsPlain(null))
-                yield return "The lines look like another format: import them with --format tsv.";
+                yield return "The lines could be mistaken for another format; import them with --format tsv.";
             if (!IsPlain(_format))
-                yield return "All values end in a carriage return, which import takes for a part of the line end; --format json keeps it.";
+                yield return "All values end in a carriage return, which import treats as a line ending. Use --format json to keep it.";
         }
     }
 
@@ -48,13 +48,13 @@ internal sealed class PlainRowWriter : RowWriter
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         byte[] line = [.. row.Key, .. _separator, .. value!, (byte)'\n'];
         if (line.AsSpan().IndexOf(_separator) < row.Key.Length || row.Key.Contains((byte)'\n'))
-            throw Refuse(row, "contains the separator or a line feed", "Choose another --separator, or --format json.");
+            throw Refuse(row, "contains the separator or a line feed", "Use a different --separator, or --format json.");
         if (value.Contains((byte)'\n'))
-            throw Refuse(row, "has a value with a line feed, which a plain line cannot contain", "Use --format json or csv.");
+            throw Refuse(row, "has a value with a line feed, which TSV does not support", "Use --format json or csv.");
         _expiries += expiresAt is null ? 0 : 1;
         _contentTypes += contentType is null ? 0 : 1;
 
-        // A byte order mark says that the bytes after it are not another one, or those of a compressed file.
+        // Prevent import from mistaking the first key for a byte order mark or a compression header.
         if (Rows == 0 && InputText.IsEncoded(line))
         {
             _stream.Write("\uFEFF"u8);
@@ -66,7 +66,7 @@ internal sealed class PlainRowWriter : RowWriter
             _head.Write(line);
     }
 
-    /// <summary>True if import reads the lines as they are meant, and every byte of the values.</summary>
+    /// <summary>True if import would read the output back unchanged.</summary>
     private bool IsPlain(RecordFormat? format)
     {
         try

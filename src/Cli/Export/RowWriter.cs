@@ -10,7 +10,7 @@ internal abstract class RowWriter
 
     public long Rows { get; private set; }
 
-    /// <summary>What the user should know about the file before it is there.</summary>
+    /// <summary>Warnings about data that the format omits.</summary>
     public virtual IEnumerable<string> Warnings => [];
 
     public static RowWriter Create(Stream stream, RecordFormat format, bool takeFirst) => format.Kind switch
@@ -27,7 +27,7 @@ internal abstract class RowWriter
         Rows++;
     }
 
-    /// <summary>Writes what is still held back.</summary>
+    /// <summary>Flushes buffered rows.</summary>
     public virtual void Complete()
     {
     }
@@ -38,9 +38,9 @@ internal abstract class RowWriter
     /// <exception cref="CliException">There are several.</exception>
     protected static KvVersion OnlyVersion(KvRow row)
     {
-        const string NextStep = "`--siblings first` writes the first, `--format json` all of them.";
+        const string NextStep = "Use --format json to export all siblings, or --siblings first to export one.";
         return row.HasSiblings
-            ? throw Refuse(row, "has siblings, but a line can contain only one value", NextStep, ExitCode.Siblings)
+            ? throw Refuse(row, "has siblings, but this format supports only one value per key", NextStep, ExitCode.Siblings)
             : row.Versions[0];
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -33,7 +34,7 @@ public sealed class ExportCommandTests : IDisposable
         await CliRun.Of("import", file, "--separator", ";", "--server", door.Address.ToString());
         var run = await RunAsync([door], _folder["out.txt"], "--separator", ";", "--sort");
 
-        Assert.Equal((ExitCode.Success, $"3 records in {_folder["out.txt"]}\n"), (run.ExitCode, run.Text));
+        Assert.Equal((ExitCode.Success, $"Exported 3 records to {_folder["out.txt"]}\n"), (run.ExitCode, run.Text));
         byte[] sorted = [.. bytes[^6..], .. bytes[..^6]];
         Assert.Equal(sorted, await File.ReadAllBytesAsync(_folder["out.txt"]));
     }
@@ -143,8 +144,8 @@ public sealed class ExportCommandTests : IDisposable
         var run = await RunAsync([door], "--format", "tsv");
 
         Assert.Equal((ExitCode.Success, "{\"a\tv\ncode\t1234\n"), (run.ExitCode, run.Text));
-        Assert.Contains("no expiry. It is left out for 1 of 2 values", run.Error, StringComparison.Ordinal);
-        Assert.Contains("no content type. It is left out for 1 of 2 values", run.Error, StringComparison.Ordinal);
+        Assert.Contains("omits the expiration time of 1 of 2 values", run.Error, StringComparison.Ordinal);
+        Assert.Contains("omits the content type of 1 of 2 values", run.Error, StringComparison.Ordinal);
         Assert.Contains("import them with --format tsv", run.Error, StringComparison.Ordinal);
         Assert.Equal("", (await RunAsync([door])).Error);
     }
@@ -194,7 +195,7 @@ public sealed class ExportCommandTests : IDisposable
 
     [Theory]
     [InlineData(Cart, "'cart' has siblings", 6)]
-    [InlineData("""{"key":"a","value64":"/w==","version":"v"}""", "'a' or its value is not text", 1)]
+    [InlineData("""{"key":"a","value64":"/w==","version":"v"}""", "'a' or its value is binary", 1)]
     public async Task Export_should_name_a_key_that_no_table_can_hold(string row, string reason, int exitCode)
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -218,7 +219,7 @@ public sealed class ExportCommandTests : IDisposable
         Assert.Equal((ExitCode.Siblings, ""), (run.ExitCode, run.Text));
     }
 
-    [Fact]
+    [ProgramFact("mkfifo")]
     public async Task Export_should_leave_links_pipes_and_modes_as_they_are()
     {
         if (!OperatingSystem.IsLinux()) return;
@@ -241,6 +242,48 @@ public sealed class ExportCommandTests : IDisposable
 
         Assert.Equal(ExitCode.Success, (await RunAsync([door], "/dev/null")).ExitCode);
         Assert.Equal(["link", "pipe", "real"], Directory.GetFiles(_folder.Path).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Export_should_write_a_byte_order_mark_to_csv_files_but_not_to_standard_output()
+    {
+        await using var door = await FakeDoor.OpenAsync();
+        door.Store.Put("a"u8.ToArray(), "é"u8.ToArray());
+        const string Table = "key,value,contentType,expiresAt\na,é,,\n";
+
+        await RunAsync([door], _folder["out.csv"]);
+
+        Assert.Equal(Encoding.UTF8.GetBytes("\uFEFF" + Table), await File.ReadAllBytesAsync(_folder["out.csv"]));
+        Assert.Equal(Table, (await RunAsync([door], "--format", "csv")).Text);
+    }
+
+    [Fact]
+    public async Task Export_should_filter_by_prefix()
+    {
+        await using var door = await FakeDoor.OpenAsync();
+        foreach (var key in new[] { "ü/1", "ü/2", "x" })
+            door.Store.Put(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
+
+        Assert.Equal("ü/1\tv\nü/2\tv\n", (await RunAsync([door], "--prefix", "ü/", "--page", "1", "--format", "tsv", "--sort")).Text);
+        Assert.Contains("No keys match", (await RunAsync([door], "--prefix", "ü/*")).Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Usage, (await RunAsync([door], "--prefix", new string('x', KeyArgument.LimitBytes + 1))).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("json")]
+    [InlineData("csv")]
+    [InlineData("tsv")]
+    public async Task Export_should_skip_held_locks(string format)
+    {
+        await using var door = await FakeDoor.OpenAsync();
+        door.Store.Put("lock/job"u8.ToArray(), "owner"u8.ToArray(), "text/vnd.akkakv.lease");
+        door.Store.Put("cart"u8.ToArray(), "v"u8.ToArray());
+
+        var run = await RunAsync([door], "--format", format);
+
+        Assert.Contains("cart", run.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("owner", run.Text, StringComparison.Ordinal);
+        Assert.Contains("Skipped 1 held lock.", run.Error, StringComparison.Ordinal);
     }
 
     private static Task<CliRun> RunAsync(FakeDoor[] doors, params string[] args) =>
