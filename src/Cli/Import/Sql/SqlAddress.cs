@@ -1,5 +1,3 @@
-using System.Data.Common;
-
 namespace AkkaKv.Cli;
 
 internal enum SqlKind
@@ -10,47 +8,47 @@ internal enum SqlKind
 }
 
 /// <summary>
-/// A connection string as the user gives it, and the database that it means. No message shows any part of it, because it may hold a password.
+/// A connection string and its database type. Messages never quote the string, because it may contain a password.
 /// </summary>
 /// <param name="Kind">The database.</param>
 /// <param name="Text">The connection string without a prefix.</param>
 internal sealed record SqlAddress(SqlKind Kind, string Text)
 {
-    /// <summary>The environment variable with a connection string, so that a password does not stand on the command line.</summary>
+    /// <summary>The environment variable for the connection string, which keeps the password off the command line.</summary>
     public const string EnvironmentVariable = "AKKAKV_SQL";
 
     public const string Option = "--sql";
 
     private const string Forms =
-        "Give a URL such as postgres://USER:PASSWORD@HOST/DATABASE, the path of an SQLite file, or an ADO.NET connection string after postgres:, "
-        + "sqlserver: or sqlite:.";
+        "For PostgreSQL, use postgres://USER:PASSWORD@HOST/DATABASE. For SQL Server, use "
+        + "'Server=HOST,PORT;Database=DATABASE;User Id=USER;Password=PASSWORD'. For SQLite, use the path of the file. "
+        + "For other databases, export the rows as CSV and import that file.";
 
-    private static readonly (string Prefix, SqlKind Kind)[] Prefixes =
-    [
-        ("postgres:", SqlKind.PostgreSql), ("postgresql:", SqlKind.PostgreSql), ("sqlserver:", SqlKind.SqlServer), ("sqlite:", SqlKind.Sqlite),
-    ];
-
-    /// <summary>Keywords that only one of the databases knows.</summary>
+    /// <summary>Keywords that identify a database, in order of precedence.</summary>
     private static readonly (string Keyword, SqlKind Kind)[] Keywords =
     [
         ("Host", SqlKind.PostgreSql), ("Port", SqlKind.PostgreSql), ("Username", SqlKind.PostgreSql), ("SSL Mode", SqlKind.PostgreSql),
         ("Server", SqlKind.SqlServer), ("Initial Catalog", SqlKind.SqlServer), ("Integrated Security", SqlKind.SqlServer),
-        ("User ID", SqlKind.SqlServer),
+        ("User ID", SqlKind.SqlServer), ("UID", SqlKind.SqlServer), ("Database", SqlKind.SqlServer),
+        ("Trusted_Connection", SqlKind.SqlServer), ("Authentication", SqlKind.SqlServer),
+        ("dbname", SqlKind.PostgreSql), ("user", SqlKind.PostgreSql),
         ("Data Source", SqlKind.Sqlite), ("DataSource", SqlKind.Sqlite), ("Filename", SqlKind.Sqlite),
     ];
 
-    /// <exception cref="CliException">The text is no connection string of a known database.</exception>
-    public static SqlAddress Parse(string text)
+    /// <exception cref="CliException">The text is not a connection string for a supported database.</exception>
+    public static SqlAddress Parse(string text) => Find(text) switch
     {
-        if (Find(text) is not { } address)
-            throw CliException.Usage("The connection string is not that of a known database.", Forms);
-        return address.Text.StartsWith("//", StringComparison.Ordinal) ? address with { Text = FromUrl(address) } : address;
-    }
+        null => throw CliException.Usage("The database address is neither a supported connection string nor an existing file.", Forms),
+        { Kind: SqlKind.PostgreSql, Text: ['/', '/', ..] } url => url with { Text = LibpqAddress.FromUrl(url.Text) },
+        { Kind: SqlKind.PostgreSql } address => address with { Text = LibpqAddress.FromSettings(address.Text) ?? address.Text },
+        // Tools disagree about what these mean, for example whether sqlite:///shop.db is an absolute path.
+        { Text: ['/', '/', ..] } => throw CliException.Usage("Connection URLs are supported only for PostgreSQL.", Forms),
+        var address => address,
+    };
 
     /// <summary>
-    /// Switches cultures on if the command line names an SQL Server, whose client refuses to run without them. Nothing else here needs them, and they
-    /// cost memory and time at each start. They can only be switched on before their first use, so this must come before everything else, and must
-    /// not compare text in ways that use them.
+    /// Enables cultures for SQL Server imports, because that driver requires them. They are otherwise disabled to save memory and
+    /// startup time. This must run before the first use of a culture, and must not use one itself.
     /// </summary>
     public static void EnableCultures(string[] args)
     {
@@ -66,10 +64,14 @@ internal sealed record SqlAddress(SqlKind Kind, string Text)
 
     private static SqlAddress? Find(string text)
     {
-        foreach (var (prefix, kind) in Prefixes)
+        if (text.StartsWith("jdbc:", StringComparison.Ordinal))
+            text = text["jdbc:".Length..];
+        if (text.Split(':', 2) is [var scheme, var rest])
         {
-            if (text.StartsWith(prefix, StringComparison.Ordinal))
-                return new SqlAddress(kind, text[prefix.Length..]);
+            if (KindOfScheme(scheme) is { } named)
+                return new SqlAddress(named, rest);
+            if (rest is ['/', '/', ..] && !scheme.Contains('=', StringComparison.Ordinal))
+                return null;
         }
 
         var given = text.Split(';').Select(part => part.Split('=')[0].Trim()).ToList();
@@ -82,27 +84,12 @@ internal sealed record SqlAddress(SqlKind Kind, string Text)
         return File.Exists(text) ? new SqlAddress(SqlKind.Sqlite, text) : null;
     }
 
-    /// <summary>Turns a URL, as PostgreSQL's own programs take it, into a connection string.</summary>
-    private static string FromUrl(SqlAddress address)
+    /// <summary>Ignores a driver suffix, as in SQLAlchemy's <c>postgresql+psycopg</c>.</summary>
+    private static SqlKind? KindOfScheme(string scheme) => scheme.Split('+')[0] switch
     {
-        if (address.Kind != SqlKind.PostgreSql || !Uri.TryCreate("postgres:" + address.Text, UriKind.Absolute, out var url))
-            throw CliException.Usage("The URL of the database cannot be read.", Forms + " In a URL, write @ in a password as %40, and / as %2F.");
-        var parts = new DbConnectionStringBuilder { ["Host"] = url.Host };
-        if (url.Port > 0)
-            parts["Port"] = url.Port;
-        if (url.AbsolutePath.Trim('/') is { Length: > 0 } database)
-            parts["Database"] = Uri.UnescapeDataString(database);
-        var user = url.UserInfo.Split(':', 2);
-        if (user[0].Length > 0)
-            parts["Username"] = Uri.UnescapeDataString(user[0]);
-        if (user.Length > 1)
-            parts["Password"] = Uri.UnescapeDataString(user[1]);
-        foreach (var option in url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
-        {
-            var (name, value) = option.Split('=', 2) is [var left, var right] ? (left, Uri.UnescapeDataString(right)) : (option, "");
-            parts[name == "sslmode" ? "SSL Mode" : name] = value;
-        }
-
-        return parts.ConnectionString;
-    }
+        "postgres" or "postgresql" => SqlKind.PostgreSql,
+        "sqlserver" or "mssql" => SqlKind.SqlServer,
+        "sqlite" => SqlKind.Sqlite,
+        _ => null,
+    };
 }

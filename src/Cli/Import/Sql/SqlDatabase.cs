@@ -1,119 +1,157 @@
 using System.Data.Common;
 using System.Net.Sockets;
-using Microsoft.Data.Sqlite;
-using Npgsql;
-using SqlServer = Microsoft.Data.SqlClient;
+using System.Security.Authentication;
+using System.Security.Cryptography;
 
 namespace AkkaKv.Cli;
 
-/// <summary>
-/// Opens databases by their usual libraries. Only this file names these, one in each method, so that no other command, and no import from a file,
-/// loads them.
-/// </summary>
-internal sealed class SqlDatabase
+/// <summary>An open connection that runs one query at a time and reports driver errors with passwords removed.</summary>
+internal sealed class SqlDatabase : IAsyncDisposable
 {
-    private readonly string _name;
-    private readonly string _password;
+    private const string QueryFailed = "rejected the query";
 
-    private SqlDatabase(SqlAddress address, DbConnection connection)
+    private readonly DbConnection _connection;
+    private readonly List<string> _passwords = [];
+    private DbCommand? _command;
+
+    private SqlDatabase(SqlProvider provider, string connectionString)
     {
-        Connection = connection;
-        _name = address.Kind switch
+        Provider = provider;
+        _connection = provider.CreateConnection(connectionString);
+        var settings = new DbConnectionStringBuilder { ConnectionString = _connection.ConnectionString };
+        foreach (string keyword in settings.Keys)
         {
-            SqlKind.PostgreSql => "PostgreSQL",
-            SqlKind.SqlServer => "SQL Server",
-            _ => "SQLite",
-        };
-        var parts = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        _password = parts.TryGetValue("Password", out var password) ? (string)password : "";
+            var value = (string)settings[keyword];
+            if (keyword.EndsWith("password", StringComparison.OrdinalIgnoreCase))
+                _passwords.Add(value);
+            else if (HasPasswordSetting(value))
+                throw new FormatException("A separator is missing before the password.");
+        }
     }
 
-    public DbConnection Connection { get; }
+    public SqlProvider Provider { get; }
 
-    /// <exception cref="CliException">The connection string is not valid, or the database does not let us in.</exception>
+    /// <exception cref="CliException">The connection string is invalid, or the connection failed.</exception>
     public static async Task<SqlDatabase> OpenAsync(SqlAddress address, CancellationToken cancellationToken)
     {
-        SqlDatabase database;
+        var database = Create(SqlProvider.For(address.Kind), address.Text);
         try
         {
-            database = new SqlDatabase(address, address.Kind switch
-            {
-                SqlKind.PostgreSql => PostgreSql(address.Text),
-                SqlKind.SqlServer => SqlServerOf(address.Text),
-                _ => Sqlite(address.Text),
-            });
-        }
-        catch (Exception fault) when (fault is ArgumentException or FormatException or KeyNotFoundException)
-        {
-            // The message of the library names the keyword that it does not know, which may be the rest of a password with a semicolon.
-            throw CliException.Usage(
-                $"A keyword or value of the connection string is not known to {address.Kind}.",
-                "Put a password that contains a semicolon in quotes: Password=\"...\"");
-        }
-
-        try
-        {
-            await database.RunAsync(() => OpenAsync(database.Connection, cancellationToken), "cannot be opened", cancellationToken);
+            await database.Provider.OpenAsync(database._connection, cancellationToken);
             return database;
         }
-        catch
+        catch (Exception fault)
         {
-            await database.Connection.DisposeAsync();
+            await database.DisposeAsync();
+            if (IsDatabaseError(fault) || IsConfigurationError(fault))
+                throw database.Failure("connection failed", fault, cancellationToken);
             throw;
         }
     }
 
-    /// <summary>Runs a step with the database. What the database says about a failure is passed on, but never the password.</summary>
-    /// <param name="step">The step.</param>
-    /// <param name="failure">What a failure means, to be put after the name of the database.</param>
-    /// <param name="cancellationToken">Tells a step that was stopped from one that failed. Some libraries report both alike.</param>
-    /// <exception cref="CliException">The step has failed.</exception>
-    public async Task<T> RunAsync<T>(Func<Task<T>> step, string failure, CancellationToken cancellationToken)
+    public static string Quote(string identifier) => $"\"{identifier.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>Returns the SQL for a table name, which may be a keyword, contain spaces, or include a schema.</summary>
+    public async Task<string> ResolveTableAsync(string name, CancellationToken cancellationToken)
+    {
+        if (name.AsSpan().ContainsAny("\"[`("))
+            return name;
+        string[] candidates = [QuoteParts(Provider.FoldCase(name)), QuoteParts(name), Quote(name)];
+        foreach (var candidate in candidates.Distinct())
+        {
+            try
+            {
+                await using var empty = await ExecuteAsync($"select * from {candidate} where 1 = 0", cancellationToken);
+                return candidate;
+            }
+            catch (Exception fault) when (IsDatabaseError(fault))
+            {
+                if (fault is not DbException error || !Provider.IsMissingTable(error))
+                    throw Failure(QueryFailed, fault, cancellationToken);
+            }
+        }
+
+        // The caller's query reports the missing table in the database's own words.
+        return QuoteParts(name);
+
+        static string QuoteParts(string qualified) => string.Join('.', qualified.Split('.').Select(part => part == "" ? "" : Quote(part)));
+    }
+
+    public Task<DbDataReader> QueryAsync(string query, CancellationToken cancellationToken) =>
+        RunAsync(() => ExecuteAsync(query, cancellationToken), QueryFailed, cancellationToken);
+
+    public Task<bool> NextRowAsync(DbDataReader rows, CancellationToken cancellationToken) =>
+        RunAsync(() => rows.ReadAsync(cancellationToken), "failed while returning rows", cancellationToken);
+
+    public void CancelQuery() => _command?.Cancel();
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_command is not null)
+            await _command.DisposeAsync();
+        await _connection.DisposeAsync();
+    }
+
+    private static SqlDatabase Create(SqlProvider provider, string connectionString)
+    {
+        try
+        {
+            return new SqlDatabase(provider, connectionString);
+        }
+        catch (Exception fault) when (IsConfigurationError(fault))
+        {
+            // The driver's message quotes the unknown keyword, which may be the rest of a password that contains a semicolon.
+            throw CliException.Usage(
+                $"The {provider.Name} connection string has an unknown keyword or an invalid value.",
+                "Check each setting. In an ADO.NET connection string, separate settings with semicolons and quote the password: "
+                + "Password=\"...\". To select another database, start with postgres:, sqlserver: or sqlite:.");
+        }
+    }
+
+    /// <summary>Detects a password inside another setting, such as the user name, which an error message could quote.</summary>
+    private static bool HasPasswordSetting(string value) =>
+        value.Split('=').SkipLast(1).Select(part => part.TrimEnd()).Any(part =>
+            part.EndsWith("password", StringComparison.OrdinalIgnoreCase) || part.EndsWith("pwd", StringComparison.OrdinalIgnoreCase));
+
+    private static bool IsDatabaseError(Exception fault) =>
+        fault is DbException or IOException or TimeoutException or SocketException or InvalidOperationException;
+
+    private static bool IsConfigurationError(Exception fault) =>
+        fault is ArgumentException or FormatException or OverflowException or KeyNotFoundException or NotSupportedException
+            or CryptographicException or AuthenticationException or UnauthorizedAccessException;
+
+    private async Task<DbDataReader> ExecuteAsync(string query, CancellationToken cancellationToken)
+    {
+        if (_command is not null)
+            await _command.DisposeAsync();
+        _command = Provider.CreateCommand(_connection);
+        _command.CommandText = query;
+        return await _command.ExecuteReaderAsync(cancellationToken);
+    }
+
+    private async Task<T> RunAsync<T>(Func<Task<T>> step, string summary, CancellationToken cancellationToken)
     {
         try
         {
             return await step();
         }
-        catch (Exception fault) when (fault is DbException or IOException or TimeoutException or SocketException)
+        catch (Exception fault) when (IsDatabaseError(fault))
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new CliException(ExitCode.Failed, $"{_name} {failure}: {ReasonOf(fault)}", error: "Database");
+            throw Failure(summary, fault, cancellationToken);
         }
     }
 
-    private string ReasonOf(Exception fault)
+    private CliException Failure(string summary, Exception fault, CancellationToken cancellationToken)
     {
-        // Npgsql says only in an inner exception why it cannot reach the server.
-        var reason = fault.GetBaseException() is SocketException { SocketErrorCode: not SocketError.Success } socket && socket != fault
-            ? $"{fault.Message} ({socket.Message})"
-            : fault.Message;
-        return _password.Length > 0 ? reason.Replace(_password, "***", StringComparison.Ordinal) : reason;
-    }
-
-    private static async Task<bool> OpenAsync(DbConnection connection, CancellationToken cancellationToken)
-    {
-        await connection.OpenAsync(cancellationToken);
-        return true;
-    }
-
-    private static NpgsqlConnection PostgreSql(string text)
-    {
-        // Without a limit a command may take as long as the nodes need to take the rows.
-        var parts = new NpgsqlConnectionStringBuilder(text) { CommandTimeout = 0, ApplicationName = "akkakv", IncludeErrorDetail = false };
-        return new NpgsqlConnection(parts.ConnectionString);
-    }
-
-    private static SqlServer.SqlConnection SqlServerOf(string text) =>
-        new(new SqlServer.SqlConnectionStringBuilder(text) { CommandTimeout = 0, ApplicationName = "akkakv" }.ConnectionString);
-
-    private static SqliteConnection Sqlite(string text)
-    {
-        var parts = new SqliteConnectionStringBuilder(text.Contains('=', StringComparison.Ordinal) ? text : "");
-        if (parts.DataSource.Length == 0)
-            parts.DataSource = text;
-        // The default would create a database where the path is misspelt.
-        if (parts.Mode == SqliteOpenMode.ReadWriteCreate)
-            parts.Mode = SqliteOpenMode.ReadOnly;
-        return new SqliteConnection(parts.ConnectionString);
+        // Some drivers report cancellation as a database error.
+        cancellationToken.ThrowIfCancellationRequested();
+        // The cause of a network or TLS failure is only in the inner exception.
+        var cause = fault.GetBaseException();
+        var reason = cause == fault || cause is SocketException { SocketErrorCode: SocketError.Success }
+            ? fault.Message
+            : $"{fault.Message} ({cause.Message})";
+        foreach (var password in _passwords.Where(password => password.Length > 0))
+            reason = reason.Replace(password, "***", StringComparison.Ordinal);
+        return new CliException(ExitCode.Failed, $"{Provider.Name} {summary}: {reason}", error: "Database");
     }
 }

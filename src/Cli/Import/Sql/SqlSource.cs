@@ -4,19 +4,18 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The rows of a query, one at a time, as the database sends them.</summary>
+/// <summary>Streams the rows of a query or table.</summary>
 internal sealed class SqlSource : IRecordSource
 {
     private readonly SqlAddress _address;
     private readonly SqlQuery _query;
     private readonly RecordFields _rules;
     private SqlDatabase? _database;
-    private DbCommand? _command;
 
     /// <param name="address">The database.</param>
     /// <param name="query">The query, or the name of a table.</param>
     /// <param name="keyName">The name of the column that is the key; null for <c>key</c>.</param>
-    /// <param name="time">Tells when a time to live ends.</param>
+    /// <param name="time">The clock for TTLs.</param>
     public SqlSource(SqlAddress address, SqlQuery query, string? keyName, TimeProvider time)
     {
         _address = address;
@@ -24,7 +23,7 @@ internal sealed class SqlSource : IRecordSource
         _rules = new RecordFields(time) { KeyName = keyName, TakesObjects = true, IsSpellingFree = true };
     }
 
-    /// <summary>No database tells how many rows come before it has sent them.</summary>
+    /// <summary>The row count is unknown until the query ends.</summary>
     public double? Progress => null;
 
     public string PlaceOf(long line) => $"row {line}";
@@ -32,14 +31,14 @@ internal sealed class SqlSource : IRecordSource
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         _database = await SqlDatabase.OpenAsync(_address, cancellationToken);
-        await using var rows = await AskAsync(await OrderedAsync(cancellationToken), cancellationToken);
+        await using var rows = await _database.QueryAsync(await BuildQueryAsync(_database, cancellationToken), cancellationToken);
         var isAtEnd = false;
         try
         {
             var columns = ColumnsOf(rows);
             var key = columns.FindIndex(column => _rules.HasKey([column]));
             var keys = 0UL;
-            for (var number = 1L; await MoveAsync(rows, cancellationToken); number++)
+            for (var number = 1L; await _database.NextRowAsync(rows, cancellationToken); number++)
             {
                 keys = XxHash3.HashToUInt64(KeyOf(rows, columns, key), (long)keys);
                 yield return new SourceItem(number, new ImportPosition(number, 0, keys), () => Parse(rows, columns));
@@ -49,41 +48,26 @@ internal sealed class SqlSource : IRecordSource
         }
         finally
         {
-            // To close a result before its end, the libraries read all the rest, unless the command is cancelled.
+            // Closing a reader drains the remaining rows unless the query is canceled.
             if (!isAtEnd)
-                _command!.Cancel();
+                _database.CancelQuery();
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_command is not null)
-            await _command.DisposeAsync();
-        if (_database is not null)
-            await _database.Connection.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _database?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>The query; a table in the order of its keys if the import may be resumed, so that the rows come in the same order again.</summary>
-    private async Task<string> OrderedAsync(CancellationToken cancellationToken)
+    /// <summary>A resumable table import is sorted by key, so that each run sees the rows in the same order.</summary>
+    private async Task<string> BuildQueryAsync(SqlDatabase database, CancellationToken cancellationToken)
     {
-        if (_query is not { Table: { } table, IsResumable: true })
+        if (_query.Table is not { } table)
             return _query.Text;
-        await using var none = await AskAsync($"select * from {table} where 1 = 0", cancellationToken);
-        var key = ColumnsOf(none).Find(column => _rules.HasKey([column]))!;
-        return $"{_query.Text} order by \"{key.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        var query = "select * from " + await database.ResolveTableAsync(table, cancellationToken);
+        if (!_query.IsResumable)
+            return query;
+        await using var empty = await database.QueryAsync(query + " where 1 = 0", cancellationToken);
+        var key = ColumnsOf(empty).Find(column => _rules.HasKey([column]))!;
+        return $"{query} order by {SqlDatabase.Quote(key)}";
     }
-
-    private async Task<DbDataReader> AskAsync(string query, CancellationToken cancellationToken)
-    {
-        if (_command is not null)
-            await _command.DisposeAsync();
-        _command = _database!.Connection.CreateCommand();
-        _command.CommandText = query;
-        return await _database.RunAsync(() => _command.ExecuteReaderAsync(cancellationToken), "refuses the query", cancellationToken);
-    }
-
-    private Task<bool> MoveAsync(DbDataReader rows, CancellationToken cancellationToken) =>
-        _database!.RunAsync(() => rows.ReadAsync(cancellationToken), "sends no more rows", cancellationToken);
 
     private List<string> ColumnsOf(DbDataReader rows)
     {
@@ -97,8 +81,8 @@ internal sealed class SqlSource : IRecordSource
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"The columns are no record: {fault.Message}",
-                "Name the key with --key COLUMN, or choose and rename columns: --query 'select id as key, name as value from ...'",
+                $"The columns cannot be imported: {fault.Message}",
+                "Specify the key with --key COLUMN, or select and rename columns: --query 'select id as key, name as value from ...'",
                 "BadInput");
         }
     }
@@ -106,8 +90,8 @@ internal sealed class SqlSource : IRecordSource
     private ImportRecord Parse(DbDataReader row, List<string> columns) =>
         _rules.ToRecord([.. Enumerable.Range(0, columns.Count).Select(column => ReadField(row, columns, column))]);
 
-    /// <summary>The bytes of the key, for the hash of all keys. If they cannot be read, <see cref="Parse"/> says so.</summary>
-    private static byte[] KeyOf(DbDataReader row, List<string> columns, int key)
+    /// <summary>Returns the key for the resume checksum. <see cref="Parse"/> reports an unreadable key.</summary>
+    private byte[] KeyOf(DbDataReader row, List<string> columns, int key)
     {
         try
         {
@@ -119,24 +103,18 @@ internal sealed class SqlSource : IRecordSource
         }
     }
 
-    private static Field ReadField(DbDataReader row, List<string> columns, int column)
+    private Field ReadField(DbDataReader row, List<string> columns, int column)
     {
-        try
-        {
-            var field = SqlValue.ToField(columns[column], row.GetValue(column), row.GetDataTypeName(column));
-            return field.Bytes.Length <= LineReader.LimitBytes
-                ? field
-                : throw new FormatException($"the column \"{columns[column]}\" has {field.Bytes.Length:N0} bytes");
-        }
-        catch (Exception fault) when (fault is InvalidCastException or OverflowException)
-        {
-            throw SqlValue.NotReadable(columns[column], row.GetDataTypeName(column));
-        }
+        var name = columns[column];
+        var field = row.IsDBNull(column) ? Field.Null(name) : _database!.Provider.Read(row, column, name);
+        return field.Bytes.Length <= LineReader.LimitBytes
+            ? field
+            : throw new FormatException($"column \"{name}\" is too large to import ({field.Bytes.Length:N0} bytes)");
     }
 }
 
-/// <summary>What to ask a database.</summary>
+/// <summary>The rows to import.</summary>
 /// <param name="Text">The query.</param>
-/// <param name="Table">The table that it reads whole; null for a query of the user's own.</param>
+/// <param name="Table">The table name from --table; null for --query.</param>
 /// <param name="IsResumable">True if the progress is saved.</param>
 internal sealed record SqlQuery(string Text, string? Table, bool IsResumable);

@@ -1,57 +1,48 @@
-using System.Collections;
 using System.Globalization;
-using System.Net;
 using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Turns the values of a row into fields: text, numbers, bytes or JSON.</summary>
+/// <summary>Converts .NET values to fields, so that a type has the same format whichever database it comes from.</summary>
 internal static class SqlValue
 {
     private const string Timestamp = "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF";
 
-    /// <param name="column">The name of the column.</param>
-    /// <param name="value">The value as the library of the database returns it.</param>
-    /// <param name="databaseType">The type of the column in the database.</param>
-    /// <exception cref="FormatException">The type has no form that people would expect.</exception>
-    public static Field ToField(string column, object value, string databaseType) => value switch
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <exception cref="FormatException">The type is not supported, or the text is not valid Unicode.</exception>
+    public static Field ToField(string column, object value) => value switch
     {
-        DBNull => Field.Null(column),
+        string text => Text(column, text),
         byte[] bytes => new Field(column, FieldType.Binary, bytes),
-        string text when databaseType is "json" or "jsonb" => new Field(column, FieldType.Json, Encoding.UTF8.GetBytes(text)),
-        bool truth => new Field(column, FieldType.Json, truth ? "true"u8.ToArray() : "false"u8.ToArray()),
-        float or double when !double.IsFinite(Convert.ToDouble(value, CultureInfo.InvariantCulture)) => Field.OfText(column, value.ToString()!),
+        bool flag => new Field(column, FieldType.Json, flag ? "true"u8.ToArray() : "false"u8.ToArray()),
+        float number when !float.IsFinite(number) => Formatted(column, number, null),
+        double number when !double.IsFinite(number) => Formatted(column, number, null),
         byte or short or int or long or decimal or float or double => Field.OfNumber(column, (IFormattable)value),
-        Array items => new Field(column, FieldType.Json, ToJson(column, items, databaseType)),
-        _ => Field.OfText(column, TextOf(value) ?? throw NotReadable(column, databaseType)),
+        DateTime time => Formatted(column, time, time.Kind == DateTimeKind.Utc ? Timestamp + "'Z'" : Timestamp),
+        DateTimeOffset time => Formatted(column, time, Timestamp + "zzz"),
+        DateOnly or TimeOnly => Formatted(column, (IFormattable)value, "O"),
+        TimeSpan or Guid => Formatted(column, (IFormattable)value, null),
+        _ => throw Unsupported(column, value.GetType().Name),
     };
 
-    public static FormatException NotReadable(string column, string databaseType) =>
-        new($"the column \"{column}\" has the type {databaseType}, which cannot be read; cast it to text in the query");
+    public static Field Number(string column, string digits) => new(column, FieldType.Number, Encoding.UTF8.GetBytes(digits));
 
-    private static string? TextOf(object value) => value switch
-    {
-        string text => text,
-        char letter => letter.ToString(),
-        // The zone of a time without one is not known here. Who needs it says so.
-        DateTime time => time.ToString(time.Kind == DateTimeKind.Utc ? Timestamp + "'Z'" : Timestamp, CultureInfo.InvariantCulture),
-        DateTimeOffset time => time.ToString(Timestamp + "zzz", CultureInfo.InvariantCulture),
-        DateOnly or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
-        TimeSpan or Guid => ((IFormattable)value).ToString(null, CultureInfo.InvariantCulture),
-        IPAddress address => address.ToString(),
-        _ => null,
-    };
+    public static FormatException Unsupported(string column, string type) =>
+        new($"column \"{column}\" has the unsupported type {type}; cast it to text with --query");
 
-    private static byte[] ToJson(string column, IEnumerable items, string databaseType)
+    private static Field Formatted(string column, IFormattable value, string? format) =>
+        Field.OfText(column, value.ToString(format, CultureInfo.InvariantCulture));
+
+    private static Field Text(string column, string text)
     {
-        using var bytes = new MemoryStream();
-        KvJson.Write(bytes, json =>
+        try
         {
-            json.WriteStartArray();
-            foreach (var item in items)
-                ToField(column, item ?? DBNull.Value, databaseType.TrimEnd('[', ']')).WriteValueTo(json);
-            json.WriteEndArray();
-        });
-        return bytes.ToArray();
+            return new Field(column, FieldType.Text, StrictUtf8.GetBytes(text));
+        }
+        catch (EncoderFallbackException fault)
+        {
+            throw new FormatException($"column \"{column}\" is not valid Unicode; cast it to a binary type with --query", fault);
+        }
     }
 }

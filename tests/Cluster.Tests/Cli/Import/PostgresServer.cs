@@ -5,26 +5,31 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>A PostgreSQL of its own for the tests of one class, on the loopback. Where no PostgreSQL is installed, these tests fail.</summary>
+/// <summary>A private PostgreSQL server on loopback for one test class. Does nothing if PostgreSQL is not installed.</summary>
 public sealed class PostgresServer : IAsyncLifetime, IDisposable
 {
-    /// <summary>Has all that is special in a connection string or a URL.</summary>
+    /// <summary>Contains characters that need escaping in a connection string or a URL.</summary>
     public const string Password = "p@ss;w'ord=100%";
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = LoopbackPorts.Reserve();
     private Process? _server;
 
+    public static string? SkipReason => ExternalPrograms.SkipReason(Locate("initdb"), Locate("postgres"), Locate("pg_ctl"))
+        ?? (Environment.IsPrivilegedProcess ? ExternalPrograms.SkipReason("chown", "setpriv") : null);
+
     public string Url => $"postgres://tester:{Uri.EscapeDataString(Password)}@127.0.0.1:{Port}/postgres";
 
     public string ConnectionString => $"Host=127.0.0.1;Port={Port};Username=tester;Password=\"{Password}\";Database=postgres";
 
-    private string Port => _port.ToString(CultureInfo.InvariantCulture);
+    public string Port => _port.ToString(CultureInfo.InvariantCulture);
 
     private string Data => Path.Combine(_folder.Path, "data");
 
     public async Task InitializeAsync()
     {
+        if (SkipReason is not null)
+            return;
         var password = _folder.Write("password", Password);
         if (Environment.IsPrivilegedProcess)
             await RunAsync("chown", "-R", "nobody", _folder.Path);
@@ -38,12 +43,12 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
             log.AppendLine(line);
             if (!line.Contains("ready to accept connections", StringComparison.Ordinal))
                 continue;
-            // Nobody may wait for a full pipe.
+            // Drain the log so that the server never blocks on it.
             _ = _server.StandardError.ReadToEndAsync();
             return;
         }
 
-        throw new InvalidOperationException("PostgreSQL has not started:\n" + log);
+        throw new InvalidOperationException("PostgreSQL did not start:\n" + log);
     }
 
     public async Task DisposeAsync()
@@ -60,16 +65,15 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
         _folder.Dispose();
     }
 
-    /// <summary>A program of PostgreSQL, which refuses to run as root.</summary>
-    private static string[] Command(string name)
-    {
-        var program = Directory.Exists("/usr/lib/postgresql")
-            ? Directory.GetFiles("/usr/lib/postgresql", name, SearchOption.AllDirectories).Max(StringComparer.Ordinal)
-            : null;
-        return Environment.IsPrivilegedProcess
-            ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", program ?? name]
-            : [program ?? name];
-    }
+    /// <summary>Debian installs the server programs outside the PATH.</summary>
+    private static string Locate(string name) => Directory.Exists("/usr/lib/postgresql")
+        ? Directory.GetFiles("/usr/lib/postgresql", name, SearchOption.AllDirectories).Max(StringComparer.Ordinal) ?? name
+        : name;
+
+    /// <summary>PostgreSQL refuses to run as root.</summary>
+    private static string[] Command(string name) => Environment.IsPrivilegedProcess
+        ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", Locate(name)]
+        : [Locate(name)];
 
     private static async Task RunAsync(params string[] command)
     {
@@ -85,13 +89,6 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
         var start = new ProcessStartInfo(command[0]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" };
         foreach (var word in command[1..])
             start.ArgumentList.Add(word);
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (System.ComponentModel.Win32Exception fault)
-        {
-            throw new InvalidOperationException("Tests of imports from databases need PostgreSQL: apt-get install postgresql", fault);
-        }
+        return Process.Start(start)!;
     }
 }

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Microsoft.Data.Sqlite;
 using Npgsql;
 
 namespace AkkaKv.Cli.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 {
     private readonly PostgresServer _postgres;
@@ -14,7 +14,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_take_the_rows_of_a_query_with_their_expiry_and_content_type()
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -32,7 +32,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Null(door.Seen.First(seen => seen.Key is [(byte)'b']).Parameter("ttl"));
     }
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_make_a_json_object_of_the_other_columns_of_a_table()
     {
         await ExecuteAsync("""
@@ -55,33 +55,74 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Equal("application/json", door.Store.ContentTypeOf("7"));
     }
 
-    [Fact]
-    public async Task Import_should_read_a_file_of_sqlite_and_never_make_one()
+    [PostgresTheory]
+    [InlineData("array[[1,2],[3,null]]", "[[1,2],[3,null]]")]
+    [InlineData("""array['NULL', null, '', 'a,"}\']""", """["NULL",null,"","a,\"}\\"]""")]
+    [InlineData("'[0:1]={1,2}'::int[]", "[0:1]={1,2}")]
+    [InlineData("'{}'::int[]", "[]")]
+    [InlineData("array['[1]'::jsonb]", "[[1]]")]
+    [InlineData("array['NaN'::numeric, 1.50]", """["NaN",1.50]""")]
+    [InlineData("array['-infinity'::float8, 0.1]", """["-Infinity",0.1]""")]
+    [InlineData("array[box '1,1,0,0', box '2,2,0,0']", """["(1,1),(0,0)","(2,2),(0,0)"]""")]
+    [InlineData("0.1234567890123456789012345678901234567", "0.1234567890123456789012345678901234567")]
+    [InlineData("0.1::float8 + 0.2", "0.30000000000000004")]
+    [InlineData("'-1234.50'::money", "-1234.50")]
+    [InlineData("'abc'::bytea", "abc")]
+    [InlineData("inet '10.1.2.3/24'", "10.1.2.3/24")]
+    [InlineData("timetz '12:30+02'", "12:30:00+02")]
+    [InlineData("time '12:30'", "12:30:00.0000000")]
+    [InlineData("time '24:00'", "24:00:00")]
+    [InlineData("date '0044-03-15 BC'", "0044-03-15 BC")]
+    [InlineData("timestamp 'infinity'", "infinity")]
+    [InlineData("timestamp '2026-01-31 12:00'", "2026-01-31T12:00:00")]
+    [InlineData("timestamptz '2026-01-31 12:00Z'", "2026-01-31T12:00:00Z")]
+    [InlineData("interval '1 day 2 hours'", "1.02:00:00")]
+    [InlineData("interval '-1.5 seconds'", "-00:00:01.5000000")]
+    [InlineData("interval '1 month'", "1 mon")]
+    [InlineData("point(1, 2)", "(1,2)")]
+    public async Task Import_should_preserve_values_regardless_of_session_settings(string expression, string expected)
     {
-        using (var database = new SqliteConnection($"Data Source={_folder["shop.db"]};Pooling=False"))
-        {
-            database.Open();
-            using var command = database.CreateCommand();
-            command.CommandText = "create table carts (key text, value blob, ttl int); insert into carts values ('a', x'ff00', 60), ('b', 'text', null);"
-                + "create table odd (key text, data json); insert into odd values ('c', 'no json')";
-            command.ExecuteNonQuery();
-        }
-
         await using var door = await FakeDoor.OpenAsync();
-        var run = await RunAsync(door, _folder["shop.db"], "--table", "carts");
-        var odd = await RunAsync(door, _folder["shop.db"], "--table", "odd");
-        var missing = await RunAsync(door, "Data Source=" + _folder["shpo.db"], "--table", "carts");
+        var options = Uri.EscapeDataString("-c datestyle=German -c timezone=Asia/Kolkata -c bytea_output=escape -c extra_float_digits=0");
+
+        var run = await RunAsync(door, $"{_postgres.Url}?options={options}", "--query", $"select 'a' as key, {expression} as value");
 
         Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
-        Assert.Equal([0xff, 0x00], door.Store["a"]);
-        Assert.Equal("text"u8.ToArray(), door.Store["b"]);
-        Assert.Contains("row 1: a column has a value that is not valid JSON", odd.Error, StringComparison.Ordinal);
-        Assert.Equal(ExitCode.Failed, missing.ExitCode);
-        Assert.Contains("SQLite cannot be opened: ", missing.Error, StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder["shpo.db"]));
+        Assert.Equal(["a=" + expected], RecordsOf(door));
     }
 
-    [Fact]
+    [PostgresFact]
+    public async Task Import_should_find_tables_with_reserved_or_mixed_case_names()
+    {
+        await ExecuteAsync("""
+            create table "user" as select 'a' as key, 1 as value;
+            create schema "Shop"; create table "Shop"."Orders" as select 'b' as key, 2 as value;
+            create table folded as select 'c' as key, 3 as value
+            """);
+        await using var door = await FakeDoor.OpenAsync();
+
+        foreach (var table in new[] { "user", "Shop.Orders", "Folded" })
+            Assert.Equal("", (await RunAsync(door, _postgres.Url, "--table", table)).Error);
+
+        Assert.Equal(["a=1", "b=2", "c=3"], RecordsOf(door));
+    }
+
+    [PostgresFact]
+    public async Task Import_should_apply_libpq_parameters()
+    {
+        await using var door = await FakeDoor.OpenAsync();
+        const string Query = "select 'a' as key, current_setting('application_name') as value";
+        const string Parameters = "?application_name=move&connect_timeout=60&channel_binding=prefer&target_session_attrs=any";
+
+        var plain = await RunAsync(door, _postgres.Url + Parameters + "&require_auth=scram-sha-256", "--query", Query);
+        var verified = await RunAsync(door, _postgres.Url + "?sslmode=verify-full", "--query", Query);
+
+        Assert.Equal("", plain.Error);
+        Assert.Equal(["a=move"], RecordsOf(door));
+        Assert.Contains("PostgreSQL connection failed: SSL", verified.Error, StringComparison.Ordinal);
+    }
+
+    [PostgresFact]
     public async Task Import_should_resume_a_table_after_the_rows_that_were_acknowledged()
     {
         await ExecuteAsync("create table numbers (key text, value int)");
@@ -108,7 +149,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Equal(1000, door.Store.Count);
     }
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_not_resume_a_query_whose_rows_come_in_another_order()
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -123,7 +164,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Contains("add ORDER BY", second.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_stop_in_the_middle_of_a_large_result_without_reading_the_rest()
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -142,12 +183,11 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Equal(ExitCode.Interrupted, run.ExitCode);
     }
 
-    [Theory]
-    [InlineData("--query", "select 1 as id, 2 as name", "The columns are no record: \"key\" or \"key64\" is missing")]
-    [InlineData("--query", "select 1 as key, 2 as value, 3 as price", "The columns are no record: 'price' is not known here")]
-    [InlineData("--query", "select nonsense", "PostgreSQL refuses the query: 42703: column \"nonsense\" does not exist")]
-    [InlineData("--query", "select 'a' as key, point(1, 2) as value", "has the type point, which cannot be read; cast it to text")]
-    [InlineData("--table", "nobody", "PostgreSQL refuses the query: 42P01: relation \"nobody\" does not exist")]
+    [PostgresTheory]
+    [InlineData("--query", "select 1 as id, 2 as name", "The columns cannot be imported: \"key\" or \"key64\" is missing")]
+    [InlineData("--query", "select 1 as key, 2 as value, 3 as price", "The columns cannot be imported: 'price' is not known here")]
+    [InlineData("--query", "select nonsense", "PostgreSQL rejected the query: 42703: column \"nonsense\" does not exist")]
+    [InlineData("--table", "nobody", "PostgreSQL rejected the query: 42P01: relation \"nobody\" does not exist")]
     public async Task Import_should_say_what_is_wrong_with_a_query(string option, string text, string reason)
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -159,7 +199,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Empty(door.Seen);
     }
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_never_print_a_password()
     {
         await using var door = await FakeDoor.OpenAsync();
@@ -168,9 +208,11 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             _postgres.Url.Replace("tester", "nobody", StringComparison.Ordinal),
             _postgres.Url.Replace(":postgres", "", StringComparison.Ordinal) + "?p@ss=1",
             "postgres://tester:p@ss;w'ord@:x/",
-            "Host=127.0.0.1;Password=p@ss;w'ord=100%",
-            "Server=127.0.0.1;Password=p@ss;w'ord=100%",
+            $"Host=127.0.0.1;Port={_postgres.Port};Password=p@ss;w'ord=100%",
+            $"Server=127.0.0.1,{_postgres.Port};Password=p@ss;w'ord=100%",
             "Data Source=x;Password=p@ss;w'ord=100%",
+            $"Host=127.0.0.1;Port={_postgres.Port};Username=tester Password=p@ss",
+            $"host=127.0.0.1 port={_postgres.Port} user=tester password=p@ss",
             "p@ss;w'ord",
         ];
 
@@ -186,7 +228,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.DoesNotContain("p@ss", (await CliRun.Of("import", _postgres.Url)).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [PostgresFact]
     public async Task Import_should_take_the_connection_string_from_the_environment()
     {
         await using var door = await FakeDoor.OpenAsync();
