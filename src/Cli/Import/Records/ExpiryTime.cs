@@ -19,6 +19,9 @@ internal static partial class ExpiryTime
     public static DateTimeOffset? At(Field field, DateTimeOffset now, ref string? remark)
     {
         var text = field.Text.Trim();
+        // PostgreSQL's special timestamps.
+        if (text is "infinity" or "-infinity")
+            return text is "infinity" ? null : DateTimeOffset.UnixEpoch;
         var hasZone = true;
         var time = field.Type is FieldType.Text or FieldType.Number ? FromUnix(text) ?? FromIso(text, out hasZone) : null;
         if (time is not { } end)

@@ -70,6 +70,7 @@ public sealed class RoundTripTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Import_should_restore_what_export_wrote_with_siblings_and_expiries()
     {
         const int Seed = 3;
