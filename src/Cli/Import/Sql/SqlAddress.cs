@@ -77,7 +77,8 @@ internal sealed record SqlAddress(SqlKind Kind, string Text)
         var given = text.Split(';').Select(part => part.Split('=')[0].Trim()).ToList();
         foreach (var (keyword, kind) in Keywords)
         {
-            if (text.Contains('=', StringComparison.Ordinal) && given.Exists(name => name.Equals(keyword, StringComparison.OrdinalIgnoreCase)))
+            if (text.Contains('=', StringComparison.Ordinal)
+                && given.Exists(name => name.Equals(keyword, StringComparison.OrdinalIgnoreCase)))
                 return new SqlAddress(kind, text);
         }
 
