@@ -130,7 +130,7 @@ export class ChangesPage {
     const { bytes: size, edits, moves, seconds, warning } = this.#plan;
     const meanwhile = 'Reads and writes continue during the move.';
     const cost = `Moving ${count(moves, 'partition replica')} (${bytes(size)}) will take at least ${duration(seconds)}. ${meanwhile}`;
-    const [title, text] = this.#isStaged ? [list(edits), moves === 0 ? 'No data needs to move.' : cost]
+    const [title, text] = this.#isStaged ? [list(edits), warning ?? (moves === 0 ? 'No data needs to move.' : cost)]
       : this.#ring.isMoving ? ['Partitions are moving', meanwhile]
       : ['Grow, shrink, rebalance', 'Stage a change to preview its effect before you commit it.'];
     return [h('h1', {}, title), h('p', {}, text)];

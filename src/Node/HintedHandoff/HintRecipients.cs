@@ -21,7 +21,10 @@ internal static class HintRecipients
     {
         var place = ring.PartitionAt(partition);
         var stays = IsIn(place.Owners) && IsIn(place.Target);
-        return stays ? [target] : ring.WriterIdsOf(partition).Remove(self);
+        if (stays) return [target];
+        // Lost owners stay listed while strong keys wait for a recovery. They hold up the handoff only if no other owner is left.
+        var present = ring.WriterIdsOf(partition).RemoveAll(owner => ring.MemberOf(owner) is null);
+        return (present.IsEmpty ? ring.WriterIdsOf(partition) : present).Remove(self);
 
         bool IsIn(ImmutableArray<int> members) => ring.MembersAt(members).Any(member => member.ReplicaId == target);
     }

@@ -47,7 +47,7 @@ internal static class Findings
     private static IEnumerable<Finding> Keys(ClusterView view)
     {
         if (RecoveryNeeded(view.Ring.Document) is { } needed) yield return needed;
-        if (view.PartitionsWithoutMajority > 0)
+        else if (view.PartitionsWithoutMajority > 0)
         {
             yield return new Finding(
                 "no-majority", "", Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is reachable."),

@@ -28,6 +28,7 @@ public sealed class StrongRecoveryTests
         await WriteAsync(cluster[0], "o.", "meanwhile");
         await ReadAsync(cluster[1], "o.", "meanwhile");
         await ReportsAsync(cluster[0], "recovery-needed");
+        await Eventually.HoldsAsync(() => cluster[0].Running.Parts.Disk.Hints.Count == 0, "hints for the removed members are handed off");
 
         await RecoverAsync(cluster[0], "lost=n4,n5");
         await ReadAsync(cluster[1], "s.", "before");
