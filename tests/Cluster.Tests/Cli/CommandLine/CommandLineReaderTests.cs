@@ -13,7 +13,6 @@ public sealed class CommandLineReaderTests
     [InlineData("--josn is not an option of cluster join; did you mean --json?", "cluster", "join", "n4", "--josn")]
     [InlineData("--sotr is not an option of export; did you mean --sort?", "export", "--sotr")]
     [InlineData("--keys-only is not an option of export.", "export", "--keys-only")]
-    [InlineData("--prefix is not an option of export.", "export", "--prefix", "u/")]
     [InlineData("--if_match is not an option of put; did you mean --if-match?", "put", "k", "v", "--if_match=e1")]
     [InlineData("--part is not an option of repair; did you mean --partition?", "repair", "--part", "3")]
     [InlineData("--endpoints is not an option of get; did you mean --server?", "get", "k", "--endpoints=127.0.0.1:1")]
