@@ -6,10 +6,10 @@ internal static class ImportCommand
 {
     private const string Description =
         "Import records from a file or database. Writes are retried if nodes fail.\n\n"
-        + "A file has JSON objects, a table as CSV, or lines with a tab between key and value; compressed by gzip or zstd or not, in UTF-8 or "
-        + "UTF-16. Import also reads what `etcdctl get -w json`, `consul kv export` and redis-dump print.\n\n"
-        + "A record has a key and a value, and may have contentType, and expiresAt or ttl. Other fields are an error, unless --key or --sql makes a "
-        + "JSON object of them. Records with the same key take effect in their order.";
+        + "Reads JSON, CSV and TSV in UTF-8 or UTF-16, optionally compressed with gzip or zstd, and the output of "
+        + "`etcdctl get -w json`, `consul kv export` and redis-dump.\n\n"
+        + "A record has a key, a value, and optionally contentType and expiresAt or ttl. Use --as-object to store other fields or "
+        + "--ignore to omit them. If a key occurs more than once, the last record wins.";
 
     private const string Connection =
         $"A database: postgres://..., the path of an SQLite file, or an ADO.NET connection string [default: ${SqlAddress.EnvironmentVariable}]";
@@ -21,17 +21,26 @@ internal static class ImportCommand
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
         var encoding = Text("--encoding", "NAME", "The encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252");
-        var key = Text("--key", "NAME", "The field or column that is the key; all others become one JSON object, unless one is named value");
+        var key = Text("--key", "NAME", "The key field or column; without a value field, the other fields are stored as a JSON object");
+        var asObject = new Option<bool>("--as-object")
+        {
+            Description = "Store all fields except the key as one JSON object, including fields named value, ttl or expiresAt",
+        };
+        var ignore = new Option<string[]>("--ignore") { Description = "A field or column to omit; can be repeated", HelpName = "NAME" };
+        var dialect = Text("--from", "map|dynamodb|redis", "Read a JSON object of keys and values, DynamoDB items, or binary Redis data");
+        dialect.AcceptOnlyFromAmong("map", "dynamodb", "redis");
+        var escapes = new Option<bool>("--backslash-escapes") { Description = "Read CSV that escapes quotes with a backslash" };
         var sql = Text(SqlAddress.Option, "CONNECTION", Connection);
-        var query = Text("--query", "SQL", "The rows to take from the database");
-        var table = Text("--table", "NAME", "The table to take from the database");
-        var parallel = IntegerOption.Create("--parallel", "Records to write at a time", 1, 1000, 32);
-        var resume = new Option<bool>("--resume") { Description = "Continue after what an earlier import has finished" };
+        var query = Text("--query", "SQL", "The query whose rows to import");
+        var table = Text("--table", "NAME", "The table to import");
+        var parallel = IntegerOption.Create("--parallel", "The number of concurrent writes", 1, 1000, 32);
+        var resume = new Option<bool>("--resume") { Description = "Resume an interrupted import" };
         var state = Text("--state", "FILE", $"The file that stores the progress [default: FILE{ImportState.Extension}; none for a database]");
-        foreach (var option in new Option[] { format, separator, encoding, key, sql, query, table, parallel, resume, state })
+        Option[] all = [format, separator, encoding, dialect, escapes, key, asObject, ignore, sql, query, table, parallel, resume, state];
+        foreach (var option in all)
             command.Add(option);
         command.Add(file);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to keep trying for each record");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to retry each record");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -40,15 +49,23 @@ internal static class ImportCommand
                 Format = RecordFormatOptions.Read(parsed, format, separator),
                 Encoding = parsed.GetValue(encoding) is { } name ? TextEncoding.Named(name) : null,
                 KeyName = parsed.GetValue(key),
+                AsObject = parsed.GetValue(asObject),
+                IgnoredFields = parsed.GetValue(ignore) ?? [],
+                Dialect = parsed.GetValue(dialect) is { } origin ? Enum.Parse<JsonDialect>(origin, ignoreCase: true) : null,
+                HasBackslashEscapes = parsed.GetValue(escapes),
             };
+            if (options is { Dialect: not null, Format.Kind: not FormatKind.Json })
+                throw CliException.Usage("--from applies only to JSON.");
+            if (options.Dialect == JsonDialect.Map && (options.BuildsObjects || options.IgnoredFields.Count > 0))
+                throw CliException.Usage("--from map cannot be combined with --key, --as-object or --ignore.");
             var (path, statePath) = (parsed.GetValue(file), parsed.GetValue(state));
             var asked = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
             if (asked == path is not null)
-                throw CliException.Usage("One source is needed: a FILE, or --sql with --query or --table.", "`akkakv import --help` shows more.");
+                throw CliException.Usage("Specify either FILE, or --sql with --query or --table.", "See 'akkakv import --help'.");
             if (parsed.GetValue(resume) && statePath is null && path is null or "-")
             {
                 throw CliException.Usage(
-                    "--resume needs the progress of the earlier import.", "Save it with --state FILE, both times.");
+                    "--resume requires a state file.", "Pass the same --state FILE to both runs.");
             }
 
             using var connection = client.Connect(parsed, terminal);
@@ -71,11 +88,11 @@ internal static class ImportCommand
         if (path == "-")
             return new FileSource(terminal.Input, "standard input", options, terminal.Time, terminal.Error.WriteLine);
         if (path.Contains("://", StringComparison.Ordinal))
-            throw CliException.Usage("FILE is an address.", $"If it is that of a database: {SqlAddress.Option} CONNECTION --table NAME");
+            throw CliException.Usage("FILE must be a path, not a URL.", $"For a database, use {SqlAddress.Option} CONNECTION --table NAME");
         if (Directory.Exists(path))
-            throw new CliException(ExitCode.Usage, $"{path} is a folder.", "Import its files one by one.", "NoFile");
+            throw new CliException(ExitCode.Usage, $"{path} is a directory.", "Import each file separately.", "NoFile");
         if (!File.Exists(path))
-            throw new CliException(ExitCode.Usage, $"There is no file {path}.", error: "NoFile");
+            throw new CliException(ExitCode.Usage, $"File not found: {path}", error: "NoFile");
         var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0, FileOptions.SequentialScan);
         return new FileSource(stream, path, options, terminal.Time, terminal.Error.WriteLine);
     }
@@ -83,12 +100,14 @@ internal static class ImportCommand
     private static SqlSource OpenQuery(string? sql, string? query, string? table, bool isResumable, ImportOptions options, Terminal terminal)
     {
         if ((query is null) == (table is null))
-            throw CliException.Usage("One of --query and --table is needed.", "--query 'select id as key, name as value from people'");
-        if (options is not { Format: null, Encoding: null })
-            throw CliException.Usage("--format, --separator and --encoding are for files.");
+            throw CliException.Usage("Specify either --query or --table.", "--query 'select id as key, name as value from people'");
+        if (options is not { Format: null, Encoding: null, Dialect: null, HasBackslashEscapes: false })
+            throw CliException.Usage("--format, --separator, --encoding, --from and --backslash-escapes apply only to files.");
         var address = sql ?? terminal.Environment(SqlAddress.EnvironmentVariable)
-            ?? throw CliException.Usage($"The database is missing: name it with {SqlAddress.Option} or {SqlAddress.EnvironmentVariable}.");
+            ?? throw CliException.Usage($"Specify the database with {SqlAddress.Option} or {SqlAddress.EnvironmentVariable}.");
         var rows = new SqlQuery(query ?? "select * from " + table, table, isResumable);
-        return new SqlSource(SqlAddress.Parse(address), rows, options.KeyName, terminal.Time);
+        var notices = new ImportNotices(terminal.Error.WriteLine);
+        var rules = new RecordFields(terminal.Time) { Options = options, Notices = notices, TakesObjects = true, IsSpellingFree = true };
+        return new SqlSource(SqlAddress.Parse(address), rows, rules);
     }
 }

@@ -2,13 +2,38 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What the user has said about a source. Whatever is null, the import finds out.</summary>
+/// <summary>JSON dialects that cannot be distinguished safely from ordinary records, so the user selects them with <c>--from</c>.</summary>
+internal enum JsonDialect
+{
+    /// <summary>An object whose property names are the keys.</summary>
+    Map,
+
+    /// <summary>Items with typed attributes, from a scan or an export to S3.</summary>
+    DynamoDb,
+
+    /// <summary>The output of Redis's JSON encoder, whose strings can contain arbitrary bytes.</summary>
+    Redis,
+}
+
+/// <summary>Specifies how to read a source. The format and encoding are detected if they are null.</summary>
 internal sealed record ImportOptions
 {
     public RecordFormat? Format { get; init; }
 
     public Encoding? Encoding { get; init; }
 
-    /// <summary>The name of the field or column that is the key; then all others without a meaning of their own become a JSON object.</summary>
+    public JsonDialect? Dialect { get; init; }
+
+    public bool HasBackslashEscapes { get; init; }
+
+    /// <summary>The name of the key field; null for <c>key</c> or <c>key64</c>.</summary>
     public string? KeyName { get; init; }
+
+    /// <summary>True if every field except the key is data, even if it has a reserved name such as <c>ttl</c>.</summary>
+    public bool AsObject { get; init; }
+
+    public IReadOnlyList<string> IgnoredFields { get; init; } = [];
+
+    /// <summary>True if the fields of a file are application data to combine into a JSON object.</summary>
+    public bool BuildsObjects => KeyName is not null || AsObject;
 }

@@ -28,12 +28,18 @@ internal sealed class ImportReport
         var failures = _importer.Failures;
         PrintLines(terminal, failures);
         PrintLines(terminal, _importer.Remarks);
-        if (_importer.LeftOut > 0)
-            terminal.Error.WriteLine($"{_importer.LeftOut:N0} records were skipped, because they are the state of the exported cluster's repair jobs.");
+        if (_importer.Skipped > 0)
+            terminal.Error.WriteLine($"{_importer.Skipped:N0} records were skipped because they are held locks or internal repair state.");
         if (_importer.Expired > 0)
-            terminal.Error.WriteLine($"{_importer.Expired:N0} records were not written, because they have expired.");
+            terminal.Error.WriteLine($"{_importer.Expired:N0} records were not written because they have expired.");
+        if (_importer.Duplicates is { First: var (line, key) } duplicates)
+        {
+            terminal.Error.WriteLine($"Warning: duplicate keys: {(duplicates.IsExact ? "" : "at least ")}{duplicates.Count:N0}, "
+                + $"starting with {KvJson.Display(key)} at {_source.PlaceOf(line)}. Only the last record for each key is kept.");
+        }
+
         if (state is not null && _importer.Position.Lines > 0)
-            terminal.Error.WriteLine($"All of the first {_importer.Position.Lines:N0} lines are done; --resume continues there.");
+            terminal.Error.WriteLine($"The first {_importer.Position.Lines:N0} lines were imported; use --resume to continue from there.");
 
         if (isJson)
             PrintJson(terminal);
@@ -55,6 +61,7 @@ internal sealed class ImportReport
         writer.WriteNumber("acknowledged", _importer.Acknowledged);
         writer.WriteNumber("failed", _importer.Failures.Count);
         writer.WriteNumber("expired", _importer.Expired);
+        writer.WriteNumber("duplicates", _importer.Duplicates.Count);
         writer.WriteNumber("lines", _importer.LinesRead);
         writer.WriteNumber("linesDone", _importer.Position.Lines);
         writer.WriteNumber("seconds", Math.Round(_elapsed.TotalSeconds, 3));

@@ -26,7 +26,7 @@ internal sealed class ImportRun
         else if (earlier.Lines > 0)
         {
             terminal.Error.WriteLine(
-                $"An earlier import has finished {earlier.Lines:N0} lines. This one starts from the beginning; --resume continues there.");
+                $"A previous import completed {earlier.Lines:N0} lines. Starting over; use --resume to continue from there.");
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class ImportRun
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            _terminal.Error.WriteLine($"Progress is not saved: {_state!.Path} cannot be written. --state FILE saves it elsewhere.");
+            _terminal.Error.WriteLine($"Progress is not saved: {_state!.Path} cannot be written. Use --state FILE to save it elsewhere.");
             _state = null;
         }
     }

@@ -15,7 +15,7 @@ internal sealed class ImportState
     public string Path { get; }
 
     /// <summary>The position of an earlier import, or null if there is none.</summary>
-    /// <exception cref="CliException">The file is not the state of an import.</exception>
+    /// <exception cref="CliException">The file is not a valid import state file.</exception>
     public ImportPosition? Load()
     {
         try
@@ -31,7 +31,7 @@ internal sealed class ImportState
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{Path} is not the state of an import: {fault.Message}",
+                $"{Path} is not a valid import state file: {fault.Message}",
                 "Delete it and import from the start.",
                 "BadState");
         }

@@ -20,12 +20,12 @@ internal sealed class Importer : IDisposable
     private CliException? _outage;
     private long _acknowledged;
     private long _expired;
-    private long _leftOut;
+    private long _skipped;
     private long _linesRead;
 
     /// <param name="client">Sends the writes.</param>
     /// <param name="writers">The number of records to write at a time.</param>
-    /// <param name="timeout">How long to keep trying for each record.</param>
+    /// <param name="timeout">How long to retry each record.</param>
     /// <param name="start">The position up to which an earlier import has written everything.</param>
     /// <param name="time">Tells which values have expired.</param>
     public Importer(KvClient client, int writers, TimeSpan timeout, ImportPosition start, TimeProvider time)
@@ -40,13 +40,15 @@ internal sealed class Importer : IDisposable
 
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
-    /// <summary>The number of records that were not written, because all their values have expired.</summary>
+    /// <summary>The number of records that were not written because all their values have expired.</summary>
     public long Expired => Interlocked.Read(ref _expired);
 
-    /// <summary>The number of skipped records, whose keys are reserved (<see cref="ReservedKeys"/>).</summary>
-    public long LeftOut => Interlocked.Read(ref _leftOut);
+    /// <summary>The number of skipped records: held locks and <see cref="ReservedKeys"/>.</summary>
+    public long Skipped => Interlocked.Read(ref _skipped);
 
     public long LinesRead => Interlocked.Read(ref _linesRead);
+
+    public DuplicateKeys Duplicates { get; } = new();
 
     public LineRemarks Failures { get; } = new();
 
@@ -111,7 +113,7 @@ internal sealed class Importer : IDisposable
             return;
         throw new CliException(
             ExitCode.Failed,
-            $"The source has changed: the first {_start.Lines:N0} lines or rows are not those that an earlier import has written.",
+            $"The source has changed: the first {_start.Lines:N0} lines or rows differ from the previous import.",
             "Import it from the start, without --resume. A query must return its rows in the same order each time: add ORDER BY.",
             "InputChanged");
     }
@@ -129,14 +131,15 @@ internal sealed class Importer : IDisposable
             var (row, remark) = item.Parse();
             if (remark is not null)
                 Remarks.Add(item.Line, remark);
-            if (!ReservedKeys.Contains(row.Key))
+            if (!ReservedKeys.Contains(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
+                Duplicates.Observe(item.Line, row.Key);
                 await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row), cancellationToken);
                 return;
             }
 
-            // Exports of earlier releases include the state of the cluster's repair jobs, which is useless in another cluster.
-            Interlocked.Increment(ref _leftOut);
+            // Repair state and held locks are valid only in the cluster that they came from.
+            Interlocked.Increment(ref _skipped);
             _progress.Done(number, item.End);
         }
         catch (FormatException fault)

@@ -47,7 +47,7 @@ internal sealed class RecordWriter
     {
         if (version is not { Value: not null, ContentType: { } type } || ContentTypeLimits.IsCarriedByHttp(type))
             return version;
-        onLoss($"the value is written without its content type '{type}', which no HTTP header can carry");
+        onLoss($"the value is written without its content type '{type}', which is not a valid HTTP header value");
         return version with { ContentType = null };
     }
 

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>Recognises files that are no text by their first bytes, and says how to get text out of them.</summary>
+/// <summary>Recognizes binary formats by their signatures and explains how to convert them.</summary>
 internal static class BinaryKind
 {
     private const string RedisAsJson =
@@ -12,24 +12,25 @@ internal static class BinaryKind
     public static (string What, string NextStep)? Of(ReadOnlySpan<byte> head) => head switch
     {
         _ when head.StartsWith("REDIS0"u8) && head.Length > 9 && head[9] >= 0xf0 =>
-            ("a snapshot of Redis (RDB)", $"Ask the server for its strings as JSON, and import that: {RedisAsJson}"),
+            ("a Redis snapshot (RDB)", $"Export the strings as JSON and import them with --from redis: {RedisAsJson}"),
         [(byte)'*', >= (byte)'1' and <= (byte)'9', (byte)'\r', (byte)'\n', (byte)'$', ..] =>
-            ("a log of Redis commands (AOF)", $"Ask the server for its strings as JSON, and import that: {RedisAsJson}"),
+            ("a Redis append-only file (AOF)", $"Export the strings as JSON and import them with --from redis: {RedisAsJson}"),
         _ when head.Length > 20 && head[16..].StartsWith((ReadOnlySpan<byte>)[0xed, 0xda, 0x0c, 0xed]) =>
-            ("a snapshot of etcd", "Ask the server for its keys as JSON, and import that: etcdctl get --prefix '' -w json > dump.json"),
+            ("an etcd snapshot", "Export the keys as JSON instead: etcdctl get --prefix '' -w json > dump.json"),
         _ when IsArchive(head) && head.StartsWith("meta.json\0"u8) =>
-            ("a snapshot of Consul", "Ask the server for its keys as JSON, and import that: consul kv export > dump.json"),
-        _ when IsArchive(head) => ("a tar archive", "Import the files in it, one by one: tar -xOf ARCHIVE FILE | akkakv import -"),
-        _ when head.StartsWith("SQLite format 3\0"u8) => ("an SQLite database", "Name a table: akkakv import --sql FILE --table NAME"),
+            ("a Consul snapshot", "Export the keys as JSON instead: consul kv export > dump.json"),
+        _ when IsArchive(head) => ("a tar archive", "Import each file separately: tar -xOf ARCHIVE FILE | akkakv import -"),
+        _ when head.StartsWith("SQLite format 3\0"u8) => ("an SQLite database", "Specify a table: akkakv import --sql FILE --table NAME"),
         _ when head.StartsWith("PGDMP\u0001"u8) =>
-            ("a dump of PostgreSQL", "Import from the database itself: akkakv import --sql postgres://USER@HOST/DATABASE --table NAME"),
-        [(byte)'P', (byte)'K', 3, 4, ..] => ("an Excel workbook or a ZIP archive", "Save a workbook as CSV; unpack an archive."),
+            ("a PostgreSQL dump", "Import from the database itself: akkakv import --sql postgres://USER@HOST/DATABASE --table NAME"),
+        [(byte)'P', (byte)'K', 3, 4, ..] => ("an Excel workbook or a ZIP archive", "Save it as CSV or extract the archive."),
         [0xd0, 0xcf, 0x11, 0xe0, ..] => ("an Excel workbook", "Save it as CSV."),
-        [(byte)'P', (byte)'A', (byte)'R', (byte)'1', < 0x20, ..] => ("a Parquet file", "Write it as CSV or JSON lines with the tool that made it."),
+        [(byte)'P', (byte)'A', (byte)'R', (byte)'1', < 0x20, ..] => ("a Parquet file", "Convert it to CSV or JSON Lines."),
         [(byte)'B', (byte)'Z', (byte)'h', _, 0x31, 0x41, 0x59, 0x26, ..] =>
-            ("compressed with bzip2", "Unpack it on the way: bzcat FILE | akkakv import -"),
-        [0xfd, (byte)'7', (byte)'z', (byte)'X', (byte)'Z', 0, ..] => ("compressed with xz", "Unpack it on the way: xzcat FILE | akkakv import -"),
-        [0x04, 0x22, 0x4d, 0x18, ..] => ("compressed with lz4", "Unpack it on the way: lz4 -dc FILE | akkakv import -"),
+            ("compressed with bzip2", "Decompress it first: bzcat FILE | akkakv import -"),
+        [0xfd, (byte)'7', (byte)'z', (byte)'X', (byte)'Z', 0, ..] =>
+            ("compressed with xz", "Decompress it first: xzcat FILE | akkakv import -"),
+        [0x04, 0x22, 0x4d, 0x18, ..] => ("compressed with lz4", "Decompress it first: lz4 -dc FILE | akkakv import -"),
         _ => null,
     };
 

@@ -4,10 +4,10 @@ namespace AkkaKv.Cli;
 
 internal enum RecordLayout
 {
-    /// <summary>A JSON object a line. A line that is none spoils no other.</summary>
+    /// <summary>One JSON object per line. An invalid line does not affect the others.</summary>
     JsonLines,
 
-    /// <summary>JSON objects in arrays, over several lines, or in an answer of etcd.</summary>
+    /// <summary>JSON objects in arrays, over several lines, or in an etcd response.</summary>
     JsonText,
 
     Table,
@@ -23,7 +23,7 @@ internal enum RecordLayout
 /// <param name="Separator">The separator of cells or of key and value; null to find that of a table.</param>
 internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
 {
-    private static readonly char[] TableSeparators = ['\t', ',', ';', '|'];
+    public static readonly char[] TableSeparators = ['\t', ',', ';', '|'];
 
     /// <summary>Separators that people use in plain lines, in the order in which they are proposed.</summary>
     private static readonly string[] PlainSeparators = ["=", ";", ",", "|", ": ", ":", " "];
@@ -48,20 +48,22 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
     /// <exception cref="CliException">The layout is not known, or ambiguous.</exception>
     public static FileLayout Of(ReadOnlySpan<byte> head, bool isWhole, string name, RecordFormat? format, RecordFields rules)
     {
+        if (rules.Options.Dialect is JsonDialect.Map or JsonDialect.DynamoDb)
+            return new FileLayout(RecordLayout.JsonText);
         var isExact = format?.Kind == FormatKind.Tsv;
         var feed = isExact || head.Contains((byte)'\n') || !head.Contains((byte)'\r') ? (byte)'\n' : (byte)'\r';
         var lines = LinesOf(head, feed, isWhole);
         var firstLine = lines.Find(line => !IsBlank(line.Bytes));
         var first = firstLine.Bytes ?? [];
-        var isTable = name.EndsWith(".csv", StringComparison.OrdinalIgnoreCase) || first.AsSpan().StartsWith("sep="u8);
+        var isTable = name.EndsWith(".csv", StringComparison.OrdinalIgnoreCase) || rules.Options.HasBackslashEscapes
+            || first.AsSpan().StartsWith("sep="u8);
+        byte[]? headerSeparator = HeaderSeparator(first, rules) is { } separator ? [(byte)separator] : null;
         if (format?.Kind == FormatKind.Csv)
-            return new FileLayout(RecordLayout.Table, format.Separator is null ? null : format.SeparatorBytes);
+            return new FileLayout(RecordLayout.Table, format.Separator is null ? headerSeparator : format.SeparatorBytes);
         if (format?.Kind == FormatKind.Json || (format is null && JsonLayout.IsJson(first, isTable)))
             return new FileLayout(feed == '\r' ? RecordLayout.JsonText : JsonLayout.Of(first, firstLine.HasFeed || isWhole));
-        if (format is null && HeaderSeparator(first, rules) is { } separator)
-            return new FileLayout(RecordLayout.Table, [(byte)separator]);
-        if (format is null && isTable)
-            return new FileLayout(RecordLayout.Table);
+        if (format is null && (isTable || headerSeparator is not null))
+            return new FileLayout(RecordLayout.Table, headerSeparator);
 
         var cut = format?.SeparatorBytes ?? "\t"u8.ToArray();
         var records = lines.Where(line => !IsBlank(line.Bytes)).ToList();
@@ -73,7 +75,10 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
                 : throw NoSeparator(name, cut, records.ConvertAll(line => line.Bytes));
         }
 
-        if (format is null && PlainDoubt.IsTable(records, cut))
+        var needsHeader = rules.Options.BuildsObjects || rules.Options.IgnoredFields.Count > 0;
+        if (format is not null && (needsHeader || rules.Options.HasBackslashEscapes))
+            throw CliException.Usage("TSV does not support --key, --as-object, --ignore or --backslash-escapes.", "Use --format csv.");
+        if (format is null && (needsHeader || PlainDoubt.IsTable(records, cut)))
             return new FileLayout(RecordLayout.Table, cut);
         var doubt = format is null or { IsImplied: true } ? PlainDoubt.Of(records, cut) : null;
         if (format is null && doubt is not null)
@@ -96,7 +101,7 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
         foreach (var separator in TableSeparators)
         {
             var names = text.Split(separator, StringSplitOptions.TrimEntries).Select(cell => cell.Trim('"')).ToList();
-            if (names.Count > 1 && rules.HasKey(names) && (rules.KeyName is not null || rules.HasValue(names)))
+            if (names.Count > 1 && rules.HasKey(names) && (rules.TakesObjects || rules.HasValue(names)))
                 return separator;
         }
 
@@ -110,8 +115,8 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
             ExitCode.Failed,
             $"{name} has no separator {KvJson.Display(separator)} between keys and values.",
             other is null
-                ? "Import takes JSON, CSV whose first line names the columns key and value, and lines with a tab between key and value."
-                : $"If the lines are keys and values: --separator '{other}'. If they are a table: --format csv.",
+                ? "Supported formats are JSON, CSV with key and value columns, and lines with a tab between key and value."
+                : $"Use --separator '{other}' for key-value lines, or --format csv for a table.",
             "BadInput");
     }
 

@@ -5,7 +5,7 @@ using ZstdSharp;
 namespace AkkaKv.Cli;
 
 /// <summary>A stream whose first bytes can be looked at before they are read. Faults of a compression or encoding below it are explained.</summary>
-internal sealed class HeadStream : Stream
+internal sealed class HeadStream : ForwardOnlyStream
 {
     public const int LimitBytes = 64 * 1024;
 
@@ -16,7 +16,7 @@ internal sealed class HeadStream : Stream
     private int _end;
 
     /// <param name="inner">The stream to read.</param>
-    /// <param name="name">What messages call the source.</param>
+    /// <param name="name">The display name of the source.</param>
     public HeadStream(Stream inner, string name) => (_inner, _name) = (inner, name);
 
     /// <summary>The first bytes. Valid until the first read.</summary>
@@ -24,20 +24,6 @@ internal sealed class HeadStream : Stream
 
     /// <summary>True if the stream has no more than its <see cref="Head"/>.</summary>
     public bool IsWhole { get; private set; }
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>Reads the head.</summary>
     /// <param name="isLive">True for a pipe, whose writer may wait for the import: a first line is enough then.</param>
@@ -60,9 +46,6 @@ internal sealed class HeadStream : Stream
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         TryTake(buffer.Span, out var taken) ? taken : await ReadInnerAsync(buffer, cancellationToken);
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     public override int Read(byte[] buffer, int offset, int count)
     {
         if (TryTake(buffer.AsSpan(offset, count), out var taken))
@@ -76,14 +59,6 @@ internal sealed class HeadStream : Stream
             throw explained;
         }
     }
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     public override async ValueTask DisposeAsync()
     {
@@ -115,11 +90,13 @@ internal sealed class HeadStream : Stream
     {
         var reason = fault switch
         {
-            EndOfStreamException => "ends in the middle of its compressed data",
-            SharpZipBaseException or ZstdException => "has damaged or missing compressed data",
-            DecoderFallbackException => "has bytes that are not text in its encoding",
+            EndOfStreamException => "contains truncated compressed data",
+            SharpZipBaseException or ZstdException => "contains corrupt or incomplete compressed data",
+            DecoderFallbackException => "contains bytes that are invalid in its encoding",
             _ => null,
         };
-        return reason is null ? null : new CliException(ExitCode.Failed, $"{_name} {reason}.", "Get a sound copy, and import it again.", "BadInput");
+        return reason is null
+            ? null
+            : new CliException(ExitCode.Failed, $"{_name} {reason}.", "Check the file and import it again.", "BadInput");
     }
 }

@@ -17,10 +17,12 @@ internal sealed class InputText : IAsyncDisposable
     /// <summary>The length of the byte order mark of a file in UTF-8; 0 in all others.</summary>
     public int MarkBytes { get; private init; }
 
+    public string EncodingName { get; private init; } = "utf-8";
+
     public double? Progress => _file.CanSeek && _file.Length > 0 ? (double)_file.Position / _file.Length : null;
 
     /// <param name="file">The bytes of the file.</param>
-    /// <param name="name">What messages call the file.</param>
+    /// <param name="name">The display name of the file.</param>
     /// <param name="encoding">The encoding that the user has named; null to find it.</param>
     /// <param name="isExact">True if every byte counts, so that only a byte order mark tells of another encoding than UTF-8.</param>
     /// <param name="cancellationToken">Stops the reading.</param>
@@ -50,7 +52,7 @@ internal sealed class InputText : IAsyncDisposable
         var strict = Encoding.GetEncoding(found.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
         var text = new HeadStream(Encoding.CreateTranscodingStream(bytes, strict, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)), name);
         await text.FillAsync(isLive, cancellationToken);
-        return new InputText(file, text);
+        return new InputText(file, text) { EncodingName = found.WebName };
     }
 
     /// <summary>True if import would take bytes at the beginning of a file for something else than UTF-8.</summary>

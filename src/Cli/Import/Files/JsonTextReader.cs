@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Finds the objects of records in JSON of any layout: one after the other, in arrays, or under <c>kvs</c> in an answer of etcd. Holds one object at
-/// a time.
+/// Streams records from concatenated JSON objects, arrays, or an envelope: an etcd response, a DynamoDB response or a map.
 /// </summary>
 internal sealed class JsonTextReader
 {
@@ -18,27 +18,32 @@ internal sealed class JsonTextReader
 
     private readonly Stream _stream;
     private readonly string _name;
+    private readonly ImportOptions _options;
+    private readonly ImportNotices _notices;
     private byte[] _buffer = new byte[64 * 1024];
     private int _start;
     private int _end;
     private bool _isAtEnd;
     private JsonReaderState _state = new(Options);
 
-    /// <summary>True inside the object in which etcd puts its answer.</summary>
     private bool _isInEnvelope;
 
     private long _line = 1;
     private long _offset;
 
-    public JsonTextReader(Stream stream, string name) => (_stream, _name) = (stream, name);
+    public JsonTextReader(Stream stream, string name, ImportOptions options, ImportNotices notices) =>
+        (_stream, _name, _options, _notices) = (stream, name, options, notices);
 
     private enum Place
     {
         /// <summary>A bracket or a name around records.</summary>
-        Around,
+        Container,
 
-        /// <summary>A member of an answer of etcd that holds no records.</summary>
-        Beside,
+        /// <summary>A member of an envelope that contains no records.</summary>
+        Metadata,
+
+        /// <summary>A member of an envelope that indicates further pages, unless it is false or null.</summary>
+        Continuation,
 
         Record,
 
@@ -46,7 +51,7 @@ internal sealed class JsonTextReader
         Undecided,
     }
 
-    /// <summary>True if the text begins like an answer of etcd.</summary>
+    /// <summary>True if the text begins like an etcd response.</summary>
     public static bool IsEnvelope(ReadOnlySpan<byte> text)
     {
         try
@@ -85,14 +90,19 @@ internal sealed class JsonTextReader
             while (reader.Read())
             {
                 var place = PlaceOf(ref reader);
+                var isMapEntry = reader.TokenType == JsonTokenType.PropertyName;
                 var at = (int)reader.TokenStartIndex;
-                if (place == Place.Undecided || (place != Place.Around && !reader.TrySkip()))
+                if (place == Place.Undecided || (place != Place.Container && !reader.TrySkip()))
                     break;
                 (done, state) = ((int)reader.BytesConsumed, reader.CurrentState);
+                if (place == Place.Continuation && reader.TokenType is not (JsonTokenType.False or JsonTokenType.Null))
+                    _notices.Add($"Warning: {_name} contains an incomplete dump. Import all its pages, or dump again without a limit.");
                 if (place != Place.Record)
                     continue;
                 line = _line + _buffer.AsSpan(_start, at).Count((byte)'\n');
                 json = _buffer.AsMemory(_start + at, done - at);
+                if (isMapEntry)
+                    json = (byte[])[(byte)'{', .. json.Span, (byte)'}'];
                 Advance(done, state);
                 return true;
             }
@@ -102,7 +112,7 @@ internal sealed class JsonTextReader
             throw new CliException(
                 ExitCode.Failed,
                 $"{_name}:{fault.LineNumber + 1} is not valid JSON: {JsonRecord.Reason(fault, _buffer.AsSpan(_start, _end - _start), _state)}.",
-                "Nothing after that place can be read.",
+                "The rest of the file was not imported. Fix the error and import it again.",
                 "BadInput");
         }
 
@@ -117,25 +127,45 @@ internal sealed class JsonTextReader
         {
             case JsonTokenType.EndArray or JsonTokenType.EndObject:
                 _isInEnvelope &= depth > 0;
-                return Place.Around;
+                return Place.Container;
             case JsonTokenType.PropertyName:
-                return json.ValueTextEquals("kvs"u8) ? Place.Around : Place.Beside;
+                return PlaceOfMember(ref json);
+            case JsonTokenType.StartArray when _options.Dialect == JsonDialect.Map:
+                return Place.Record;
             case JsonTokenType.StartArray when depth == 0 || (depth == 1 && _isInEnvelope):
-                return Place.Around;
+                return Place.Container;
             case JsonTokenType.StartObject when depth == 0:
                 var inside = json;
                 if (!inside.Read())
                     return Place.Undecided;
-                _isInEnvelope = IsEnvelopeName(ref inside);
-                return _isInEnvelope ? Place.Around : Place.Record;
+                _isInEnvelope = _options.Dialect switch
+                {
+                    JsonDialect.Map => true,
+                    JsonDialect.DynamoDb => IsNamed(ref inside, "Item", "Items", "Count", "ScannedCount", "ConsumedCapacity"),
+                    _ => !_options.BuildsObjects && IsEnvelopeName(ref inside),
+                };
+                return _isInEnvelope ? Place.Container : Place.Record;
             default:
                 // Anything but an object is taken for a record too, so that it is reported.
-                return depth == 1 && _isInEnvelope ? Place.Beside : Place.Record;
+                return _isInEnvelope && json.TokenType == JsonTokenType.Null ? Place.Metadata : Place.Record;
         }
     }
 
-    private static bool IsEnvelopeName(ref Utf8JsonReader json) =>
-        json.TokenType == JsonTokenType.PropertyName && (json.ValueTextEquals("header"u8) || json.ValueTextEquals("kvs"u8));
+    private Place PlaceOfMember(ref Utf8JsonReader json) =>
+        _options.Dialect == JsonDialect.Map ? Place.Record
+        : IsNamed(ref json, "kvs", "Item", "Items") ? Place.Container
+        : IsNamed(ref json, "more", "LastEvaluatedKey", "NextToken") ? Place.Continuation
+        : IsNamed(ref json, "header", "count", "Count", "ScannedCount", "ConsumedCapacity", "ResponseMetadata") ? Place.Metadata
+        : throw new CliException(
+            ExitCode.Failed,
+            $"{_name} starts like an etcd or DynamoDB response but has the unknown field {KvJson.Display(json.ValueSpan.ToArray())}.",
+            "For ordinary JSON records, use --key NAME without --from.",
+            "Ambiguous");
+
+    private static bool IsEnvelopeName(ref Utf8JsonReader json) => IsNamed(ref json, "header", "kvs");
+
+    private static bool IsNamed(ref Utf8JsonReader json, params string[] names) =>
+        json.TokenType == JsonTokenType.PropertyName && names.Contains(Encoding.UTF8.GetString(json.ValueSpan));
 
     private void Advance(int count, JsonReaderState state)
     {
@@ -154,8 +184,8 @@ internal sealed class JsonTextReader
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{_name}:{_line} begins a record of more than {LineReader.LimitBytes:N0} bytes.",
-                "A value has at most 1 MiB.",
+                $"{_name}:{_line} starts a record longer than {LineReader.LimitBytes:N0} bytes.",
+                "Values are limited to 1 MiB. If the file is one object of keys and values, use --from map.",
                 "BadInput");
         }
 

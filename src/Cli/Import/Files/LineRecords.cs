@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Reads lines of a record each: key, separator and value, or a JSON object. A line that is no record spoils no other.</summary>
+/// <summary>Reads one record per line, as delimited text or JSON. An invalid line does not affect the others.</summary>
 internal static class LineRecords
 {
     /// <summary>Reads plain lines. They are cut at the first separator and not decoded: key and value are the bytes of the file.</summary>
@@ -52,7 +52,7 @@ internal static class LineRecords
             if (layout.EndsInReturns || layout.IsText)
                 line = line[..^1];
             if (!layout.EndsInReturns)
-                remark = $"the carriage return at the end of the line is {(layout.IsText ? "not " : "")}taken as a part of the value";
+                remark = $"the carriage return at the end of the line is {(layout.IsText ? "not " : "")}treated as part of the value";
         }
 
         if (layout.IsText && !Utf8.IsValid(line.Span))

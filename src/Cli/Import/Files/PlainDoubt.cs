@@ -16,7 +16,7 @@ internal sealed record PlainDoubt(string Fault, string NextStep)
         {
             return new PlainDoubt(
                 $":{foreign.Number} is not UTF-8.",
-                "If it comes from Windows: --encoding windows-1252. To keep the bytes as they are: --format tsv.");
+                "Specify an encoding, such as --encoding windows-1252, or use --format tsv to keep the raw bytes.");
         }
 
         var cells = lines.ConvertAll(line => Cut(line, separator));
@@ -24,14 +24,14 @@ internal sealed record PlainDoubt(string Fault, string NextStep)
         {
             return new PlainDoubt(
                 $":{quoted.Number} has a key or value in quotes.",
-                "If they come from a spreadsheet: --format csv. To keep them as a part of the text: --format tsv.");
+                "Use --format csv to remove the quotes, or --format tsv to keep them.");
         }
 
         var columns = lines.Select(line => line.Bytes.AsSpan().Count(separator) + 1).Distinct().ToList();
         return lines.Count > 1 && columns is [> 2]
             ? new PlainDoubt(
                 $" has {columns[0]} columns in each line.",
-                "If the first column is the key and all the rest the value: --format tsv. Else name the columns in a first line: key, value.")
+                "Use --format tsv to store everything after the first column as the value, or --key NAME if there is a header.")
             : null;
     }
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Unicode;
 using CsvHelper;
 
@@ -10,36 +9,44 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed class TableRecords
 {
+    private const string TextAfterQuote = "unexpected text after a closing quote";
+
     private readonly InputText _input;
     private readonly string _name;
     private readonly FileLayout _layout;
     private readonly RecordFields _rules;
-    private readonly Action<string> _notify;
+    private readonly ImportNotices _notices;
+    private readonly bool _hasSeparatorHint;
     private (long Line, string Fault) _lastFault;
 
     /// <param name="input">The text of the file.</param>
-    /// <param name="name">What messages call the file.</param>
+    /// <param name="name">The display name of the file.</param>
     /// <param name="layout">Has the separator, if it is known.</param>
     /// <param name="rules">Turns cells into a record.</param>
-    /// <param name="notify">Called with what the user should know before the import.</param>
-    public TableRecords(InputText input, string name, FileLayout layout, RecordFields rules, Action<string> notify)
+    /// <param name="notices">Receives notices about how the file is interpreted.</param>
+    public TableRecords(InputText input, string name, FileLayout layout, RecordFields rules, ImportNotices notices)
     {
         _input = input;
         _name = name;
         _layout = layout;
         _rules = rules;
-        _notify = notify;
+        _notices = notices;
+        _hasSeparatorHint = input.Text.Head.StartsWith("sep="u8);
     }
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var table = CsvReader.Create(_input.Text, Options());
+        var hasPadding = await InspectHeadAsync(cancellationToken);
+        await using var table = Open(_input.Text, hasPadding);
         List<string>? columns = null;
         while (await MoveAsync(table, cancellationToken))
         {
             if (columns is null && !IsBlank(table))
             {
                 (columns, var isHeader) = ReadHeader(table);
+                _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {Display(table.Separator)}"
+                    + (hasPadding ? ", spaces around fields trimmed" : "")
+                    + (isHeader ? ", header row)." : ", no header: the first row is imported as a key and a value)."));
                 if (isHeader)
                     continue;
             }
@@ -50,18 +57,44 @@ internal sealed class TableRecords
         }
     }
 
-    private CsvReaderOptions Options() => new()
+    /// <summary>Checks the escape style before any row is imported. Returns true if the header has a space after each separator.</summary>
+    private async Task<bool> InspectHeadAsync(CancellationToken cancellationToken)
+    {
+        using var head = new MemoryStream(_input.Text.Head.ToArray());
+        await using var table = Open(head, trim: false);
+        bool? hasPadding = null;
+        while (await MoveAsync(table, cancellationToken))
+        {
+            if (!IsBlank(table))
+                hasPadding ??= IsPaddedHeader(table);
+            if (_lastFault == (table.LineNumber, TextAfterQuote) && NeedsBackslashEscapes(table))
+            {
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"{_name}:{table.LineNumber} escapes a quote with a backslash, which is not standard CSV.",
+                    "Use --backslash-escapes.",
+                    "Ambiguous");
+            }
+        }
+
+        _lastFault = default;
+        return hasPadding ?? false;
+    }
+
+    private CsvReader Open(Stream text, bool trim) =>
+        CsvReader.Create(_rules.Options.HasBackslashEscapes ? new BackslashEscapeStream(text) : text, Options(trim));
+
+    private CsvReaderOptions Options(bool trim) => new()
     {
         Separator = _layout.Separator is [var one] ? (char)one : null,
         HasHeader = false,
         TrackLineNumbers = true,
         MaxRecordSize = LineReader.LimitBytes,
-        // Who writes a space after each separator does not mean it as a part of the cell.
-        TrimWhitespace = HasSpacedHeader(_input.Text.Head),
+        TrimWhitespace = trim,
         OnMalformedRecord = fault => _lastFault = (fault.LineNumber, fault.Reason switch
         {
-            CsvMalformedReason.TextAfterClosingQuote => "there is text after the closing quote of a cell",
-            CsvMalformedReason.UnterminatedQuote => "a quote is opened here and never closed",
+            CsvMalformedReason.TextAfterClosingQuote => TextAfterQuote,
+            CsvMalformedReason.UnterminatedQuote => "unterminated quoted field",
             _ => "",
         }),
     };
@@ -76,8 +109,8 @@ internal sealed class TableRecords
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{_name}:{fault.LineNumber} begins a row of more than {LineReader.LimitBytes:N0} bytes.",
-                "Perhaps a quote is opened there and never closed.",
+                $"{_name}:{fault.LineNumber} starts a row longer than {LineReader.LimitBytes:N0} bytes.",
+                "Check for a missing closing quote.",
                 "BadInput");
         }
     }
@@ -94,16 +127,25 @@ internal sealed class TableRecords
             return (names, true);
         }
 
-        if (names.Count == 2 && _rules.KeyName is null)
+        if (_layout.Separator is null && _rules.KeyName is null && !_hasSeparatorHint
+            && UnquotedSeparators(table.RawRecord).Distinct().ToList() is { Count: > 1 } candidates)
         {
-            _notify($"{_name}:{table.LineNumber} does not name the columns \"key\" and \"value\", so it is a record like all others.");
+            throw new CliException(
+                ExitCode.Failed,
+                $"{_name}:{table.LineNumber} has no \"key\" column, and its separator is ambiguous.",
+                $"Use {string.Join(" or ", candidates.Select(each => $"--format csv --separator {Display(each)}"))}.",
+                "Ambiguous");
+        }
+
+        if (names.Count == 2 && !_rules.TakesObjects)
+        {
             return (["key", "value"], false);
         }
 
         throw new CliException(
             ExitCode.Failed,
-            $"{_name}:{table.LineNumber} does not name the column \"{_rules.KeyName ?? "key"}\".",
-            "The first line must name the columns, such as key,value. With --key NAME, that column is the key and the others become a JSON object.",
+            $"{_name}:{table.LineNumber} has no column named \"{_rules.KeyName ?? "key"}\".",
+            "The first line must be a header, such as key,value. Remove any title rows, or select the key column with --key NAME.",
             "BadInput");
     }
 
@@ -115,31 +157,30 @@ internal sealed class TableRecords
         }
         catch (FormatException fault)
         {
-            throw new CliException(
-                ExitCode.Failed,
-                $"{_name}:{line}: {fault.Message}",
-                "Rename or remove the column. With --key NAME, that column is the key and the others become a JSON object.",
-                "BadInput");
+            throw new CliException(ExitCode.Failed, $"{_name}:{line}: {fault.Message}", error: "BadInput");
         }
     }
 
     private ImportRecord Parse(CsvReader table, List<string> columns)
     {
         if (_lastFault is { Fault.Length: > 0 } last && last.Line == table.LineNumber)
-            throw new FormatException(last.Fault);
+            throw new FormatException(last.Fault + (NeedsBackslashEscapes(table) ? "; import again with --backslash-escapes" : ""));
+        if (table.FieldCount < columns.Count)
+            throw new FormatException($"the row has {table.FieldCount} of {columns.Count} columns; check whether the file is truncated");
         var fields = new List<Field>(columns.Count);
         for (var column = 0; column < table.FieldCount; column++)
         {
-            var cell = table.GetSpan(column).ToArray();
+            var raw = table.GetSpan(column);
+            var cell = _rules.Options.HasBackslashEscapes ? BackslashEscapeStream.Unescape(raw) : raw.ToArray();
             if (column >= columns.Count || columns[column].Length == 0)
             {
                 if (cell.Length > 0)
-                    throw new FormatException($"column {column + 1} has no name in the first line; is a separator in a cell without quotes?");
+                    throw new FormatException($"column {column + 1} has no header; quote fields that contain the separator");
                 continue;
             }
 
             if (!Utf8.IsValid(cell))
-                throw new FormatException("the row is not UTF-8; name its encoding, such as --encoding windows-1252");
+                throw new FormatException("the row is not UTF-8; specify its encoding, such as --encoding windows-1252");
             fields.Add(new Field(columns[column], FieldType.Text, IsExported(columns) ? FormulaGuard.Remove(cell) : cell));
         }
 
@@ -151,10 +192,28 @@ internal sealed class TableRecords
 
     private static bool IsExported(List<string> columns) => columns.SequenceEqual(CsvRowWriter.Columns);
 
-    private static bool HasSpacedHeader(ReadOnlySpan<byte> head)
+    private bool NeedsBackslashEscapes(CsvReader table) => !_rules.Options.HasBackslashEscapes && table.RawRecord.IndexOf("\\\""u8) >= 0;
+
+    private bool IsPaddedHeader(CsvReader table)
     {
-        var end = head.IndexOfAny((byte)'\r', (byte)'\n');
-        var header = Encoding.UTF8.GetString(end < 0 ? head : head[..end]);
-        return header.Contains(", ", StringComparison.Ordinal) || header.Contains("; ", StringComparison.Ordinal);
+        var names = Enumerable.Range(0, table.FieldCount).Select(column => table.GetString(column)).ToList();
+        return names is [_, [' ', ..], ..] && names.Skip(1).All(name => name is "" or [' ', ..])
+            && _rules.HasKey(names.Select(name => name.Trim(' ', '"')));
     }
+
+    private static List<char> UnquotedSeparators(ReadOnlySpan<byte> row)
+    {
+        var separators = new List<char>();
+        var isQuoted = false;
+        foreach (var next in row)
+        {
+            isQuoted ^= next == '"';
+            if (!isQuoted && FileLayout.TableSeparators.Contains((char)next))
+                separators.Add((char)next);
+        }
+
+        return separators;
+    }
+
+    private static string Display(char separator) => KvJson.Display([(byte)separator]);
 }

@@ -31,7 +31,7 @@ internal static class TextEncoding
         }
         catch (ArgumentException)
         {
-            throw CliException.Usage($"--encoding {name} is not known.", "Some that are: utf-16, windows-1252, iso-8859-15, shift_jis, gb18030.");
+            throw CliException.Usage($"Unknown encoding '{name}'.", "Examples: utf-16, windows-1252, iso-8859-15, shift_jis, gb18030.");
         }
     }
 

@@ -6,7 +6,7 @@ namespace AkkaKv.Cli;
 /// <summary>Reads the time at which a value expires, as people, programs and databases write it.</summary>
 internal static partial class ExpiryTime
 {
-    public const string NoZone = "the expiry has no time zone; it is taken as UTC";
+    public const string NoZone = "the expiration time has no time zone; assuming UTC";
 
     /// <summary>The longest time to live that a node accepts. What lives longer does not expire.</summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(36_500);
@@ -25,7 +25,7 @@ internal static partial class ExpiryTime
         var hasZone = true;
         var time = field.Type is FieldType.Text or FieldType.Number ? FromUnix(text) ?? FromIso(text, out hasZone) : null;
         if (time is not { } end)
-            throw new FormatException($"\"{field.Name}\" is not a time like 2026-01-31T12:00:00Z");
+            throw new FormatException($"\"{field.Name}\" is not a Unix time or a timestamp such as 2026-01-31T12:00:00Z");
         if (end - now > LongestLife)
             return null;
         if (!hasZone)
@@ -35,10 +35,17 @@ internal static partial class ExpiryTime
 
     /// <param name="field">The seconds that the value has left; -1 means that it does not expire, as in Redis.</param>
     /// <param name="now">The present time.</param>
+    /// <param name="notices">Receives a notice if the number is a Unix time, as in DynamoDB, instead of a duration.</param>
     /// <returns>The time; null if the value never expires.</returns>
-    /// <exception cref="FormatException">The text is not such a number.</exception>
-    public static DateTimeOffset? After(Field field, DateTimeOffset now)
+    /// <exception cref="FormatException">The text is not a valid TTL.</exception>
+    public static DateTimeOffset? After(Field field, DateTimeOffset now, ImportNotices? notices)
     {
+        if (FromUnix(field.Text.Trim()) is { } end)
+        {
+            notices?.Add($"\"{field.Name}\" values with 10 or 13 digits are read as Unix times, not as durations.");
+            return end - now > LongestLife ? null : end;
+        }
+
         const NumberStyles Digits = NumberStyles.AllowDecimalPoint | NumberStyles.AllowLeadingSign;
         var isNumber = decimal.TryParse(field.Text.Trim(), Digits, CultureInfo.InvariantCulture, out var seconds);
         if (!isNumber || (seconds <= 0 && seconds != -1))
@@ -48,10 +55,14 @@ internal static partial class ExpiryTime
 
     /// <summary>Ten digits are seconds, thirteen are milliseconds; both are years from 2001 to 2286.</summary>
     private static DateTimeOffset? FromUnix(string text) =>
-        !text.All(char.IsAsciiDigit) ? null
-        : text.Length == 10 ? DateTimeOffset.FromUnixTimeSeconds(long.Parse(text, CultureInfo.InvariantCulture))
-        : text.Length == 13 ? DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(text, CultureInfo.InvariantCulture))
-        : null;
+        !decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var number)
+            ? null
+            : number switch
+            {
+                >= 1e9m and < 1e10m => DateTimeOffset.FromUnixTimeMilliseconds((long)(number * 1000)),
+                >= 1e12m and < 1e13m => DateTimeOffset.FromUnixTimeMilliseconds((long)number),
+                _ => null,
+            };
 
     private static DateTimeOffset? FromIso(string text, out bool hasZone)
     {

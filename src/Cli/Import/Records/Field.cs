@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
@@ -11,7 +13,7 @@ internal enum FieldType
     Text,
     Number,
 
-    /// <summary>Bytes that are no text, such as a BLOB.</summary>
+    /// <summary>Binary data, such as a BLOB.</summary>
     Binary,
 
     /// <summary>An object, an array, true or false.</summary>
@@ -38,10 +40,45 @@ internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
     public static Field OfNumber(string name, IFormattable number) =>
         new(name, FieldType.Number, Encoding.UTF8.GetBytes(number.ToString(null, CultureInfo.InvariantCulture)));
 
-    /// <exception cref="FormatException">The text contains half a surrogate pair, which no UTF-8 can hold.</exception>
-    public static Field OfJson(JsonProperty property)
+    public static Field OfObject(string name, IEnumerable<Field> members) => Compose(name, json =>
     {
-        var (name, value) = (property.Name, property.Value);
+        json.WriteStartObject();
+        foreach (var member in members)
+            member.WriteTo(json);
+        json.WriteEndObject();
+    });
+
+    public static Field OfArray(string name, IEnumerable<Field> elements) => Compose(name, json =>
+    {
+        json.WriteStartArray();
+        foreach (var element in elements)
+            element.WriteValueTo(json);
+        json.WriteEndArray();
+    });
+
+    /// <summary>Reads a value encoded by Redis, which escapes only ASCII characters and copies all other bytes.</summary>
+    public static Field OfRedisJson(string name, JsonElement value)
+    {
+        var raw = JsonMarshal.GetRawUtf8Value(value);
+        if (value.ValueKind != JsonValueKind.String || Utf8.IsValid(raw))
+            return OfJson(name, value);
+
+        // Latin-1 maps each byte to one character, so the parser can resolve the escapes without changing other bytes.
+        var text = JsonElement.Parse(Encoding.Latin1.GetString(raw)).GetString()!;
+        return text.Any(letter => letter > byte.MaxValue)
+            ? throw new FormatException($"\"{name}\" mixes binary data and Unicode escapes, so Redis did not write it")
+            : new Field(name, FieldType.Binary, Encoding.Latin1.GetBytes(text));
+    }
+
+    /// <exception cref="FormatException">The text contains invalid UTF-8 or an unpaired surrogate.</exception>
+    public static Field OfJson(string name, JsonElement value)
+    {
+        if (!Utf8.IsValid(JsonMarshal.GetRawUtf8Value(value)))
+        {
+            throw new FormatException(
+                $"\"{name}\" is not valid UTF-8; use --from redis for binary Redis data, or an encoding such as --encoding windows-1252");
+        }
+
         try
         {
             return value.ValueKind switch
@@ -74,5 +111,21 @@ internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
             json.WriteBase64StringValue(Bytes);
         else
             json.WriteRawValue(Bytes);
+    }
+
+    private static Field Compose(string name, Action<Utf8JsonWriter> write)
+    {
+        using var bytes = new MemoryStream();
+        try
+        {
+            KvJson.Write(bytes, write);
+        }
+        catch (Exception fault) when (fault is JsonException or ArgumentException)
+        {
+            // Some sources, such as SQLite, do not validate their declared types.
+            throw new FormatException("a field has a value that is not valid JSON or text", fault);
+        }
+
+        return new Field(name, FieldType.Json, bytes.ToArray());
     }
 }

@@ -12,26 +12,35 @@ internal static class ForeignRecord
 
     /// <summary>Returns the fields as AkkaKv names them; the same fields if the record is of no other store.</summary>
     /// <exception cref="FormatException">The record is of another store, but not as that store writes it.</exception>
-    public static List<Field> Translate(List<Field> fields, ref string? remark)
+    public static List<Field> Translate(List<Field> fields, ImportNotices? notices, ref string? remark)
     {
         if (Has(fields, "create_revision") && Has(fields, "mod_revision"))
         {
+            notices?.Add("Detected an etcd dump: keys and values are decoded from base64.");
             if (fields.Any(field => field.Name == "lease" && field.Text != "0"))
-                remark = "etcd prints no end of a lease; the value does not expire";
+                remark = "etcd dumps omit lease expiration times; the value will not expire";
             return Decode("etcd", Without(fields, EtcdFields), isKeyEncoded: true);
         }
 
         if (Has(fields, "flags") && Has(fields, "key"))
         {
+            notices?.Add("Detected a Consul export: values are decoded from base64. For other data, use --ignore flags or --as-object.");
             if (fields.Any(field => Is(field, "flags") && field.Text != "0"))
-                remark = "the flags of Consul are left out";
+                remark = "Consul flags are not imported";
             return Decode("Consul", Without(fields, ConsulFields), isKeyEncoded: false);
         }
 
         if (Has(fields, "db") && Has(fields, "type"))
         {
+            notices?.Add("Detected redis-dump output: db, type and size are not stored. For other data, use --as-object.");
+            if (fields.Exists(field => Is(field, "db") && field.Text != "0"))
+            {
+                notices?.Add("Warning: all Redis databases are merged, so keys with the same name overwrite each other. "
+                    + "To import a single database, dump it with redis-dump -d NUMBER.");
+            }
+
             if (fields.Any(field => field is { Name: "value", Type: FieldType.Json }))
-                remark = $"the {fields.First(field => Is(field, "type")).Text} of Redis is stored as JSON";
+                remark = $"the Redis {fields.First(field => Is(field, "type")).Text} is stored as JSON";
             return Without(fields, RedisFields);
         }
 
@@ -68,7 +77,7 @@ internal static class ForeignRecord
         }
         catch (FormatException fault)
         {
-            throw new FormatException($"\"{field.Name}\" is not base64, though the other fields are those of {store}", fault);
+            throw new FormatException($"\"{field.Name}\" is not base64; if the file is not from {store}, use --as-object", fault);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Cli;
 /// <summary>Reads a JSON object as a record: one that export or the HTTP API has written, one made by hand, or one of another store.</summary>
 internal static class JsonRecord
 {
-    /// <summary>A comma too many and comments do no harm. A doubled field does: nobody can know which one counts.</summary>
+    /// <summary>Trailing commas and comments are harmless, but duplicate properties are ambiguous.</summary>
     private static readonly JsonDocumentOptions Options = new()
     {
         AllowTrailingCommas = true,
@@ -22,11 +22,16 @@ internal static class JsonRecord
             using var document = JsonDocument.Parse(json, Options);
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? Read(document.RootElement, rules)
-                : throw new FormatException("this is not a JSON object with a key and a value");
+                : throw new FormatException("expected a JSON object with a key and a value");
         }
         catch (JsonException fault)
         {
-            throw new FormatException("this is not valid JSON: " + Reason(fault, json.Span), fault);
+            throw new FormatException("invalid JSON: " + Reason(fault, json.Span), fault);
+        }
+        catch (InvalidOperationException fault)
+        {
+            // The parser validates property names only when it decodes them.
+            throw new FormatException("the record is not valid Unicode text; specify its encoding, such as --encoding windows-1252", fault);
         }
     }
 
@@ -37,9 +42,9 @@ internal static class JsonRecord
     public static string Reason(JsonException fault, ReadOnlySpan<byte> json, JsonReaderState state = default)
     {
         if (IsCutOff(json, state))
-            return "it ends in the middle";
+            return "unexpected end of input";
         if (!Utf8.IsValid(json))
-            return "it is not UTF-8; name its encoding, such as --encoding windows-1252";
+            return "it is not UTF-8; specify its encoding, such as --encoding windows-1252";
         var end = fault.Message.IndexOf(". ", StringComparison.Ordinal);
         var place = fault.BytePositionInLine is { } at ? $", at byte {at + 1:N0} of the line" : "";
         return (end < 0 ? fault.Message.TrimEnd('.') : fault.Message[..end]) + place;
@@ -63,24 +68,47 @@ internal static class JsonRecord
         }
     }
 
-    private static ImportRecord Read(JsonElement json, RecordFields rules)
+    private static ImportRecord Read(JsonElement json, RecordFields rules) => rules.Options.Dialect switch
+    {
+        JsonDialect.DynamoDb => rules.ToRecord(DynamoDbItem.Read(json)),
+        JsonDialect.Map => ReadMapEntry(json.EnumerateObject().Single(), rules),
+        _ when rules.TakesObjects && !IsSiblingExport(json, rules) => rules.ToRecord(ReadFields(json, rules)),
+        _ => ReadExported(json, rules),
+    };
+
+    /// <summary>A redundant <c>--key key</c> must not turn exported siblings into application data.</summary>
+    private static bool IsSiblingExport(JsonElement json, RecordFields rules) =>
+        rules.Options is { KeyName: "key", AsObject: false } && json.GetPropertyCount() == 2 && json.TryGetProperty("siblings", out _);
+
+    private static ImportRecord ReadMapEntry(JsonProperty entry, RecordFields rules) =>
+        rules.ToRecord([Field.OfText("key", entry.Name), Field.OfJson("value", entry.Value)]);
+
+    private static List<Field> ReadFields(JsonElement json, RecordFields rules) =>
+    [
+        .. json.EnumerateObject().Where(each => !rules.IsIgnored(each.Name)).Select(each =>
+            rules.Options.Dialect == JsonDialect.Redis ? Field.OfRedisJson(each.Name, each.Value) : Field.OfJson(each.Name, each.Value)),
+    ];
+
+    private static ImportRecord ReadExported(JsonElement json, RecordFields rules)
     {
         string? remark = null;
-        var fields = json.EnumerateObject().Where(property => property.Name != "siblings").Select(Field.OfJson).ToList();
-        if (!json.TryGetProperty("siblings", out var siblings))
+        var fields = ReadFields(json, rules);
+        if (rules.HasValue(fields.Select(field => field.Name)) || fields.RemoveAll(field => field.Name == "siblings") == 0)
         {
-            var record = rules.ToRecord(rules.KeyName is null ? ForeignRecord.Translate(fields, ref remark) : fields);
+            var record = rules.ToRecord(ForeignRecord.Translate(fields, rules.Notices, ref remark));
             return record with { Remark = record.Remark ?? remark };
         }
 
+        var key = rules.ReadKey(fields);
         rules.RefuseUnknown(fields);
+        var siblings = json.GetProperty("siblings");
         if (siblings.ValueKind != JsonValueKind.Array || siblings.GetArrayLength() == 0)
             throw new FormatException("\"siblings\" is not a list of values");
         var versions = siblings.EnumerateArray().Select(sibling => sibling.ValueKind == JsonValueKind.Object
-            ? rules.ReadVersion([.. sibling.EnumerateObject().Select(Field.OfJson)], ref remark)
+            ? rules.ReadVersion(ReadFields(sibling, rules), ref remark)
             : throw new FormatException("\"siblings\" is not a list of values")).ToList();
         return versions.Exists(version => version.Value is not null)
-            ? new ImportRecord(new KvRow(rules.ReadKey(fields), versions), remark)
-            : throw new FormatException("the record holds no value, only a delete");
+            ? new ImportRecord(new KvRow(key, versions), remark)
+            : throw new FormatException("the record contains only a deletion marker");
     }
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
@@ -14,9 +13,10 @@ internal sealed class RecordFields
 
     private static readonly string[] Known = ["key", "key64", "value", "value64", "contentType", "expiresAt", "ttl"];
 
-    /// <summary>What nodes and commands write beside a value. It has no meaning in another cluster, except for a delete among siblings.</summary>
-    private static readonly string[] Accompanying = ["deleted", "version", "etag", "context", "sloppy", "status"];
+    /// <summary>Fields that nodes and commands emit with a value. Only deletion markers are meaningful in another cluster.</summary>
+    private static readonly string[] Metadata = ["deleted", "version", "etag", "context", "sloppy", "status"];
 
+    private const string Ignored = "ignored";
     private const int RolesLimit = 1000;
 
     private readonly TimeProvider _time;
@@ -26,8 +26,11 @@ internal sealed class RecordFields
 
     public RecordFields(TimeProvider time) => _time = time;
 
-    /// <summary>The name of the field that is the key; null for <c>key</c> or <c>key64</c>.</summary>
-    public string? KeyName { get; init; }
+    public ImportOptions Options { get; init; } = new();
+
+    public ImportNotices? Notices { get; init; }
+
+    public string? KeyName => Options.KeyName;
 
     /// <summary>True if a record without a field for its value is an object of all other fields.</summary>
     public bool TakesObjects { get; init; }
@@ -43,15 +46,18 @@ internal sealed class RecordFields
 
     public bool HasValue(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "value" or "value64");
 
+    public bool IsIgnored(string name) => RoleOf(name) == Ignored;
+
     /// <summary>Checks the columns of a table before its first row is read.</summary>
-    /// <exception cref="FormatException">A column is unknown or doubled, or there is none for the key or the value.</exception>
+    /// <exception cref="FormatException">A column is unknown or duplicated, or there is none for the key or the value.</exception>
     public void Check(IReadOnlyList<string> names)
     {
         var roles = names.Select(RoleOf).ToList();
-        if (roles.Where(role => role is not null).GroupBy(role => role).FirstOrDefault(group => group.Count() > 1) is { Key: { } doubled })
-            throw new FormatException($"\"{doubled}\" is there twice");
+        var used = names.Where(name => !IsIgnored(name)).CountBy(name => RoleOf(name) ?? name);
+        if (used.FirstOrDefault(column => column.Value > 1) is { Key: { } duplicate })
+            throw new FormatException($"\"{duplicate}\" appears more than once");
         if (!HasKey(names))
-            throw NoKey();
+            throw new FormatException(MissingKey);
         if (HasValue(names) || !TakesObjects)
             RefuseOthers(names.Zip(roles).Where(column => column.Second is null).Select(column => column.First));
         if (!TakesObjects && !HasValue(names))
@@ -65,14 +71,14 @@ internal sealed class RecordFields
         var key = ReadKey(fields);
         var version = ReadVersion(fields, ref remark);
         return version.Value is null
-            ? throw new FormatException("the record holds no value, only a delete")
+            ? throw new FormatException("the record contains only a deletion marker")
             : new ImportRecord(new KvRow(key, [version]), remark);
     }
 
     /// <exception cref="FormatException">There is no key, or it is not one.</exception>
     public byte[] ReadKey(IReadOnlyList<Field> fields)
     {
-        var key = ReadBytes(fields, "key") ?? throw NoKey();
+        var key = ReadBytes(fields, "key") ?? throw new FormatException($"{MissingKey}; {MissingKeyAdvice(fields)}");
         if (key.Type is FieldType.Json or FieldType.Null)
             throw new FormatException($"\"{key.Name}\" is not text or a number");
         return CheckKey(key.Bytes);
@@ -81,24 +87,30 @@ internal sealed class RecordFields
     /// <exception cref="FormatException">No key has that length.</exception>
     public static byte[] CheckKey(byte[] key) => key.Length is > 0 and <= KeyArgument.LimitBytes
         ? key
-        : throw new FormatException($"the key has {key.Length:N0} bytes; keys have 1 to {KeyArgument.LimitBytes:N0}");
+        : throw new FormatException($"the key has {key.Length:N0} bytes; the allowed range is 1 to {KeyArgument.LimitBytes:N0}");
 
     /// <exception cref="FormatException">A field is missing, unknown or invalid.</exception>
     public KvVersion ReadVersion(IReadOnlyList<Field> fields, ref string? remark)
     {
         var value = ReadBytes(fields, "value");
         var others = fields.Where(field => RoleOf(field.Name) is null).ToList();
-        var isDeleted = Find(fields, "deleted") is { Type: FieldType.Json, Text: "true" };
+        var isDeleted = Find(fields, "deleted") switch
+        {
+            null or { Type: FieldType.Json, Text: "false" } => false,
+            { Type: FieldType.Json, Text: "true" } => true,
+            _ => throw new FormatException("\"deleted\" is not true or false; store it with --as-object or omit it with --ignore deleted"),
+        };
         if (value is not null || isDeleted || !TakesObjects)
             RefuseUnknown(others);
-        else if (others.Count > 0)
-            value = ToObject(others);
+        else if (others.Count > 0 || Options.AsObject)
+            value = Field.OfObject("value", others);
+        ReportOmitted(fields, isObject: others.Count > 0);
         if (isDeleted)
             return new KvVersion(null, null, null);
         if (value is not { } given)
             throw new FormatException("\"value\" or \"value64\" is missing");
         if (given.Type == FieldType.Null)
-            throw new FormatException($"\"{given.Name}\" is null; leave the record out, or write \"\" for an empty value");
+            throw new FormatException($"\"{given.Name}\" is null; remove the record, or use \"\" for an empty value");
 
         var contentType = Find(fields, "contentType") is { IsEmpty: false } type ? TextOf(type) : null;
         var isStructure = given is { Type: FieldType.Json, Bytes: [(byte)'{' or (byte)'[', ..] };
@@ -108,7 +120,7 @@ internal sealed class RecordFields
     /// <summary>The time at which the value expires; <c>expiresAt</c> wins over <c>ttl</c>, which counts from now.</summary>
     private DateTimeOffset? ReadExpiry(IReadOnlyList<Field> fields, ref string? remark) =>
         Find(fields, "expiresAt") is { IsEmpty: false } end ? ExpiryTime.At(end, _time.GetUtcNow(), ref remark)
-        : Find(fields, "ttl") is { IsEmpty: false } rest ? ExpiryTime.After(rest, _time.GetUtcNow())
+        : Find(fields, "ttl") is { IsEmpty: false } rest ? ExpiryTime.After(rest, _time.GetUtcNow(), Notices)
         : null;
 
     /// <summary>The field of that name, or the one with base64 under the name with <c>64</c>, decoded; null if there is neither.</summary>
@@ -145,14 +157,25 @@ internal sealed class RecordFields
     {
         if (!_roles.TryGetValue(name, out var role))
         {
-            role = IsSame(name, KeyName) ? "key" : (TakesObjects ? Known : [.. Known, .. Accompanying]).FirstOrDefault(known => IsSame(name, known));
-            if (KeyName is not null && !IsSame(name, KeyName) && role is "key" or "key64")
-                role = null;
+            role = ResolveRole(name);
             if (_roles.Count < RolesLimit)
                 _roles[name] = role;
         }
 
         return role;
+    }
+
+    private string? ResolveRole(string name)
+    {
+        if (IsSame(name, KeyName))
+            return "key";
+        if (Options.IgnoredFields.Any(ignored => IsSame(name, ignored)))
+            return Ignored;
+
+        // Only JSON exports contain metadata. In a table, a column named "status" or "version" is data.
+        var role = (TakesObjects || IsSpellingFree ? Known : Known.Concat(Metadata)).FirstOrDefault(known => IsSame(name, known));
+        var isData = role is "key" or "key64" ? KeyName is not null : Options.AsObject;
+        return isData ? null : role;
     }
 
     private bool IsSame(string name, string? known) =>
@@ -162,7 +185,7 @@ internal sealed class RecordFields
     private static string Plain(string name) =>
         string.Concat(name.Where(letter => letter is not ('_' or '-') && !char.IsWhiteSpace(letter)).Select(char.ToLowerInvariant));
 
-    /// <exception cref="FormatException">A field is neither a part of a record nor what nodes write beside one.</exception>
+    /// <exception cref="FormatException">A field is neither part of a record nor metadata.</exception>
     public void RefuseUnknown(IReadOnlyList<Field> fields) => RefuseOthers(fields.Select(field => field.Name).Where(name => RoleOf(name) is null));
 
     private static void RefuseOthers(IEnumerable<string> names)
@@ -170,34 +193,33 @@ internal sealed class RecordFields
         if (names.FirstOrDefault() is not { } unknown)
             return;
         var shown = KvJson.Display(Encoding.UTF8.GetBytes(unknown));
-        throw new FormatException(Typo.Nearest(Plain(unknown), Known) is { } meant
-            ? $"{shown} is not known here; did you mean \"{meant}\"?"
-            : $"{shown} is not known here; a record has \"key\", \"value\", \"contentType\", and \"expiresAt\" or \"ttl\"");
+        var suggestion = Typo.Nearest(Plain(unknown), Known) is { } meant ? $" (did you mean \"{meant}\"?)" : "";
+        throw new FormatException($"unknown field {shown}{suggestion}; store all fields with --as-object or omit it with --ignore {shown}");
     }
 
-    private static Field ToObject(List<Field> fields)
+    /// <summary>Reports fields that might be application data but are not stored in the value.</summary>
+    private void ReportOmitted(IReadOnlyList<Field> fields, bool isObject)
     {
-        using var bytes = new MemoryStream();
-        try
+        foreach (var field in fields)
         {
-            KvJson.Write(bytes, json =>
+            var treatment = RoleOf(field.Name) switch
             {
-                json.WriteStartObject();
-                foreach (var field in fields)
-                    field.WriteTo(json);
-                json.WriteEndObject();
-            });
+                "ttl" or "expiresAt" when isObject => "sets the expiration time",
+                "contentType" when isObject => "sets the content type",
+                { } role and not "deleted" when Metadata.Contains(role) => "is treated as AkkaKv metadata",
+                _ => null,
+            };
+            if (treatment is not null)
+                Notices?.Add($"\"{field.Name}\" {treatment} and is not stored in the value. If it is application data, use --as-object.");
         }
-        catch (Exception fault) when (fault is JsonException or ArgumentException)
-        {
-            // SQLite does not check what it stores.
-            throw new FormatException("a column has a value that is not valid JSON or text", fault);
-        }
-
-        return new Field("value", FieldType.Json, bytes.ToArray());
     }
 
-    private FormatException NoKey() => new(KeyName is null ? "\"key\" or \"key64\" is missing" : $"\"{KeyName}\" is missing");
+    private string MissingKey => KeyName is null ? "\"key\" or \"key64\" is missing" : $"\"{KeyName}\" is missing";
+
+    private string MissingKeyAdvice(IReadOnlyList<Field> fields) =>
+        fields.Any(field => field is { Name: "Item" or "Items", Type: FieldType.Json }) ? "for DynamoDB items, use --from dynamodb"
+        : Options is { Dialect: null, KeyName: null } ? "select the key field with --key NAME, or use --from map if each name is a key"
+        : "select the key field with --key NAME";
 
     private static string TextOf(Field field) =>
         field.Type == FieldType.Text ? field.Text : throw new FormatException($"\"{field.Name}\" is not text");

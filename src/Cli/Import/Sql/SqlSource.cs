@@ -14,13 +14,12 @@ internal sealed class SqlSource : IRecordSource
 
     /// <param name="address">The database.</param>
     /// <param name="query">The query, or the name of a table.</param>
-    /// <param name="keyName">The name of the column that is the key; null for <c>key</c>.</param>
-    /// <param name="time">The clock for TTLs.</param>
-    public SqlSource(SqlAddress address, SqlQuery query, string? keyName, TimeProvider time)
+    /// <param name="rules">Converts columns to records.</param>
+    public SqlSource(SqlAddress address, SqlQuery query, RecordFields rules)
     {
         _address = address;
         _query = query;
-        _rules = new RecordFields(time) { KeyName = keyName, TakesObjects = true, IsSpellingFree = true };
+        _rules = rules;
     }
 
     /// <summary>The row count is unknown until the query ends.</summary>

@@ -10,6 +10,7 @@ public sealed class ExpiryTimeTests
     [InlineData("\"2026-12-18 19:29:04+0100\"", "2026-12-18T18:29:04Z")]
     [InlineData("\"2026-12-18 19:29:04-03\"", "2026-12-18T22:29:04Z")]
     [InlineData("\"2026-12-18 19:29 UTC\"", "2026-12-18T19:29:00Z")]
+    [InlineData("1797622144.25", "2026-12-18T19:29:04.25Z")]
     [InlineData("1797622144", "2026-12-18T19:29:04Z")]
     [InlineData("\"1797622144000\"", "2026-12-18T19:29:04Z")]
     [InlineData("\"9999-12-31T23:59:59Z\"", null)]
@@ -33,10 +34,10 @@ public sealed class ExpiryTimeTests
     }
 
     [Theory]
-    [InlineData("\"expiresAt\":\"01/02/2026\"", "\"expiresAt\" is not a time like")]
-    [InlineData("\"expiresAt\":\"2026-13-01T00:00:00Z\"", "\"expiresAt\" is not a time like")]
-    [InlineData("\"expiresAt\":\"soon\"", "\"expiresAt\" is not a time like")]
-    [InlineData("\"expiresAt\":true", "\"expiresAt\" is not a time like")]
+    [InlineData("\"expiresAt\":\"01/02/2026\"", "\"expiresAt\" is not a Unix time or a timestamp such as")]
+    [InlineData("\"expiresAt\":\"2026-13-01T00:00:00Z\"", "\"expiresAt\" is not a Unix time or a timestamp such as")]
+    [InlineData("\"expiresAt\":\"soon\"", "\"expiresAt\" is not a Unix time or a timestamp such as")]
+    [InlineData("\"expiresAt\":true", "\"expiresAt\" is not a Unix time or a timestamp such as")]
     [InlineData("\"ttl\":0", "\"ttl\" is not a number of seconds greater than 0")]
     [InlineData("\"ttl\":\"60s\"", "\"ttl\" is not a number of seconds greater than 0")]
     public async Task Import_should_refuse_a_time_that_could_mean_anything(string field, string reason)

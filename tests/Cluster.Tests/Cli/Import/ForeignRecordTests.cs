@@ -15,7 +15,9 @@ public sealed class ForeignRecordTests
         var read = await ReadSource.OfAsync(Answer + "\n" + Header + "}\n" + Answer);
 
         Assert.Equal("city=Rome empty= otp=1234 city=Rome empty= otp=1234", read.Text);
-        Assert.Equal([null, null, "etcd prints no end of a lease; the value does not expire"], read.Records[..3].Select(each => each.Record!.Remark));
+        Assert.Equal(
+            [null, null, "etcd dumps omit lease expiration times; the value will not expire"],
+            read.Records[..3].Select(each => each.Record!.Remark));
     }
 
     [Theory]
@@ -35,6 +37,6 @@ public sealed class ForeignRecordTests
 
         Assert.Equal("""otp:17=000000 name=Ann cart={"a":"1"}""", read.Text);
         Assert.Equal([ReadSource.Now.AddMinutes(1), null, null], read.Rows.Select(row => row.Versions[0].ExpiresAt));
-        Assert.Equal("the hash of Redis is stored as JSON", read.Records[2].Record!.Remark);
+        Assert.Equal("the Redis hash is stored as JSON", read.Records[2].Record!.Remark);
     }
 }

@@ -332,7 +332,7 @@ public sealed class ImportCommandTests : IDisposable
             new() { Time = time }, "import", file, "--parallel", "1", "--timeout", "1s", "--server", door.Address.ToString());
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
-        Assert.Contains("All of the first 1 lines are done", run.Error, StringComparison.Ordinal);
+        Assert.Contains("The first 1 lines were imported", run.Error, StringComparison.Ordinal);
         Assert.Contains("akkakv: NotEnoughReplicas says the server.", run.Error, StringComparison.Ordinal);
         Assert.InRange(door.Seen.Count, 2, 3);
     }

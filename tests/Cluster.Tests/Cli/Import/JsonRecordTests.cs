@@ -41,18 +41,20 @@ public sealed class JsonRecordTests
     [InlineData("""{"key":"k","value64":"?"}""", "\"value64\" is not base64")]
     [InlineData("""{"key":"k","key64":"aw==","value":"v"}""", "both \"key\" and \"key64\" are given")]
     [InlineData("""{"key":"\ud800","value":"v"}""", "\"key\" is not valid Unicode text")]
-    [InlineData("""{"key":"k","value":"v"} x""", "this is not valid JSON: 'x' is invalid")]
-    [InlineData("""{"key":"k","value":"v""", "this is not valid JSON: it ends in the middle")]
-    [InlineData("""{"key":"k","value":"v","value":"w"}""", "this is not valid JSON: Duplicate")]
+    [InlineData("""{"key":"k","value":"v"} x""", "invalid JSON: 'x' is invalid")]
+    [InlineData("""{"key":"k","value":"v""", "invalid JSON: unexpected end of input")]
+    [InlineData("""{"key":"k","value":"v","value":"w"}""", "invalid JSON: Duplicate")]
     [InlineData("""{"key":"k","siblings":[]}""", "\"siblings\" is not a list of values")]
-    [InlineData("""{"key":"k","siblings":[{"deleted":true},{"deleted":true}]}""", "the record holds no value, only a delete")]
-    [InlineData("""{"key":"k","siblings":[{"value":"a"},{"value":"b","expires_at":1}]}""", "'expires_at' is not known here; did you mean \"expiresAt\"?")]
+    [InlineData("""{"key":"k","siblings":[{"deleted":true},{"deleted":true}]}""", "the record contains only a deletion marker")]
+    [InlineData("""{"key":"k","siblings":[{"value":"a"},{"value":"b","expires_at":1}]}""",
+        "unknown field 'expires_at' (did you mean \"expiresAt\"?)")]
     [InlineData("""{"key":"k","value":"v","contentType":1}""", "\"contentType\" is not text")]
-    [InlineData("""{"key":"k","value":"x","expires_at":"2020-01-01T00:00:00Z"}""", "'expires_at' is not known here; did you mean \"expiresAt\"?")]
-    [InlineData("""{"key":"k","value":"x","content-type":"text/plain"}""", "'content-type' is not known here; did you mean \"contentType\"?")]
-    [InlineData("""{"key":"k","value":"x","Value":"y"}""", "'Value' is not known here; did you mean \"value\"?")]
-    [InlineData("""{"key":"k","value":"x","delete":true}""", "'delete' is not known here")]
-    [InlineData("""{"key":"k","value":"x","colour":"red"}""", "'colour' is not known here; a record has")]
+    [InlineData("""{"key":"k","value":"x","expires_at":"2020-01-01T00:00:00Z"}""",
+        "unknown field 'expires_at' (did you mean \"expiresAt\"?)")]
+    [InlineData("""{"key":"k","value":"x","content-type":"text/plain"}""", "unknown field 'content-type' (did you mean \"contentType\"?)")]
+    [InlineData("""{"key":"k","value":"x","Value":"y"}""", "unknown field 'Value' (did you mean \"value\"?)")]
+    [InlineData("""{"key":"k","value":"x","delete":true}""", "unknown field 'delete'")]
+    [InlineData("""{"key":"k","value":"x","colour":"red"}""", "unknown field 'colour'")]
     public async Task Import_should_say_what_is_wrong_with_a_json_record(string line, string reason)
     {
         var read = await ReadSource.OfAsync("""{"key":"first","value":""}""" + "\n" + line);
@@ -67,7 +69,7 @@ public sealed class JsonRecordTests
         var cut = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync("[\n{\"key\":\"a\",\"value\":\"1\"},\n"));
 
         Assert.StartsWith("file:3 is not valid JSON: ", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("it ends in the middle", cut.Message, StringComparison.Ordinal);
+        Assert.Contains("unexpected end of input", cut.Message, StringComparison.Ordinal);
     }
 
     [Fact]

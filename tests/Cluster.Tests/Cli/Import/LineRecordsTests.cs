@@ -28,7 +28,7 @@ public sealed class LineRecordsTests
     [InlineData("a\t1\r\nb\t2\r\n", "a=1 b=2", "")]
     [InlineData("a\t1\r\nb\t2", "a=1 b=2", "")]
     [InlineData("a\t1\rb\t2\r", "a=1 b=2", "")]
-    [InlineData("a\t1\nb\t2\r\n", "a=1 b=2", "not taken as a part")]
+    [InlineData("a\t1\nb\t2\r\n", "a=1 b=2", "not treated as part")]
     public async Task Import_should_take_no_line_end_for_a_part_of_a_value(string text, string records, string remark)
     {
         var read = await ReadSource.OfAsync(text);
@@ -43,13 +43,13 @@ public sealed class LineRecordsTests
         var read = await ReadSource.OfAsync("a\t1\nb\t2\r\n", options: Plain(null));
 
         Assert.Equal("a=1 b=2\r", read.Text);
-        Assert.Contains("is taken as a part of the value", read.Records[1].Record!.Remark, StringComparison.Ordinal);
+        Assert.Contains("is treated as part of the value", read.Records[1].Record!.Remark, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("a\t1\n\n   \n\t\nb\t2\n\n", "a=1 b=2")]
     [InlineData("a\t1\nno separator\nb\t2", "a=1 (there is no separator '\\t' in the line) b=2")]
-    [InlineData("a\t1\n\tvalue", "a=1 (the key has 0 bytes; keys have 1 to 1,024)")]
+    [InlineData("a\t1\n\tvalue", "a=1 (the key has 0 bytes; the allowed range is 1 to 1,024)")]
     public async Task Import_should_pass_over_blank_lines_and_say_what_is_wrong_with_others(string text, string records) =>
         Assert.Equal(records, (await ReadSource.OfAsync(text)).Text);
 

@@ -25,7 +25,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             union all select 'gone', 'x', null, now() - interval '1 hour'
             """);
 
-        Assert.Equal((ExitCode.Success, "1 records were not written, because they have expired."), (run.ExitCode, run.Error.Trim()));
+        Assert.Equal((ExitCode.Success, "1 records were not written because they have expired."), (run.ExitCode, run.Error.Trim()));
         Assert.Equal(["a=Zoë", "b="], RecordsOf(door));
         Assert.Equal("text/x-test", door.Store.ContentTypeOf("a"));
         Assert.InRange(decimal.Parse(door.Seen.First(seen => seen.Key is [(byte)'a']).Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
@@ -185,7 +185,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 
     [PostgresTheory]
     [InlineData("--query", "select 1 as id, 2 as name", "The columns cannot be imported: \"key\" or \"key64\" is missing")]
-    [InlineData("--query", "select 1 as key, 2 as value, 3 as price", "The columns cannot be imported: 'price' is not known here")]
+    [InlineData("--query", "select 1 as key, 2 as value, 3 as price", "The columns cannot be imported: unknown field 'price'")]
     [InlineData("--query", "select nonsense", "PostgreSQL rejected the query: 42703: column \"nonsense\" does not exist")]
     [InlineData("--table", "nobody", "PostgreSQL rejected the query: 42P01: relation \"nobody\" does not exist")]
     public async Task Import_should_say_what_is_wrong_with_a_query(string option, string text, string reason)

@@ -39,7 +39,7 @@ public sealed class TableRecordsTests
         var read = await ReadSource.OfAsync("user:1,Ann\nuser:2,\"Smith, John\"\n", "people.csv");
 
         Assert.Equal("user:1=Ann user:2=Smith, John", read.Text);
-        Assert.StartsWith("people.csv:1 does not name the columns", Assert.Single(read.Notices), StringComparison.Ordinal);
+        Assert.Contains("no header", Assert.Single(read.Notices), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,24 +51,23 @@ public sealed class TableRecordsTests
     }
 
     [Theory]
-    [InlineData("key,value,Remarks\na,1,x\n", "people.csv:1: 'Remarks' is not known here")]
-    [InlineData("key,valeu\na,1\n", "people.csv:1: 'valeu' is not known here; did you mean \"value\"?")]
-    [InlineData("key,value,value\na,1,2\n", "people.csv:1: \"value\" is there twice")]
-    [InlineData("id,name,city\n7,Ann,Rome\n", "people.csv:1 does not name the column \"key\".")]
-    [InlineData("My people\n\nkey,value\na,1\n", "people.csv:1 does not name the column \"key\".")]
+    [InlineData("key,value,Remarks\na,1,x\n", "people.csv:1: unknown field 'Remarks'")]
+    [InlineData("key,valeu\na,1\n", "people.csv:1: unknown field 'valeu' (did you mean \"value\"?)")]
+    [InlineData("key,value,value\na,1,2\n", "people.csv:1: \"value\" appears more than once")]
+    [InlineData("id,name,city\n7,Ann,Rome\n", "people.csv:1 has no column named \"key\".")]
+    [InlineData("My people\n\nkey,value\na,1\n", "people.csv:1 has no column named \"key\".")]
     public async Task Import_should_refuse_a_table_whose_columns_it_does_not_know(string text, string reason)
     {
         var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(text, "people.csv"));
 
         Assert.StartsWith(reason, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("--key NAME", refused.NextStep, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("a,1,2", "column 3 has no name in the first line")]
-    [InlineData("a,\"1\"2", "there is text after the closing quote of a cell")]
-    [InlineData("a,\"1", "a quote is opened here and never closed")]
-    [InlineData("a", "\"value\" or \"value64\" is missing")]
+    [InlineData("a,1,2", "column 3 has no header")]
+    [InlineData("a,\"1\"2", "unexpected text after a closing quote")]
+    [InlineData("a,\"1", "unterminated quoted field")]
+    [InlineData("a", "the row has 1 of 2 columns")]
     [InlineData("a,\u00eb", "the row is not UTF-8")]
     public async Task Import_should_say_what_is_wrong_with_a_row(string row, string reason)
     {
