@@ -59,7 +59,20 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private ClientReply AnswerOne(IClientRequest request) =>
         RequestLimits.FaultOf(request, RequestLimits.DefaultValueBytes)
         ?? (request is ClientRequest keyed ? cluster.CheckStrongRules(keyed, hasMajority) : null)
-        ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key)) ? _results.Once(write, Execute) : Execute(request));
+        ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key))
+            ? _results.Once(write, first => CheckStrongConditions(first) ?? Execute(first))
+            : Execute(request));
+
+    /// <summary>A strong key has no siblings, so a context is a condition, unless the write has a stricter one.</summary>
+    private RequestFailure? CheckStrongConditions(WriteRequest write)
+    {
+        if (!cluster.IsStrong(write.Key)) return null;
+        if (FaultOf(write, out var context) is { } fault) return fault;
+        _rows.TryGetValue(new MemoryRow(write.Key), out var row);
+        var isStale = context is not null && context.PurgeNumber != LiveRevisionOf(row)
+            && write.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists;
+        return Violated(isStale ? new WriteCondition(WriteConditionKind.ETagIs) : write.Condition, row);
+    }
 
     private ClientReply Execute(IClientRequest request) => request switch
     {
@@ -136,14 +149,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (FaultOf(request, out var context) is { } fault) return fault;
         _rows.TryGetValue(new MemoryRow(request.Key), out var row);
         var (held, put) = (row?.Record, request as Put);
-        if (context is not null && cluster.IsStrong(request.Key))
-        {
-            // A strong key has no siblings: the context is a condition, unless the write has a stricter one.
-            if (request.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists && context.PurgeNumber != LiveRevisionOf(row))
-                return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
-            context = null;
-        }
-
+        // The context of a strong key is only a condition, which has been checked.
+        if (cluster.IsStrong(request.Key)) context = null;
         if (held is null && put is null && request.Condition.Kind == WriteConditionKind.None) return new Deleted(default, "", "");
         var actor = new VersionActor(id, 1);
         var written = new Sibling

@@ -120,15 +120,16 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         }
     }
 
-    /// <summary>A terminal sends Ctrl-C to the whole process group, and many programs take a second one as "quit without cleanup".</summary>
+    /// <summary>A terminal sends Ctrl-C to the whole process group, and many programs take a second one as a forced quit.</summary>
     private async Task ForwardUnlessTypedAsync(int signal, ProcessTree tree)
     {
         var requestedAt = Now;
         await Task.Delay(SignalSkewMilliseconds);
-        if (!_receivedAt.TryGetValue(signal, out var receivedAt) || receivedAt < requestedAt - SignalSkewMilliseconds) tree.SignalAll(signal);
+        if (!_receivedAt.TryGetValue(signal, out var receivedAt) || receivedAt < requestedAt - SignalSkewMilliseconds)
+            tree.SignalAll(signal);
     }
 
-    /// <summary>Keeps this process running when the job is suspended. Called after the start, so that the command inherits none of it.</summary>
+    /// <summary>Keeps this process running when the job is suspended. Called after the start, or the command would inherit it.</summary>
     private static void LeaveJobControl()
     {
         foreach (var signal in new[] { Posix.SigTstp, Posix.SigTtin, Posix.SigTtou }) Posix.SetSignalAction(signal, Posix.Ignore);

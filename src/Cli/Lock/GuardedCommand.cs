@@ -47,7 +47,8 @@ internal static class GuardedCommand
         return await result;
     }
 
-    private static Process StartSupervisor(string[] words, AkkaKvLease lease, AnonymousPipeServerStream output, AnonymousPipeServerStream input)
+    private static Process StartSupervisor(
+        string[] words, AkkaKvLease lease, AnonymousPipeServerStream output, AnonymousPipeServerStream input)
     {
         var duration = lease.Duration.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
         var start = ThisExecutable.StartInfo(
@@ -68,7 +69,7 @@ internal static class GuardedCommand
         {
             Exited => (int)value,
             StartFailed when value == Posix.NoSuchFile => throw new CliException(
-                ExitCode.CommandNotFound, $"{program}: command not found.", "Check PATH, or give a path such as ./script.", "CommandNotFound"),
+                ExitCode.CommandNotFound, $"{program}: command not found.", "Check PATH, or use a path like ./job.", "CommandNotFound"),
             StartFailed => throw new CliException(
                 ExitCode.CannotExecute, $"Cannot run {program}: {Marshal.GetPInvokeErrorMessage((int)value)}.", error: "CannotExecute"),
             Aborted => throw new CliException(

@@ -30,7 +30,8 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
         if (OperatingSystem.IsLinux()) _ = Posix.ControlProcess(Posix.SetChildSubreaper, 1, 0, 0, 0);
         var id = Spawn(words, privateDescriptors);
         var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var empty = Task.Factory.StartNew(() => Reap(id, exited), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var empty = Task.Factory.StartNew(
+            () => Reap(id, exited), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return new ProcessTree(id, exited.Task, empty);
     }
 
@@ -65,7 +66,8 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
     /// <summary><see cref="Process"/> would search the working directory before PATH, and refuse a script without <c>#!</c>.</summary>
     private static int Spawn(string[] words, int[] privateDescriptors)
     {
-        string?[] environment = [.. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(pair => $"{pair.Key}={pair.Value}"), null];
+        string?[] environment =
+            [.. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(pair => $"{pair.Key}={pair.Value}"), null];
         Span<byte> actions = stackalloc byte[Posix.FileActionsBytes];
         _ = Posix.InitFileActions(actions);
         foreach (var descriptor in privateDescriptors) _ = Posix.AddCloseAction(actions, descriptor);
@@ -118,7 +120,9 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
         {
             // The format is "pid (name) state parent ...", and the name may contain anything.
             var stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/stat"));
-            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : 0;
+            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..]
+                ? int.Parse(parent, CultureInfo.InvariantCulture)
+                : 0;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>When a guarded command gets SIGTERM and SIGKILL. Both come before its lease expires. Times are monotonic milliseconds.</summary>
+/// <summary>When a command gets SIGTERM and SIGKILL. Both come before its lease expires. Times are monotonic milliseconds.</summary>
 /// <param name="leaseMilliseconds">The duration of the lease.</param>
 internal sealed class StopSchedule(long leaseMilliseconds)
 {

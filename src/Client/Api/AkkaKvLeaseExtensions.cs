@@ -21,7 +21,8 @@ public static class AkkaKvLeaseExtensions
         /// <param name="wait">How long to wait for the lease.</param>
         /// <param name="cancellationToken">Ends the wait.</param>
         /// <exception cref="AkkaKvException">The lease is still held (<see cref="LeaseHeld"/>), or cannot be granted.</exception>
-        public async Task<AkkaKvLease> AcquireAsync(string key, TimeSpan duration, TimeSpan wait, CancellationToken cancellationToken = default)
+        public async Task<AkkaKvLease> AcquireAsync(
+            string key, TimeSpan duration, TimeSpan wait, CancellationToken cancellationToken = default)
         {
             var (lease, refusal) = await LeaseRequest.AcquireAsync(client, key, duration, wait, cancellationToken).ConfigureAwait(false);
             return lease ?? throw new AkkaKvException(refusal!, key);
