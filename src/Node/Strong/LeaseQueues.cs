@@ -35,8 +35,7 @@ internal sealed class LeaseQueues
         Expire(now);
         if (!_queues.TryGetValue(rowKey, out var queue)) return 0;
         var isWaiter = request.IsWaiting || queue.Exists(place => place.Holder == request.Holder);
-        Guid? own = isWaiter ? request.Holder : null;
-        return queue.TakeWhile(place => place.Holder != own)
+        return queue.TakeWhile(place => isWaiter ? place.Holder != request.Holder : place is not { Holder: null, IsWaiting: true })
             .Count(place => place.IsWaiting && (place.Holder is not null || request.IsWaiting));
     }
 
