@@ -8,6 +8,7 @@ FROM ${SDK_IMAGE} AS build
 WORKDIR /source
 # What decides which packages are needed, before what changes with every commit: the restore is kept as long as these stay the same.
 COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
+COPY src/Core/AkkaKv.Core.csproj src/Core/
 COPY src/Client/AkkaKv.Client.csproj src/Client/
 COPY src/Protocol/AkkaKv.Protocol.csproj src/Protocol/
 COPY src/Storage/AkkaKv.Storage.csproj src/Storage/

@@ -20,7 +20,7 @@ public sealed class PackageTests
             await Command.RunAsync(Command.Repository, "dotnet", "build", project, "-c", configuration, "-f", "net8.0", "--no-restore");
         await Command.RunAsync(Command.Repository, "dotnet", "pack", "AkkaKv.sln", "-c", configuration, "--no-build", "-o", packages, "-nologo", "-v", "quiet");
         Assert.Equal(
-            ["AkkaKv.Cli", "AkkaKv.Client", "AkkaKv.DistributedLock", "AkkaKv.Hosting", "AkkaKv.Node", "AkkaKv.Storage", "AkkaKv.Testing"],
+            ["AkkaKv.Cli", "AkkaKv.Client", "AkkaKv.Core", "AkkaKv.DistributedLock", "AkkaKv.Hosting", "AkkaKv.Node", "AkkaKv.Storage", "AkkaKv.Testing"],
             Directory.EnumerateFiles(packages, "*.nupkg").Select(path => Path.GetFileName(path).Split(".0.", 2)[0]).Order(StringComparer.Ordinal));
 
         await Command.RunAsync(folder.Path, "dotnet", "tool", "install", "AkkaKv.Cli", "--tool-path", "tool", "--source", packages);

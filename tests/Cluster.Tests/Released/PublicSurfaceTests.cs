@@ -13,7 +13,10 @@ namespace AkkaKv.Cluster.Tests;
 public sealed partial class PublicSurfaceTests
 {
     private static readonly Assembly[] Packages =
-        [typeof(IAkkaKvClient).Assembly, typeof(AkkaKvClient).Assembly, typeof(LsmStore).Assembly, typeof(Node.AkkaKvNode).Assembly, typeof(InMemoryAkkaKv).Assembly, typeof(AkkaKvLock).Assembly];
+    [
+        typeof(Put).Assembly, typeof(IAkkaKvClient).Assembly, typeof(AkkaKvClient).Assembly, typeof(LsmStore).Assembly,
+        typeof(Node.AkkaKvNode).Assembly, typeof(InMemoryAkkaKv).Assembly, typeof(AkkaKvLock).Assembly,
+    ];
 
     public static TheoryData<string> Names => [.. Packages.Select(package => package.GetName().Name!)];
 

@@ -2,7 +2,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// Takes the lease of a strong key, or renews it: for a time, one holder has it. Answered by <see cref="Acquired"/>, <see cref="LeaseHeld"/> or
-/// another <see cref="RequestFailure"/>. Programs use <see cref="AkkaKvLeaseExtensions"/>, which also renew it in time.
+/// another <see cref="RequestFailure"/>. Programs use <c>AkkaKvLeaseExtensions</c>, which also renew it in time.
 /// </summary>
 /// <remarks>
 /// The holder counts the duration from the moment when it first sent the request, by a monotonic clock. Nobody else gets the lease earlier.
