@@ -34,14 +34,14 @@ internal static class CliApplication
         }
         catch (Exception fault)
         {
-            return FaultReport.Write(fault, new CommandText(terminal.Program, parsed), args, IsJson(args), terminal);
+            return ErrorReport.Write(fault, new CommandText(terminal.Program, parsed), args, IsJson(args), terminal);
         }
     }
 
     private static RootCommand CreateRootCommand(Terminal terminal)
     {
         var root = CreateCommands(terminal);
-        root.Add(CompletionCommand.CreateAnswer(terminal, root));
+        root.Add(CompletionCommand.CreateResponse(terminal, root));
         return root;
     }
 

@@ -14,7 +14,7 @@ internal sealed class CliException : Exception
     public static CliException Usage(string message, string? nextStep = null) => new(ExitCode.Usage, message, nextStep, "Usage");
 
     /// <summary>A server has sent an answer that no node sends.</summary>
-    public static CliException BadAnswer(Uri server, FormatException fault) => new(
+    public static CliException BadResponse(Uri server, FormatException fault) => new(
         ExitCode.Failed,
         $"{server.Authority} sent a response that akkakv cannot read: {fault.Message}",
         "Is it an AkkaKv node of this version?",

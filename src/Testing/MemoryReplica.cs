@@ -57,7 +57,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         cluster.IsStrong(row.Key) ? row.Revision.ToString(CultureInfo.InvariantCulture) : Print(vector ?? row.Record!.Vector);
 
     private ClientReply AnswerOne(IClientRequest request) =>
-        RequestLimits.FaultOf(request, RequestLimits.DefaultValueBytes)
+        RequestLimits.Validate(request, RequestLimits.DefaultValueBytes)
         ?? (request is ClientRequest keyed ? cluster.CheckStrongRules(keyed, hasMajority) : null)
         ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key))
             ? _results.Once(write, first => CheckStrongConditions(first) ?? Execute(first))
@@ -67,7 +67,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private RequestFailure? CheckStrongConditions(WriteRequest write)
     {
         if (!cluster.IsStrong(write.Key)) return null;
-        if (FaultOf(write, out var context) is { } fault) return fault;
+        if (Validate(write, out var context) is { } fault) return fault;
         _rows.TryGetValue(new MemoryRow(write.Key), out var row);
         var isStale = context is not null && context.PurgeNumber != LiveRevisionOf(row)
             && write.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists;
@@ -87,7 +87,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply Read(Get get)
     {
-        if (FaultOf(get, out _) is { } fault) return fault;
+        if (Validate(get, out _) is { } fault) return fault;
         var sought = new MemoryRow(get.Key);
         if (!_rows.TryGetValue(sought, out var row)) return new NotFound(cluster.IsStrong(get.Key) ? ContextOf(sought) : default);
         return row.Record!.IsDeletedAt(cluster.Time.GetUtcNow())
@@ -146,7 +146,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply Write(WriteRequest request)
     {
-        if (FaultOf(request, out var context) is { } fault) return fault;
+        if (Validate(request, out var context) is { } fault) return fault;
         _rows.TryGetValue(new MemoryRow(request.Key), out var row);
         var (held, put) = (row?.Record, request as Put);
         // The context of a strong key is only a condition, which has been checked.
@@ -224,7 +224,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         };
     }
 
-    private BadContext? FaultOf(ClientRequest request, out CausalContext? context)
+    private BadContext? Validate(ClientRequest request, out CausalContext? context)
     {
         context = null;
         if (request.Context.IsEmpty) return null;

@@ -25,7 +25,7 @@ internal static class CommandLineReader
 
         var (command, path, words) = FindCommand(root, Translate(args));
         var parsed = root.Parse([.. path, .. Check(command, words)], configuration);
-        return parsed.Action is ParseErrorAction ? throw UsageFault.Of(parsed) : parsed;
+        return parsed.Action is ParseErrorAction ? throw UsageError.Of(parsed) : parsed;
     }
 
     /// <summary><c>help</c> and <c>version</c> are commands in other programs.</summary>
@@ -45,7 +45,7 @@ internal static class CommandLineReader
             var word = args[at++];
             if (!word.StartsWith('-'))
             {
-                command = Subcommand(word) ?? throw UsageFault.UnknownCommand(command, word);
+                command = Subcommand(word) ?? throw UsageError.UnknownCommand(command, word);
                 path.Add(word);
                 continue;
             }
@@ -79,7 +79,7 @@ internal static class CommandLineReader
             }
 
             var name = NameOf(word);
-            var option = options.GetValueOrDefault(name) ?? throw UsageFault.UnknownOption(command, name, options.Keys);
+            var option = options.GetValueOrDefault(name) ?? throw UsageError.UnknownOption(command, name, options.Keys);
             var isAlone = name == word;
             if (isAlone && option is Option<bool> { Arity.MaximumNumberOfValues: > 0 })
             {
@@ -89,7 +89,7 @@ internal static class CommandLineReader
             else if (isAlone && option.Arity.MinimumNumberOfValues > 0 && at + 1 < words.Count)
             {
                 var value = words[++at];
-                if (value == EndOfOptions || IsRatherAnOption(options, value)) throw UsageFault.OptionForValue(name, value);
+                if (value == EndOfOptions || IsRatherAnOption(options, value)) throw UsageError.OptionForValue(name, value);
                 checkedWords.AddRange(value.StartsWith('-') ? [$"{name}={value}"] : [name, value]);
             }
             else

@@ -38,7 +38,7 @@ internal static class HelpPages
 
     private static void WriteOverview(Command group, Terminal terminal)
     {
-        var path = UsageFault.PathOf(group);
+        var path = UsageError.PathOf(group);
         var commands = group.Subcommands.Where(command => !command.Hidden).ToList();
         var width = commands.Max(command => Synopsis(command).Length);
         terminal.WriteLine($"{group.Description}\nUsage: {path} <command> [options]\n");

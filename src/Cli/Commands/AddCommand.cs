@@ -44,7 +44,7 @@ internal static class AddCommand
         return command;
     }
 
-    private static string SumOf(KvAnswer answer)
+    private static string SumOf(KvResponse answer)
     {
         try
         {
@@ -53,7 +53,7 @@ internal static class AddCommand
         }
         catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
-            throw CliException.BadAnswer(answer.Server, new FormatException("it has no sum.", fault));
+            throw CliException.BadResponse(answer.Server, new FormatException("it has no sum.", fault));
         }
     }
 }

@@ -63,7 +63,7 @@ internal sealed class ClientOptions
     public TimeSpan TimeoutOf(ParseResult parsed) => parsed.GetValue(_timeout) ?? _defaultTimeout;
 
     /// <summary>Prints an answer: unchanged with --json, else formatted for people.</summary>
-    public void Show(ParseResult parsed, Terminal terminal, KvAnswer answer, Action<IAnsiConsole> print)
+    public void Show(ParseResult parsed, Terminal terminal, KvResponse answer, Action<IAnsiConsole> print)
     {
         if (!IsJson(parsed))
         {

@@ -40,14 +40,14 @@ internal static class ClusterCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var answer = await connection.AskEachOnceAsync(KvRequest.Admin("akka"), client.TimeoutOf(parsed), cancellationToken);
-            if (!answer.IsSuccess) throw AdminQuestion.Refusal(answer);
+            if (!answer.IsSuccess) throw AdminQuery.Refusal(answer);
             var status = client.IsJson(parsed)
                 ? null
                 : await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
             client.Show(parsed, terminal, answer, _ =>
             {
-                var names = AdminQuestion.Read<ClusterStatus>(status!).Members.ToLookup(member => member.Address, member => " | " + member.Name);
-                var members = AdminQuestion.Read<AkkaAnswer>(answer).Members;
+                var names = AdminQuery.Read<ClusterStatus>(status!).Members.ToLookup(member => member.Address, member => " | " + member.Name);
+                var members = AdminQuery.Read<AkkaAnswer>(answer).Members;
                 foreach (var member in members) terminal.WriteLine(Line(member) + names[member.Address].FirstOrDefault());
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Count: {members.Count} nodes"));
             });
@@ -57,7 +57,7 @@ internal static class ClusterCommand
     }
 
     private static Command Show(Terminal terminal, string name, string description, Func<AkkaAnswer, IEnumerable<string>> lines) =>
-        AdminQuestion.Of<AkkaAnswer>(new Command(name, description), terminal, _ => KvRequest.Admin("akka"), (_, answer, _) =>
+        AdminQuery.Of<AkkaAnswer>(new Command(name, description), terminal, _ => KvRequest.Admin("akka"), (_, answer, _) =>
         {
             foreach (var line in lines(answer))
                 terminal.WriteLine(line);
@@ -69,7 +69,7 @@ internal static class ClusterCommand
         var address = new Argument<string>("ADDRESS") { Description = "An address from `akkakv cluster show`" };
         if (isAddressRequired is not null)
             command.Add(address);
-        return AdminQuestion.Of<OrderAnswer>(
+        return AdminQuery.Of<OrderResponse>(
             command,
             terminal,
             parsed => KvRequest.AkkaOrder(name, isAddressRequired is null ? null : parsed.GetRequiredValue(address)),
@@ -111,7 +111,7 @@ internal static class ClusterCommand
 
     private sealed record AkkaAnswer(string Self, string? Leader, IReadOnlyList<AkkaMemberAnswer> Members);
 
-    private sealed record OrderAnswer(IReadOnlyList<string> Addresses);
+    private sealed record OrderResponse(IReadOnlyList<string> Addresses);
 
     private sealed record AkkaMemberAnswer
     {

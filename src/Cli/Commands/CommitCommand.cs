@@ -27,8 +27,8 @@ internal static class CommitCommand
             using var connection = client.Connect(parsed, terminal);
             var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/commit", AttemptLimit = RequestTimeout };
             var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            if (!response.IsSuccess) throw AdminQuestion.Refusal(response);
-            var commit = AdminQuestion.Read<RingState>(response);
+            if (!response.IsSuccess) throw AdminQuery.Refusal(response);
+            var commit = AdminQuery.Read<RingState>(response);
             var isJson = client.IsJson(parsed);
             if (!isJson)
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"ring epoch: {commit.RingEpoch}\nmoves: {commit.Moves}"));
@@ -60,7 +60,7 @@ internal static class CommitCommand
             {
                 var response = await connection.AskEachOnceAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
                 // Behind a load balancer, the response may come from a node that has not seen the commit yet.
-                if (response.IsSuccess && AdminQuestion.Read<RingState>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
+                if (response.IsSuccess && AdminQuery.Read<RingState>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
                     pending = [.. pending.Intersect(ring.PendingRules)];
             }
         }
@@ -72,9 +72,9 @@ internal static class CommitCommand
         return pending;
     }
 
-    private static void WriteJson(KvAnswer response, IReadOnlyList<string> pending, Terminal terminal)
+    private static void WriteJson(KvResponse response, IReadOnlyList<string> pending, Terminal terminal)
     {
-        var result = AdminQuestion.Read<JsonObject>(response);
+        var result = AdminQuery.Read<JsonObject>(response);
         result["pendingRules"] = JsonSerializer.SerializeToNode(pending);
         terminal.WriteJsonLine(json => result.WriteTo(json));
     }

@@ -57,8 +57,8 @@ internal static class ConfigCommand
         using var connection = client.Connect(parsed, terminal);
         var answer = await connection.AskEachOnceAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
         if (!answer.IsSuccess)
-            throw AdminQuestion.Refusal(answer);
-        var read = AdminQuestion.Read<Answer>(answer);
+            throw AdminQuery.Refusal(answer);
+        var read = AdminQuery.Read<Answer>(answer);
         // Nodes of earlier releases do not redact secrets.
         return read with { Settings = [.. read.Settings.Select(setting => setting with { Value = SecretText.OfSetting(setting.Key, setting.Value) })] };
     }

@@ -52,7 +52,7 @@ internal static class DevCommand
             var isCountGiven = parsed.GetResult(nodes) is { Implicit: false };
             if (range is not null && isCountGiven)
                 throw CliException.Usage("--nodes and --autoscale cannot be combined: the cluster starts at the minimum of --autoscale.");
-            await using var door = range is null ? null : await ScalingDoor.OpenAsync();
+            await using var door = range is null ? null : await ScalingListener.OpenAsync();
             var plan = DevPlan.Create(
                 parsed.GetRequiredValue(data), isCountGiven ? parsed.GetValue(nodes) : null, parsed.GetValue(httpPort), parsed.GetValue(remotePort),
                 range is { } between ? new DevScaling(between.Least, between.Most, door!.Address, door.Token) : null) with
@@ -67,7 +67,7 @@ internal static class DevCommand
     }
 
     private static async Task RunAsync(
-        DevPlan plan, ScalingDoor? door, bool hasOwnProcesses, bool restarts, bool isJson, Terminal terminal, CancellationToken stop)
+        DevPlan plan, ScalingListener? door, bool hasOwnProcesses, bool restarts, bool isJson, Terminal terminal, CancellationToken stop)
     {
         using var log = hasOwnProcesses ? null : ConsoleLog.RedirectTo(plan.LogPath);
         var screen = new ScreenDevReport(terminal, hasOwnProcesses);

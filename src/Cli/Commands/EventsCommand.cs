@@ -9,7 +9,7 @@ internal static class EventsCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("events", "Show recent cluster events. Lists what one node has seen since it started, oldest first.");
-        return AdminQuestion.Of<Answer>(command, terminal, _ => KvRequest.Admin("events"), (_, answer, console) =>
+        return AdminQuery.Of<Answer>(command, terminal, _ => KvRequest.Admin("events"), (_, answer, console) =>
         {
             foreach (var happened in answer.Events.Reverse())
                 console.WriteLine($"{happened.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC  {happened.Text}");

@@ -10,7 +10,7 @@ internal static class ExplainCommand
     {
         var command = new Command("explain", "Show what each replica stores for a key. Does not trigger read repair.");
         var key = new KeyArgument(command);
-        return AdminQuestion.Of<Explanation>(
+        return AdminQuery.Of<Explanation>(
             command, terminal, parsed => KvRequest.Explain(key.Read(parsed)), (parsed, answer, console) => Print(key.Read(parsed), answer, console));
     }
 
@@ -42,7 +42,7 @@ internal static class ExplainCommand
             console.MarkupLineInterpolated($"{replica.Name} has a hint for {string.Join(" and ", replica.HintsFor)}, which may lack this key.");
     }
 
-    private static string Holds(ReplicaAnswer replica) => replica.State switch
+    private static string Holds(ReplicaResponse replica) => replica.State switch
     {
         "held" => "[green]a record[/]",
         "nothing" => "nothing",
@@ -57,13 +57,13 @@ internal static class ExplainCommand
     }
 
     private sealed record Explanation(
-        string Token, int Partition, long RingEpoch, bool OwnersAgree, IReadOnlyList<ReplicaAnswer> Replicas)
+        string Token, int Partition, long RingEpoch, bool OwnersAgree, IReadOnlyList<ReplicaResponse> Replicas)
     {
         /// <summary>The revision of a strong key that a majority has accepted.</summary>
         public ulong? AgreedRevision { get; init; }
     }
 
-    private sealed record ReplicaAnswer
+    private sealed record ReplicaResponse
     {
         public string Name { get; init; } = "?";
 

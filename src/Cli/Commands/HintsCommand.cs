@@ -9,7 +9,7 @@ internal static class HintsCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("hints", "Show a node's pending hints. Hints track the writes that an unreachable replica has missed.");
-        return AdminQuestion.Of<HintsStatus>(command, terminal, _ => KvRequest.Admin("hints"), (_, answer, console) => Print(answer, console));
+        return AdminQuery.Of<HintsStatus>(command, terminal, _ => KvRequest.Admin("hints"), (_, answer, console) => Print(answer, console));
     }
 
     private static void Print(HintsStatus answer, IAnsiConsole console)

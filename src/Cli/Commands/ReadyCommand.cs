@@ -26,8 +26,8 @@ internal static class ReadyCommand
         return command;
     }
 
-    private static string Missing(KvAnswer answer) =>
-        AdminQuestion.Read<Readiness>(answer).Missing ?? "no reason given";
+    private static string Missing(KvResponse answer) =>
+        AdminQuery.Read<Readiness>(answer).Missing ?? "no reason given";
 
     private sealed record Readiness(string? Missing);
 }

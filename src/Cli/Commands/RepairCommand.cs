@@ -34,7 +34,7 @@ internal static class RepairCommand
         return command;
     }
 
-    private static RepairStatus Parse(KvAnswer answer)
+    private static RepairStatus Parse(KvResponse answer)
     {
         try
         {
@@ -44,15 +44,15 @@ internal static class RepairCommand
         }
         catch (FormatException fault)
         {
-            throw CliException.BadAnswer(answer.Server, fault);
+            throw CliException.BadResponse(answer.Server, fault);
         }
     }
 
-    private static CliException Refusal(KvAnswer answer)
+    private static CliException Refusal(KvResponse answer)
     {
         const string Setting = "akkakv.repair-jobs.enabled";
         const string NextStep = $"Set {Setting} = on on every node to enable them. Pairwise anti-entropy runs either way.";
-        var refusal = AdminQuestion.Refusal(answer);
+        var refusal = AdminQuery.Refusal(answer);
         return refusal.Message.Contains(Setting, StringComparison.Ordinal)
             ? new CliException(refusal.ExitCode, refusal.Message, NextStep, refusal.Error)
             : refusal;

@@ -119,10 +119,10 @@ internal static class RingChangeCommands
             // Changes are staged at a single node, so the first server that accepts the request gets it.
             var answer = await connection.AskEachOnceAsync(
                 new KvRequest { Method = method, Target = target, AttemptLimit = TimeSpan.FromSeconds(30) }, client.TimeoutOf(parsed), cancellationToken);
-            if (!answer.IsSuccess) throw AdminQuestion.Refusal(answer);
+            if (!answer.IsSuccess) throw AdminQuery.Refusal(answer);
             client.Show(parsed, terminal, answer, console =>
             {
-                var read = AdminQuestion.Read<JsonElement>(answer);
+                var read = AdminQuery.Read<JsonElement>(answer);
                 if (IsEmptyPlan(read)) console.WriteLine("Nothing is staged.");
                 else Print(read, console);
                 foreach (var step in NextSteps(read)) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));

@@ -11,7 +11,7 @@ internal static class RingCommand
         var command = new Command("ring", "Show ring members and partition ownership.");
         var partitions = new Option<bool>("--partitions", "-p") { Description = "Also list every partition with its owners, in order of preference" };
         command.Add(partitions);
-        return AdminQuestion.Of<RingAnswer>(
+        return AdminQuery.Of<RingAnswer>(
             command, terminal, _ => KvRequest.Admin("ring"), (parsed, ring, console) => Print(ring, parsed.GetValue(partitions), console));
     }
 

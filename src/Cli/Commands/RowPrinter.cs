@@ -29,7 +29,7 @@ internal sealed class RowPrinter
     public ExitCode ExitCode { get; private set; }
 
     /// <exception cref="CliException">The key could not be read.</exception>
-    public void Print(byte[] key, KvAnswer answer)
+    public void Print(byte[] key, KvResponse answer)
     {
         if (!answer.IsSuccess && (int)answer.Status != 300)
         {
@@ -50,7 +50,7 @@ internal sealed class RowPrinter
             PrintValue(row.Versions[0]);
     }
 
-    private static KvRow ParseRow(KvAnswer answer)
+    private static KvRow ParseRow(KvResponse answer)
     {
         try
         {
@@ -58,7 +58,7 @@ internal sealed class RowPrinter
         }
         catch (FormatException fault)
         {
-            throw CliException.BadAnswer(answer.Server, fault);
+            throw CliException.BadResponse(answer.Server, fault);
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class RowPrinter
         });
     }
 
-    private void PrintJson(KvRow row, KvAnswer answer) => _terminal.WriteJsonLine(writer =>
+    private void PrintJson(KvRow row, KvResponse answer) => _terminal.WriteJsonLine(writer =>
     {
         writer.WriteStartObject();
         row.WriteFields(writer);
@@ -102,7 +102,7 @@ internal sealed class RowPrinter
     }
 
     /// <summary>With --raw, nothing goes to standard output, because no single version is the value.</summary>
-    private void PrintSiblings(KvRow row, KvAnswer answer)
+    private void PrintSiblings(KvRow row, KvResponse answer)
     {
         if (!_isRaw)
         {

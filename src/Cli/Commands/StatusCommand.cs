@@ -17,7 +17,7 @@ internal static class StatusCommand
             using var connection = client.Connect(parsed, terminal);
             var answer = await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
             if (answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-                throw AdminQuestion.Refusal(answer);
+                throw AdminQuery.Refusal(answer);
             var status = Parse(answer);
             client.Show(parsed, terminal, answer, console => Print(status, answer.Server, console));
             return (int)(answer.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);
@@ -25,7 +25,7 @@ internal static class StatusCommand
         return command;
     }
 
-    private static ClusterStatus Parse(KvAnswer answer)
+    private static ClusterStatus Parse(KvResponse answer)
     {
         if (!answer.IsSuccess && answer.Status != HttpStatusCode.ServiceUnavailable)
             throw answer.ToException();
@@ -35,7 +35,7 @@ internal static class StatusCommand
         }
         catch (FormatException fault)
         {
-            throw CliException.BadAnswer(answer.Server, fault);
+            throw CliException.BadResponse(answer.Server, fault);
         }
     }
 
@@ -139,9 +139,9 @@ internal static class StatusCommand
         if (moving is { Pending: 0, Moved: 0, ToHandOn: 0 })
             return "No partitions are moving";
         var here = moving.Arriving > 0 ? $"; {node} has pulled {moving.Pulled:N0} of {moving.Arriving:N0} ({Units.Bytes(moving.PulledBytes)})" : "";
-        var handOn = moving.ToHandOn > 0 ? $"; {node} has {moving.ToHandOn:N0} to hand off" : "";
+        var handOff = moving.ToHandOn > 0 ? $"; {node} has {moving.ToHandOn:N0} to hand off" : "";
         var paused = moving.Paused ? $"; [yellow]paused at {node}[/]" : "";
-        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done{here}{handOn}{paused}";
+        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done{here}{handOff}{paused}";
     }
 
     private static string Rate(RequestRate rate, string what) => rate.PerSecond == 0

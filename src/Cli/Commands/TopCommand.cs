@@ -19,11 +19,11 @@ internal static class TopCommand
             var first = await AskAsync(connection, client.TimeoutOf(parsed), cancellationToken);
             if (client.IsJson(parsed) || !terminal.OutputIsTerminal)
             {
-                client.Show(parsed, terminal, first, plain => plain.Write(TopScreen.Of(AdminQuestion.Read<ClusterStatus>(first), int.MaxValue)));
+                client.Show(parsed, terminal, first, plain => plain.Write(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), int.MaxValue)));
                 return (int)ExitCode.Success;
             }
 
-            await console.Live(TopScreen.Of(AdminQuestion.Read<ClusterStatus>(first), console.Profile.Height)).StartAsync(async live =>
+            await console.Live(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), console.Profile.Height)).StartAsync(async live =>
             {
                 live.Refresh();
                 await FollowAsync(connection, client.TimeoutOf(parsed), terminal.Time, shown => live.UpdateTarget(shown), console, cancellationToken);
@@ -44,7 +44,7 @@ internal static class TopCommand
             {
                 try
                 {
-                    show(TopScreen.Of(AdminQuestion.Read<ClusterStatus>(await AskAsync(connection, limit, stop)), console.Profile.Height));
+                    show(TopScreen.Of(AdminQuery.Read<ClusterStatus>(await AskAsync(connection, limit, stop)), console.Profile.Height));
                 }
                 catch (CliException silence)
                 {
@@ -58,9 +58,9 @@ internal static class TopCommand
         }
     }
 
-    private static async Task<KvAnswer> AskAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
+    private static async Task<KvResponse> AskAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
     {
         var answer = await connection.AskEachOnceAsync(KvRequest.Status(withFigures: true), limit, stop);
-        return answer.IsSuccess ? answer : throw AdminQuestion.Refusal(answer);
+        return answer.IsSuccess ? answer : throw AdminQuery.Refusal(answer);
     }
 }

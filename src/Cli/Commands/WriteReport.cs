@@ -12,7 +12,7 @@ internal static class WriteReport
     /// <param name="isJson">Whether to print for programs.</param>
     /// <param name="key">The key, if the command has written several.</param>
     /// <exception cref="CliException">The write failed.</exception>
-    public static void Print(KvAnswer answer, WriteConditions conditions, Terminal terminal, bool isJson, byte[]? key = null)
+    public static void Print(KvResponse answer, WriteConditions conditions, Terminal terminal, bool isJson, byte[]? key = null)
     {
         if (!answer.IsSuccess)
         {
@@ -32,7 +32,7 @@ internal static class WriteReport
             terminal.Error.WriteLine($"replaced {answer.UnseenReplaced} concurrent versions that this write had not seen; use --context to replace only the versions you have read");
     }
 
-    private static void PrintJson(KvAnswer answer, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>
+    private static void PrintJson(KvResponse answer, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>
     {
         writer.WriteStartObject();
         if (key is not null)

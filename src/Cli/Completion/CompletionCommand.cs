@@ -13,7 +13,7 @@ internal static class CompletionCommand
     }
 
     /// <summary>For the scripts: prints a candidate a line, its description behind a tab.</summary>
-    public static Command CreateAnswer(Terminal terminal, RootCommand root)
+    public static Command CreateResponse(Terminal terminal, RootCommand root)
     {
         var command = new Command("complete", "Print the words that can complete a command line.") { Hidden = true };
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore };

@@ -36,7 +36,7 @@ internal static class ValueSources
             using var connection = client.Connect(parsed, terminal);
             var answer = await connection.AskEachOnceAsync(KvRequest.Admin("plan"), Patience, terminal.Stop.Token);
             if (!answer.IsSuccess) return [];
-            var ring = AdminQuestion.Read<RingPlanAnswer>(answer);
+            var ring = AdminQuery.Read<RingPlanAnswer>(answer);
             return (isWaiting ? ring.Waiting : ring.Members.Select(member => member.Name)).Select(name => new CompletionItem(name));
         }
         catch (CliException)

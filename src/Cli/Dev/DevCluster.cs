@@ -203,7 +203,7 @@ internal sealed class DevCluster : IAsyncDisposable
         {
             var answer = await others.AskEachOnceAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
             if (!answer.IsSuccess) return false;
-            var ring = AdminQuestion.Read<RingPlanAnswer>(answer);
+            var ring = AdminQuery.Read<RingPlanAnswer>(answer);
             return ring.Waiting.Contains(node.Plan.Name) && ring.Members.All(member => member.Name != node.Plan.Name);
         }
         catch (CliException)

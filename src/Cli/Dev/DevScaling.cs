@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 /// <summary>The limits of a local cluster's autoscaler, and its access to this process, which starts and stops the nodes.</summary>
 /// <param name="Least">The minimum number of nodes, which is also the number at the first start.</param>
 /// <param name="Most">The maximum number of nodes.</param>
-/// <param name="Address">The address of the <see cref="ScalingDoor"/>.</param>
+/// <param name="Address">The address of the <see cref="ScalingListener"/>.</param>
 /// <param name="Token">The bearer token for it.</param>
 internal sealed record DevScaling(int Least, int Most, Uri Address, string Token)
 {

@@ -72,7 +72,7 @@ internal sealed class Exporter
         }
     }
 
-    private static KvRow Parse(ReadOnlyMemory<byte> line, KvAnswer answer, bool omitsValues)
+    private static KvRow Parse(ReadOnlyMemory<byte> line, KvResponse answer, bool omitsValues)
     {
         try
         {
@@ -80,7 +80,7 @@ internal sealed class Exporter
         }
         catch (FormatException fault)
         {
-            throw CliException.BadAnswer(answer.Server, fault);
+            throw CliException.BadResponse(answer.Server, fault);
         }
     }
 }

@@ -52,10 +52,10 @@ internal sealed class KvClient : IDisposable
     /// For requests whose answer differs from node to node: asks each server once, in order, until one succeeds. If none does, returns the first
     /// answer that arrived.
     /// </summary>
-    public async Task<KvAnswer> AskEachOnceAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
+    public async Task<KvResponse> AskEachOnceAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
-        KvAnswer? refusal = null;
+        KvResponse? refusal = null;
         foreach (var server in _servers.Servers)
         {
             var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isRetry: false, cancellationToken));
@@ -71,11 +71,11 @@ internal sealed class KvClient : IDisposable
     /// <exception cref="CliException">
     /// The time was up without a final answer: <see cref="ExitCode.Unavailable"/>, with the last failure of each server.
     /// </exception>
-    public async Task<KvAnswer> SendAsync(KvRequest request, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<KvResponse> SendAsync(KvRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
         var tried = Begin(timeout);
-        KvAnswer? heard = null;
+        KvResponse? heard = null;
         var isUncertain = false;
         for (var attempts = 1; ; attempts++)
         {
@@ -121,7 +121,7 @@ internal sealed class KvClient : IDisposable
                 var sent = _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
                 using var response = await tried.AwaitAsync(server, sent.WaitAsync(limit, _time, cancellationToken));
                 if (!response.IsSuccessStatusCode)
-                    throw AdminQuestion.Refusal(ReadAnswer(response, server, await response.Content.ReadAsByteArrayAsync(cancellationToken), isRetry: false));
+                    throw AdminQuery.Refusal(ReadResponse(response, server, await response.Content.ReadAsByteArrayAsync(cancellationToken), isRetry: false));
                 using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
                 while (await lines.ReadLineAsync(cancellationToken) is { } line)
                     onLine(line);
@@ -150,7 +150,7 @@ internal sealed class KvClient : IDisposable
             using var message = CreateMessage(request, server, limit, isRetry);
             using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseContentRead, either.Token);
             var body = await response.Content.ReadAsByteArrayAsync(either.Token);
-            return new Attempt(ReadAnswer(response, server, body, isRetry));
+            return new Attempt(ReadResponse(response, server, body, isRetry));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -184,11 +184,11 @@ internal sealed class KvClient : IDisposable
         return message;
     }
 
-    private static KvAnswer ReadAnswer(HttpResponseMessage response, Uri server, byte[] body, bool isRetry)
+    private static KvResponse ReadResponse(HttpResponseMessage response, Uri server, byte[] body, bool isRetry)
     {
         string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? string.Join(',', values) : null;
 
-        return new KvAnswer
+        return new KvResponse
         {
             Server = server,
             Status = response.StatusCode,
@@ -205,7 +205,7 @@ internal sealed class KvClient : IDisposable
     }
 
     /// <summary>Reports the last error that a server sent, because it says more than a list of attempts; without one, lists the attempts.</summary>
-    private static CliException Unavailable(TriedServers tried, KvAnswer? heard)
+    private static CliException Unavailable(TriedServers tried, KvResponse? heard)
     {
         if (heard is not null)
         {
@@ -224,7 +224,7 @@ internal sealed class KvClient : IDisposable
         : $"Name a running node with --server or {ServerSet.EnvironmentVariable}, or start a local cluster with `akkakv dev`.";
 
     /// <summary>One attempt at one server: its answer, or the reason why there is none.</summary>
-    private readonly record struct Attempt(KvAnswer? Answer, string? Failure = null, bool WasRefused = false)
+    private readonly record struct Attempt(KvResponse? Answer, string? Failure = null, bool WasRefused = false)
     {
         public string Reason => Failure ?? Answer!.Error.Error;
     }

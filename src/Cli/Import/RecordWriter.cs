@@ -18,7 +18,7 @@ internal sealed class RecordWriter
     /// <param name="onLoss">Called with a description of each part that cannot be written.</param>
     /// <param name="cancellationToken">Stops between writes.</param>
     /// <returns>The first failure, else the last answer; null if there is nothing to write, because all values have expired.</returns>
-    public async Task<KvAnswer?> WriteAsync(KvRow row, Action<string> onLoss, CancellationToken cancellationToken)
+    public async Task<KvResponse?> WriteAsync(KvRow row, Action<string> onLoss, CancellationToken cancellationToken)
     {
         // A value that has expired since the export is treated as a delete, as in the cluster. Writing it would bring it back.
         var now = _time.GetUtcNow();
@@ -51,7 +51,7 @@ internal sealed class RecordWriter
         return version with { ContentType = null };
     }
 
-    private Task<KvAnswer> SendAsync(byte[] key, KvVersion version, string? context, DateTimeOffset now, CancellationToken cancellationToken)
+    private Task<KvResponse> SendAsync(byte[] key, KvVersion version, string? context, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var conditions = new WriteConditions(Context: context);
         var request = version.Value is null

@@ -153,7 +153,7 @@ internal sealed class Guide
     private async Task<JsonElement> AskAsync(KvRequest request, string servers)
     {
         using var client = Connect(servers);
-        return AdminQuestion.Read<JsonElement>(await client.SendAsync(request, WaitLimit, Stop));
+        return AdminQuery.Read<JsonElement>(await client.SendAsync(request, WaitLimit, Stop));
     }
 
     private KvClient Connect(string servers) =>

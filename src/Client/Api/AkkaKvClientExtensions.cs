@@ -19,8 +19,8 @@ public static class AkkaKvClientExtensions
         [OverloadResolutionPriority(1)]
         public async Task<T?> GetAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
-            var get = RequestMaker.Get(KeyText.ToBytes(key), options);
-            return await RequestMaker.AskAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
+            var get = RequestBuilder.Get(KeyText.ToBytes(key), options);
+            return await RequestBuilder.AskAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
                 ? SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer))
                 : default;
         }
@@ -34,8 +34,8 @@ public static class AkkaKvClientExtensions
         [OverloadResolutionPriority(1)]
         public async Task<AkkaKvEntry<T>> GetEntryAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
-            var get = RequestMaker.Get(KeyText.ToBytes(key), options);
-            return await RequestMaker.AskAsync(client, get, cancellationToken).ConfigureAwait(false) switch
+            var get = RequestBuilder.Get(KeyText.ToBytes(key), options);
+            return await RequestBuilder.AskAsync(client, get, cancellationToken).ConfigureAwait(false) switch
             {
                 Found found => new AkkaKvEntry<T>(get.Key, found, client.Options.Serializer),
                 var none => new AkkaKvEntry<T>(get.Key, ((NotFound)none).Context),
@@ -51,8 +51,8 @@ public static class AkkaKvClientExtensions
         [OverloadResolutionPriority(1)]
         public async Task<Written> PutAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
         {
-            var put = RequestMaker.Put(client, KeyText.ToBytes(key), value, options);
-            return (Written)await RequestMaker.AskAsync(client, put, cancellationToken).ConfigureAwait(false);
+            var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options);
+            return (Written)await RequestBuilder.AskAsync(client, put, cancellationToken).ConfigureAwait(false);
         }
 
         /// <summary>Stores a value if the key has none; false if it has one.</summary>
@@ -65,13 +65,13 @@ public static class AkkaKvClientExtensions
         public async Task<bool> TryAddAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
         {
             if (options?.IfMatch is not null) throw new ArgumentException("TryAddAsync has a condition of its own. Leave IfMatch out, or use PutAsync.", nameof(options));
-            var put = RequestMaker.Put(client, KeyText.ToBytes(key), value, options) with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
+            var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
             var (reply, retry) = await WriteSender.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
             return reply switch
             {
                 Written => true,
                 PreconditionFailed => false,
-                var failure => throw RequestMaker.ExceptionOf((RequestFailure)failure, retry),
+                var failure => throw RequestBuilder.ExceptionOf((RequestFailure)failure, retry),
             };
         }
 
@@ -82,6 +82,6 @@ public static class AkkaKvClientExtensions
         /// <inheritdoc cref="DeleteAsync(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
         public async Task<Deleted> DeleteAsync(string key, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            (Deleted)await RequestMaker.AskAsync(client, RequestMaker.Delete(KeyText.ToBytes(key), options), cancellationToken).ConfigureAwait(false);
+            (Deleted)await RequestBuilder.AskAsync(client, RequestBuilder.Delete(KeyText.ToBytes(key), options), cancellationToken).ConfigureAwait(false);
     }
 }

@@ -29,5 +29,5 @@ public static class AkkaKvCounterExtensions
     }
 
     private static async Task<long> SumAsync(IAkkaKvClient client, Add add, CancellationToken cancellationToken) =>
-        ((Added)await RequestMaker.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
+        ((Added)await RequestBuilder.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
 }

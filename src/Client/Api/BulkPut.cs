@@ -22,8 +22,8 @@ internal sealed class BulkPut(IAkkaKvClient client)
         {
             await foreach (var (key, value) in values.WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                var put = RequestMaker.Put(client, KeyText.ToBytes(key), value, options);
-                if (!HasRoomFor(key, put))
+                var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options);
+                if (!HasCapacityFor(key, put))
                 {
                     await sending.ConfigureAwait(false);
                     sending = SendAsync(TakeBatch(), cancellationToken);
@@ -46,7 +46,7 @@ internal sealed class BulkPut(IAkkaKvClient client)
         }
     }
 
-    private bool HasRoomFor(string key, Put put) =>
+    private bool HasCapacityFor(string key, Put put) =>
         _batch.Count == 0
         || (_batch.Count < MultiRequest.MaximumEntries && _bytes + MultiRequest.BytesOf(put) <= MultiRequest.MaximumBytes && !_keys.Contains(key));
 
@@ -65,9 +65,9 @@ internal sealed class BulkPut(IAkkaKvClient client)
         foreach (var (reply, retry) in await WriteSender.SendAllAsync(client, batch, cancellationToken).ConfigureAwait(false))
         {
             if (reply is StaleWrite or RequestFailure { IsTransient: true })
-                await PatientRequest.WriteAsync(client, retry, cancellationToken).ConfigureAwait(false);
+                await RetryingRequest.WriteAsync(client, retry, cancellationToken).ConfigureAwait(false);
             else if (reply is RequestFailure failure)
-                throw RequestMaker.ExceptionOf(failure, retry);
+                throw RequestBuilder.ExceptionOf(failure, retry);
         }
     }
 }

@@ -14,14 +14,14 @@ internal static class BulkRead
         var values = new Dictionary<string, T>(StringComparer.Ordinal);
         foreach (var some in keys.Distinct(StringComparer.Ordinal).Chunk(MultiRequest.MaximumEntries))
         {
-            var gets = new MultiGet([.. some.Select(key => RequestMaker.Get(KeyText.ToBytes(key), options))]);
+            var gets = new MultiGet([.. some.Select(key => RequestBuilder.Get(KeyText.ToBytes(key), options))]);
             var answer = await client.SendAsync(gets, cancellationToken).ConfigureAwait(false);
-            if (answer is not MultiReply replies) throw RequestMaker.ExceptionOf((RequestFailure)answer, null);
+            if (answer is not MultiReply replies) throw RequestBuilder.ExceptionOf((RequestFailure)answer, null);
             foreach (var (key, get, reply) in some.Zip(gets.Gets, replies.Replies))
             {
                 // A node that answers for all keys at once has room for some of the values only.
                 var alone = reply is AnswerTooLarge ? await client.SendAsync(get, cancellationToken).ConfigureAwait(false) : reply;
-                if (alone is RequestFailure failure) throw RequestMaker.ExceptionOf(failure, get);
+                if (alone is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, get);
                 if (alone is Found found) values.Add(key, SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer)));
             }
         }
@@ -37,8 +37,8 @@ internal static class BulkRead
         var scan = new Scan { Prefix = KeyText.ToBytes(prefix), Timeout = options?.Timeout };
         do
         {
-            var reply = await PatientRequest.AskAsync(client, scan, cancellationToken).ConfigureAwait(false);
-            if (reply is not ScanPage page) throw RequestMaker.ExceptionOf((RequestFailure)reply, null);
+            var reply = await RetryingRequest.AskAsync(client, scan, cancellationToken).ConfigureAwait(false);
+            if (reply is not ScanPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows)
             {
                 // Nodes of earlier releases answer with every key.

@@ -30,7 +30,7 @@ internal static class LeaseRequest
                     case LeaseHeld held:
                         return (null, held);
                     default:
-                        throw RequestMaker.ExceptionOf((RequestFailure)reply, request);
+                        throw RequestBuilder.ExceptionOf((RequestFailure)reply, request);
                 }
             }
         }

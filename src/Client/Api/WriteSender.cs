@@ -18,7 +18,7 @@ internal static class WriteSender
         if (write.WriteId is not null)
         {
             var result = await client.SendAsync(write, cancellationToken).ConfigureAwait(false);
-            return (result, RequestMaker.Again(write, result));
+            return (result, RequestBuilder.Again(write, result));
         }
 
         var (pool, time) = (PoolOf(client), client.Options.TimeProvider);

@@ -54,7 +54,7 @@ internal sealed class ClusterCache : IDistributedCache
     {
         ArgumentNullException.ThrowIfNull(key);
         var id = Id(key);
-        if (await RequestMaker.AskAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
+        if (await RequestBuilder.AskAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
         var now = Now;
         if (Present(found) is not { } entry || !entry.IsThere(now)) return null;
         if (entry.NeedsTouch(now))
@@ -82,7 +82,7 @@ internal sealed class ClusterCache : IDistributedCache
             : options.AbsoluteExpiration?.ToUnixTimeMilliseconds() ?? CacheEntry.Never;
         if (latest <= now) throw new ArgumentOutOfRangeException(nameof(options), "The absolute expiration must lie in the future.");
         var window = options.SlidingExpiration is { } sliding ? Math.Max(1, (long)sliding.TotalMilliseconds) : 0;
-        return RequestMaker.AskAsync(_client, PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
+        return RequestBuilder.AskAsync(_client, PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
     }
 
     /// <inheritdoc/>
@@ -100,7 +100,7 @@ internal sealed class ClusterCache : IDistributedCache
     public Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return RequestMaker.AskAsync(_client, new Delete(Id(key)), token);
+        return RequestBuilder.AskAsync(_client, new Delete(Id(key)), token);
     }
 
     /// <summary>The valid entry among concurrent versions: the one set last, with the latest end. Null if one of them is a removal.</summary>

@@ -24,13 +24,13 @@ internal sealed class ClientDispatcher
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
     private readonly Random _random;
-    private readonly Dictionary<ulong, UnderWay> _underWay = [];
+    private readonly Dictionary<ulong, PendingRequest> _pending = [];
 
     /// <summary>Requests to be sent; some may have ended meanwhile.</summary>
-    private readonly Queue<UnderWay> _waiting = new();
+    private readonly Queue<PendingRequest> _waiting = new();
 
     /// <summary>Requests that back off, by the time when they are sent again.</summary>
-    private readonly PriorityQueue<UnderWay, long> _delayed = new();
+    private readonly PriorityQueue<PendingRequest, long> _delayed = new();
 
     /// <summary>When to check which request for its deadline. Holds numbers, not requests, so that answered requests can be collected.</summary>
     private readonly PriorityQueue<ulong, long> _checks = new();
@@ -51,7 +51,7 @@ internal sealed class ClientDispatcher
     public long Now => (long)(_settings.Time.GetTimestamp() * (1000.0 / _settings.Time.TimestampFrequency));
 
     /// <summary>Queues a request for the next <see cref="Pump"/>. A request that is passed a second time has been cancelled, and is removed.</summary>
-    public void Take(UnderWay request)
+    public void Take(PendingRequest request)
     {
         if (request.IsTaken)
         {
@@ -72,10 +72,10 @@ internal sealed class ClientDispatcher
         var now = Now;
         foreach (var link in Links.All)
         {
-            while (HasRoom(link.Waiting, out var request) && TrySend(request, link, now)) link.Waiting.Dequeue();
+            while (HasCapacity(link.Waiting, out var request) && TrySend(request, link, now)) link.Waiting.Dequeue();
         }
 
-        while (HasRoom(_waiting, out var request) && Links.Choose(request, now) is { } link)
+        while (HasCapacity(_waiting, out var request) && Links.Choose(request, now) is { } link)
         {
             _waiting.Dequeue();
             if (link.Waiting.Count > 0 || !TrySend(request, link, now)) link.Waiting.Enqueue(request);
@@ -116,7 +116,7 @@ internal sealed class ClientDispatcher
         Links.BatchEnded(link, batch, result, now);
         foreach (var item in batch)
         {
-            if (!_underWay.TryGetValue(item.Number, out var request)) continue;
+            if (!_pending.TryGetValue(item.Number, out var request)) continue;
             switch (result)
             {
                 case BatchResult.Failed failed:
@@ -146,14 +146,14 @@ internal sealed class ClientDispatcher
         while (_checks.TryPeek(out var number, out var time) && time <= now)
         {
             _checks.Dequeue();
-            if (_underWay.TryGetValue(number, out var request)) CheckDeadline(request, now);
+            if (_pending.TryGetValue(number, out var request)) CheckDeadline(request, now);
         }
     }
 
     /// <summary>Closes all lanes and fails all requests.</summary>
     public void Close()
     {
-        foreach (var request in _underWay.Values.ToList()) End(request, NotReady.ClientDisposed);
+        foreach (var request in _pending.Values.ToList()) End(request, NotReady.ClientDisposed);
         Links.CloseAll(Now);
     }
 
@@ -184,10 +184,10 @@ internal sealed class ClientDispatcher
 
         (link as HttpLink)?.AdaptWindow(reply);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
-        else if (_underWay.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
+        else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
     }
 
-    private void HandleReply(NodeLink link, UnderWay request, ClientReply reply)
+    private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
         if (reply is StaleWrite stale && request.TryRestamp(stale))
         {
@@ -212,9 +212,9 @@ internal sealed class ClientDispatcher
         RetryAt(request, now + wait);
     }
 
-    private long BackOffOf(UnderWay request) => (long)(request.BackOffMilliseconds * (0.5 + _random.NextDouble()));
+    private long BackOffOf(PendingRequest request) => (long)(request.BackOffMilliseconds * (0.5 + _random.NextDouble()));
 
-    private void RetryAt(UnderWay request, long time)
+    private void RetryAt(PendingRequest request, long time)
     {
         request.BackOff();
         BeginNextAttempt(request);
@@ -229,7 +229,7 @@ internal sealed class ClientDispatcher
         if (link is LaneLink)
         {
             var unsent = dropped.ToHashSet();
-            foreach (var request in _underWay.Values.Where(request => request.IsSent && request.Link == link).ToList())
+            foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == link).ToList())
                 SendAgain(request, isCertain: unsent.Contains(request.Number));
         }
 
@@ -239,7 +239,7 @@ internal sealed class ClientDispatcher
     /// <summary>
     /// Ends a request whose deadline has passed, and sends it again if its node has not answered in time. Otherwise schedules the next check.
     /// </summary>
-    private void CheckDeadline(UnderWay request, long now)
+    private void CheckDeadline(PendingRequest request, long now)
     {
         // The limit doubles with each attempt, so that an overloaded cluster does not get even more requests.
         var limit = (long)_settings.AnswerLimit.TotalMilliseconds << Math.Clamp(request.Attempts - 1, 0, 6);
@@ -249,12 +249,12 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>Names the connection problem if the request has certainly had no effect.</summary>
-    private RequestFailure DeadlineFailure(UnderWay request) =>
+    private RequestFailure DeadlineFailure(PendingRequest request) =>
         request is { IsSent: false, IsUncertain: false } && (request.TransportError ?? Links.OutageReason) is { } reason
             ? NotReady.Unreachable(reason)
             : new RequestTimeout(0, 0);
 
-    private void SendAgain(UnderWay request, bool isCertain)
+    private void SendAgain(PendingRequest request, bool isCertain)
     {
         if (!isCertain) request.MayHaveTakenEffect();
         BeginNextAttempt(request);
@@ -262,7 +262,7 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>Finds the next request that may be sent. False if the queue is empty, or the limit of requests in flight is reached.</summary>
-    private bool HasRoom(Queue<UnderWay> queue, out UnderWay request)
+    private bool HasCapacity(Queue<PendingRequest> queue, out PendingRequest request)
     {
         while (queue.TryPeek(out request!))
         {
@@ -274,7 +274,7 @@ internal sealed class ClientDispatcher
         return false;
     }
 
-    private bool TrySend(UnderWay request, NodeLink link, long now)
+    private bool TrySend(PendingRequest request, NodeLink link, long now)
     {
         if (!link.TryEnqueue(request.Number, request.Kind, request.Body, request.Deadline, now)) return false;
         (request.Link, request.SentAt, request.IsSent, request.TransportError) = (link, now, true, null);
@@ -285,28 +285,28 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>Gives a request a new number, so that answers to its last attempt are ignored.</summary>
-    private void BeginNextAttempt(UnderWay request)
+    private void BeginNextAttempt(PendingRequest request)
     {
         Remove(request);
         AssignNumber(request);
     }
 
-    private void End(UnderWay request, ClientReply reply)
+    private void End(PendingRequest request, ClientReply reply)
     {
         Remove(request);
         _port.Complete(request, reply);
     }
 
-    private void AssignNumber(UnderWay request)
+    private void AssignNumber(PendingRequest request)
     {
         request.Number = ++_lastNumber;
-        _underWay.Add(request.Number, request);
+        _pending.Add(request.Number, request);
         _checks.Enqueue(request.Number, Math.Min(request.Deadline, Now + (long)_settings.AnswerLimit.TotalMilliseconds + 1));
     }
 
-    private void Remove(UnderWay request)
+    private void Remove(PendingRequest request)
     {
-        _underWay.Remove(request.Number);
+        _pending.Remove(request.Number);
         request.Number = 0;
         if (!request.IsSent) return;
         request.IsSent = false;

@@ -26,7 +26,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     private readonly EventLoop _loop = new("akkakv-client");
     private readonly Action<object> _take;
-    private readonly Action<UnderWay> _add;
+    private readonly Action<PendingRequest> _add;
     private readonly INodeDialer _dialer;
     private readonly HttpTransport? _http;
     private readonly ClientSettings _settings;
@@ -48,7 +48,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     public ClientLoop(IReadOnlyList<string> contacts, ClientSettings settings, INodeDialer dialer, HttpTransport? http = null)
     {
         (_dialer, _settings, _http) = (dialer, settings, http);
-        (_take, _add) = (request => Take((UnderWay)request), Add);
+        (_take, _add) = (request => Take((PendingRequest)request), Add);
         _dispatcher = new ClientDispatcher(contacts, settings, this, Random.Shared);
         _loop.Post(_tick, this);
     }
@@ -62,8 +62,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="throws">True to throw failures, false to return them.</param>
     /// <param name="cancellationToken">Ends the wait, not the request.</param>
     /// <param name="span">Told which node has answered; null if nobody traces.</param>
-    /// <param name="writer">See <see cref="UnderWay.Writer"/>.</param>
-    /// <param name="failsFast">See <see cref="UnderWay.FailsFast"/>.</param>
+    /// <param name="writer">See <see cref="PendingRequest.Writer"/>.</param>
+    /// <param name="failsFast">See <see cref="PendingRequest.FailsFast"/>.</param>
     public Task<T?> SendAsync<T>(
         MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken,
         Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
@@ -78,7 +78,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             return Failed<T>(new Overloaded(TimeSpan.FromMilliseconds(100)), throws);
         }
 
-        var request = new UnderWay<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws)
+        var request = new PendingRequest<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws)
         {
             Span = span,
             FailsFast = failsFast,
@@ -123,7 +123,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
     });
 
-    void IClientPort.Complete(UnderWay request, ClientReply reply)
+    void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
         Interlocked.Decrement(ref _requests);
         if (_finished.Count == 0) _loop.Post(TurnEnd.Send, _answer, this);
@@ -131,14 +131,14 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     }
 
     /// <summary>Hands a request to the loop. Cancellation hands it over a second time.</summary>
-    private void Add(UnderWay request)
+    private void Add(PendingRequest request)
     {
         _loop.Post(_take, request);
         // The loop may have ended before it took this request.
         if (_isClosed) request.Complete(NotReady.ClientDisposed);
     }
 
-    private void Take(UnderWay request)
+    private void Take(PendingRequest request)
     {
         if (_isClosed)
         {
@@ -292,4 +292,4 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 }
 
 /// <summary>A request and its answer.</summary>
-internal readonly record struct FinishedRequest(UnderWay Request, ClientReply Reply);
+internal readonly record struct FinishedRequest(PendingRequest Request, ClientReply Reply);

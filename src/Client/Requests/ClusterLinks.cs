@@ -69,7 +69,7 @@ internal sealed class ClusterLinks
     private bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
 
     /// <summary>The first available owner, else any lane, else an endpoint. The link of the previous attempt is the last choice.</summary>
-    public NodeLink? Choose(UnderWay request, long now)
+    public NodeLink? Choose(PendingRequest request, long now)
     {
         NodeLink? fallback = null;
         foreach (var link in _owners is null ? [] : _owners.Of(request.Token))
@@ -102,7 +102,7 @@ internal sealed class ClusterLinks
     /// True if a request should fail without waiting for its deadline: the outage has already lasted longer than the request's timeout,
     /// and no endpoint has come back since the request arrived. A shorter outage therefore fails no request.
     /// </summary>
-    public bool IsKnownDown(UnderWay request, long now) => _endpoints.Length > 0
+    public bool IsKnownDown(PendingRequest request, long now) => _endpoints.Length > 0
         && now - _disconnectedAt >= (request.FailsFast ? 0 : request.Deadline - request.TakenAt)
         && _endpoints.All(link => link.IsStillDown(request.TakenAt, now));
 

@@ -19,5 +19,5 @@ internal interface IClientPort
     void Post(HttpLink link, IReadOnlyList<LaneItem> batch);
 
     /// <summary>Completes a request that the dispatcher has removed.</summary>
-    void Complete(UnderWay request, ClientReply reply);
+    void Complete(PendingRequest request, ClientReply reply);
 }

@@ -10,7 +10,7 @@ internal abstract class NodeLink(string address)
     public Uri? Peer { get; } = Uri.TryCreate(IsUrl(address) ? address : $"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
     /// <summary>Requests that wait until this link has capacity.</summary>
-    public Queue<UnderWay> Waiting { get; } = new();
+    public Queue<PendingRequest> Waiting { get; } = new();
 
     public int RequestsInFlight { get; set; }
 

@@ -13,7 +13,7 @@ internal static class UpdateBatch
         try
         {
             var get = new Get(KeyText.ToBytes(key)) { Timeout = updates[0].Options.Timeout, IsStrict = updates[0].Options.IsStrict };
-            var read = await RequestMaker.AskAsync(client, get, CancellationToken.None).ConfigureAwait(false);
+            var read = await RequestBuilder.AskAsync(client, get, CancellationToken.None).ConfigureAwait(false);
             var (put, applied) = Apply(updates, read);
             var (reply, retry) = put is null
                 ? default
@@ -27,7 +27,7 @@ internal static class UpdateBatch
             foreach (var (update, error) in applied)
             {
                 if (error is not null) update.Outcome.SetException(error);
-                else if (failure is not null) update.Outcome.SetException(RequestMaker.ExceptionOf(failure, retry));
+                else if (failure is not null) update.Outcome.SetException(RequestBuilder.ExceptionOf(failure, retry));
                 else update.Outcome.SetResult(true);
             }
         }

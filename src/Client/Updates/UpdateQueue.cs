@@ -46,7 +46,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
             result = change(previous is not null ? ValueCodec.Decode<T>(serializer, keyBytes, previous.Value)
                 : read is Found found ? SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)
                 : default);
-            return RequestMaker.Put(client, keyBytes, result, options);
+            return RequestBuilder.Put(client, keyBytes, result, options);
         }
     }
 

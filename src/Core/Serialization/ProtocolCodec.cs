@@ -118,10 +118,10 @@ public static class ProtocolCodec
                 MessageKind.Add or MessageKind.AddWithExpiry => ClientCodec.FromWire(Wire.Add.Parser.ParseFrom(span)),
                 MessageKind.Acquire => ClientCodec.FromWire(Wire.Acquire.Parser.ParseFrom(span)),
                 MessageKind.Release => ClientCodec.FromWire(Wire.Release.Parser.ParseFrom(span)),
-                MessageKind.Written => AnswerWire.ReadWritten(new WireReader(bytes)),
-                MessageKind.Deleted => AnswerWire.ReadDeleted(new WireReader(bytes)),
-                MessageKind.Found => AnswerWire.ReadFound(new WireReader(bytes)),
-                MessageKind.NotFound => AnswerWire.ReadNotFound(new WireReader(bytes)),
+                MessageKind.Written => ResponseWire.ReadWritten(new WireReader(bytes)),
+                MessageKind.Deleted => ResponseWire.ReadDeleted(new WireReader(bytes)),
+                MessageKind.Found => ResponseWire.ReadFound(new WireReader(bytes)),
+                MessageKind.NotFound => ResponseWire.ReadNotFound(new WireReader(bytes)),
                 MessageKind.ScanPage => ClientCodec.FromWire(Wire.ScanPage.Parser.ParseFrom(span)),
                 MessageKind.Failure => FailureCodec.FromWire(Wire.Failure.Parser.ParseFrom(span)),
                 MessageKind.MultiReply => MultiCodec.FromWire(Wire.MultiReply.Parser.ParseFrom(span)),
@@ -146,7 +146,7 @@ public static class ProtocolCodec
                 MessageKind.LaneRefused => LaneCodec.FromWire(Wire.LaneRefused.Parser.ParseFrom(span)),
                 MessageKind.LaneFrame => LaneWire.ReadFrame(new WireReader(bytes)),
                 MessageKind.LaneAck => LaneWire.ReadAck(new WireReader(bytes)),
-                MessageKind.SignOfLife => SignCodec.FromWire(Wire.SignOfLife.Parser.ParseFrom(span)),
+                MessageKind.SignOfLife => HeartbeatCodec.FromWire(Wire.SignOfLife.Parser.ParseFrom(span)),
                 MessageKind.TreeQuery => AntiEntropyCodec.FromWire(Wire.TreeQuery.Parser.ParseFrom(span)),
                 MessageKind.LeafQuery => AntiEntropyCodec.FromWire(Wire.LeafQuery.Parser.ParseFrom(span)),
                 MessageKind.RecordQuery => AntiEntropyCodec.FromWire(Wire.RecordQuery.Parser.ParseFrom(span)),
@@ -189,13 +189,13 @@ public static class ProtocolCodec
                 RequestWire.Write(ref writer, get);
                 return true;
             case WriteDone done:
-                AnswerWire.Write(ref writer, done);
+                ResponseWire.Write(ref writer, done);
                 return true;
             case Found found:
-                AnswerWire.Write(ref writer, found);
+                ResponseWire.Write(ref writer, found);
                 return true;
             case NotFound notFound:
-                AnswerWire.Write(ref writer, notFound);
+                ResponseWire.Write(ref writer, notFound);
                 return true;
             case LaneFrame frame:
                 LaneWire.Write(ref writer, frame);
@@ -247,7 +247,7 @@ public static class ProtocolCodec
         LaneHello hello => LaneCodec.ToWire(hello),
         LaneWelcome welcome => LaneCodec.ToWire(welcome),
         LaneRefused refused => LaneCodec.ToWire(refused),
-        SignOfLife sign => SignCodec.ToWire(sign),
+        SignOfLife sign => HeartbeatCodec.ToWire(sign),
         TreeQuery query => AntiEntropyCodec.ToWire(query),
         LeafQuery query => AntiEntropyCodec.ToWire(query),
         RecordQuery query => AntiEntropyCodec.ToWire(query),

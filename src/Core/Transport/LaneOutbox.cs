@@ -51,7 +51,7 @@ public sealed class LaneOutbox
     private readonly LaneSettings _settings;
     private readonly Queue<Waiting> _small = new();
     private readonly Queue<Waiting> _large = new();
-    private readonly Queue<(ulong Sequence, int Bytes)> _underWay = new();
+    private readonly Queue<(ulong Sequence, int Bytes)> _inFlight = new();
 
     /// <summary>The frame that is being packed; empty between frames, so that an idle lane keeps no message in memory.</summary>
     private readonly List<LaneItem> _packed = [];
@@ -94,7 +94,7 @@ public sealed class LaneOutbox
     {
         MessageLimitBytes = features.Contains(NodeFeature.MergedRecords) ? LaneInbox.MaximumMergedBytes : LaneInbox.MaximumMessageBytes;
         Session = session;
-        _underWay.Clear();
+        _inFlight.Clear();
         _windowUsed = 0;
         _lastSequence = 0;
         _largeOffset = 0;
@@ -165,9 +165,9 @@ public sealed class LaneOutbox
     public void Acknowledge(ulong session, ulong through)
     {
         if (session != Session) return;
-        while (_underWay.TryPeek(out var frame) && frame.Sequence <= through)
+        while (_inFlight.TryPeek(out var frame) && frame.Sequence <= through)
         {
-            _underWay.Dequeue();
+            _inFlight.Dequeue();
             _windowUsed -= frame.Bytes;
         }
     }
@@ -175,7 +175,7 @@ public sealed class LaneOutbox
     private LaneFrame Numbered(ImmutableArray<LaneItem> items, int bytes, long ringEpoch, HybridTimestamp clock)
     {
         _lastSequence++;
-        _underWay.Enqueue((_lastSequence, bytes));
+        _inFlight.Enqueue((_lastSequence, bytes));
         _windowUsed += bytes;
         return new LaneFrame(Session, _lastSequence, items, ringEpoch, clock);
     }

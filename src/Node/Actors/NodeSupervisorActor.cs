@@ -20,7 +20,7 @@ namespace AkkaKv.Node;
 ///   transfers                  TransferActor        pulls partitions that move to this node, hands over those that moved away
 ///   store-0 ...                StorageActor         one for each store: its single writer
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
-///   questions                  ReplicaQuestionsActor  sends requests to replicas for work on the thread pool
+///   questions                  ReplicaClientActor  sends requests to replicas for work on the thread pool
 ///   repair                     RepairActor          compares partitions with other owners, checks the hash trees
 ///   handoff                    HandoffActor         hands over records that this node holds for other nodes
 ///   lane-{replica id} ...      PeerLaneActor        one for each other member of the ring
@@ -44,7 +44,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
 #pragma warning restore CA1001
 {
     /// <summary>Long, because a peer limits its disk reads for repair. If its lane is lost, a request fails at once.</summary>
-    private static readonly TimeSpan QuestionLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(30);
 
     private readonly NodeParts _parts;
     private readonly RequestPath _path;
@@ -53,7 +53,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <summary>The actors that are told of each new ring, besides stores, lanes and the senders of requests.</summary>
     private readonly ImmutableArray<IActorRef> _followers;
     private bool _hasRepairJobs;
-    private LaneDoor? _door;
+    private LaneListener? _listener;
 
     public NodeSupervisorActor(NodeParts parts, RequestPath path, IActorRef router)
     {
@@ -68,14 +68,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             StorageActor.Props(disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, HintKeeper(), disk.Gate).WithDispatcher(LoopOf(index)), $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(place => Context.ActorOf(
             CoordinatorActor.Props(place, node, disk, peers, traffic, path).WithDispatcher(LoopOf(place - 1)), $"coordinator-{place}"))];
-        var asking = Context.ActorOf(ReplicaQuestionsActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
+        var asking = Context.ActorOf(ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
         // In the order of the numbers from which their marks are made.
         path.Senders = [router, .. path.Coordinators, asking];
 
-        var questions = new ReplicaQuestions(asking, node, disk.Stores.Length, QuestionLimit);
+        var questions = new ReplicaClient(asking, node, disk.Stores.Length, RequestLimit);
         // A purge that finds stray copies gives them to the handoff, which needs the exchanges of the repair.
         IActorRef handoff = ActorRefs.Nobody;
-        var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, QuestionLimit, node.Time);
+        var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, RequestLimit, node.Time);
         var repair = new NodeRepair(node, disk, administration, questions, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, questions), "handoff");
         var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, questions), "repair");
@@ -92,7 +92,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _followers = [repairs, changes, transfers];
 
         Props ClientLane(IActorRef client, LaneHello hello) => ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
-        OpenDoor(Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients"), Context.GetLogger());
+        OpenListener(Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients"), Context.GetLogger());
         _receivers = new LaneReceivers(path, repairs, handoff, Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring"));
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
@@ -104,21 +104,21 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Akka.Actor.Props.Create(() => new NodeSupervisorActor(parts, path, router));
 
     /// <inheritdoc/>
-    protected override void PostStop() => _door?.Dispose();
+    protected override void PostStop() => _listener?.Dispose();
 
     /// <summary>
     /// Listens for the TCP connections of lanes. REQUIRES: no lane exists yet, because each lane tells its peer the port that is set here.
     /// </summary>
-    private void OpenDoor(IActorRef clients, ILoggingAdapter log)
+    private void OpenListener(IActorRef clients, ILoggingAdapter log)
     {
         var settings = _parts.Context.Settings;
         if (!settings.HasLaneDoor) return;
         try
         {
-            _door = new LaneDoor(
+            _listener = new LaneListener(
                 settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _path, clients, log,
                 _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
-            _parts.Peers.Addresses.NoteLane(_parts.Context.Self, settings.PublicLanePort != 0 ? settings.PublicLanePort : _door.Port);
+            _parts.Peers.Addresses.NoteLane(_parts.Context.Self, settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port);
         }
         catch (SocketException e)
         {

@@ -31,7 +31,7 @@ internal static class EntryDifference
     }
 
     /// <summary>The tokens of an offer for which this node lacks an offered record.</summary>
-    public static ImmutableArray<ulong> Lacking(EntryOffer offer, LeafEntries held) =>
+    public static ImmutableArray<ulong> Shortfall(EntryOffer offer, LeafEntries held) =>
         Of(new LeafEntries(offer.Tokens, offer.Hashes, IsEnd: true, 0), held, until: null).OnlyFar;
 
     private static ImmutableArray<ulong> Take(LeafEntries entries, ref int at, ulong token)

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <param name="time">The clock.</param>
 /// <param name="interval">The time for one pass over all blocks.</param>
 internal sealed class LeafScrub(
-    LeafTable leaves, IStorageEngine store, IRepairPace disk, NodeMeters meters, TimeProvider time, TimeSpan interval)
+    LeafTable leaves, IStorageEngine store, IRateLimiter disk, NodeMeters meters, TimeProvider time, TimeSpan interval)
 {
     /// <summary>How many blocks in doubt are checked before the leaves are made durable, so that a restart goes on there.</summary>
     private const int BlocksBetweenKeeping = 256;

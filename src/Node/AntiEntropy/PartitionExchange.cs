@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>In order: compare the hashes of the highest tree nodes of the partition; for tree nodes that differ compare their children, down to the
 /// leaves; for leaves that differ compare the token and hash of every record, page by page; for tokens with different hashes fetch the peer's
-/// records, merge them, and send back what the peer lacks (<see cref="RecordMending"/>). Records are equal if their hashes are: two records with
+/// records, merge them, and send back what the peer lacks (<see cref="RecordRepair"/>). Records are equal if their hashes are: two records with
 /// equal vectors and different siblings differ.</para>
 /// <para>Writes go on meanwhile, so the two sides answer as of different moments. Differences that come only from that cost a few bytes and are
 /// merged like any other.</para>
@@ -33,20 +33,20 @@ internal sealed class PartitionExchange
 
     private readonly INearSide _near;
     private readonly IRepairSide _far;
-    private readonly IRepairPace _pace;
+    private readonly IRateLimiter _rateLimiter;
     private readonly RepairRange _range;
     private readonly CancellationToken _cancellation;
     private readonly ExchangeTally _tally = new();
-    private readonly RecordMending _mending;
+    private readonly RecordRepair _recordRepair;
 
-    private PartitionExchange(INearSide near, IRepairSide far, IRepairPace pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+    private PartitionExchange(INearSide near, IRepairSide far, IRateLimiter pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
     {
         _near = near;
         _far = far;
-        _pace = pace;
+        _rateLimiter = pace;
         _range = range;
         _cancellation = cancellation;
-        _mending = new RecordMending(near, AskFarAsync, range, mode, cancellation);
+        _recordRepair = new RecordRepair(near, AskFarAsync, range, mode, cancellation);
     }
 
     /// <summary>Runs an exchange to its end. Only a cancellation throws.</summary>
@@ -57,14 +57,14 @@ internal sealed class PartitionExchange
     /// <param name="mode">The direction in which records go.</param>
     /// <param name="cancellation">Ends the exchange early: <see cref="OperationCanceledException"/>.</param>
     public static async Task<ExchangeReport> RunAsync(
-        INearSide near, IRepairSide far, IRepairPace pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+        INearSide near, IRepairSide far, IRateLimiter pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
     {
         var exchange = new PartitionExchange(near, far, pace, range, mode, cancellation);
         try
         {
             await (mode == ExchangeMode.Give ? exchange.GiveAsync() : exchange.CompareAsync()).ConfigureAwait(false);
             // Records that could not be sent or fetched still differ, which a caller must know before it drops or purges anything.
-            return exchange._tally.Report(exchange._mending.Withheld);
+            return exchange._tally.Report(exchange._recordRepair.Withheld);
         }
         catch (RepairException e)
         {
@@ -149,7 +149,7 @@ internal sealed class PartitionExchange
             if (!isEnd && until <= from)
                 throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, "a page of records does not advance"));
             var (wanted, offered) = EntryDifference.Of(far, near, isEnd ? null : until);
-            var equal = await _mending.MendAsync(wanted, offered).ConfigureAwait(false);
+            var equal = await _recordRepair.RepairAsync(wanted, offered).ConfigureAwait(false);
             _tally.Differences += wanted.Union(offered).Count() - equal;
             from = until;
         }
@@ -171,7 +171,7 @@ internal sealed class PartitionExchange
                 if (entries.Tokens.IsEmpty) continue;
                 var wanted = await AskFarAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes)).ConfigureAwait(false);
                 _tally.Differences += wanted.Tokens.Length;
-                await _mending.MendAsync([], wanted.Tokens).ConfigureAwait(false);
+                await _recordRepair.RepairAsync([], wanted.Tokens).ConfigureAwait(false);
             }
         }
     }
@@ -185,7 +185,7 @@ internal sealed class PartitionExchange
     private async Task<ReplicaReply> AskFarAsync(RepairRequest request)
     {
         var reply = await _far.AskAsync(request, _cancellation).ConfigureAwait(false);
-        await _pace.SpendAsync(_tally.Count(request, reply), _cancellation).ConfigureAwait(false);
+        await _rateLimiter.SpendAsync(_tally.Count(request, reply), _cancellation).ConfigureAwait(false);
         return reply;
     }
 

@@ -24,7 +24,7 @@ internal interface IRecordWriter
 /// <param name="rows">The node's rows.</param>
 /// <param name="writer">Stores records.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
-internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordWriter writer, IRepairPace disk) : INearSide
+internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordWriter writer, IRateLimiter disk) : INearSide
 {
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
@@ -247,7 +247,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     }
 
     /// <summary>
-    /// The purge number under which rows are read from now on. It is at least the asker's, which refuses records read under an older one.
+    /// The purge number under which rows are read from now on. It is at least the caller's, which refuses records read under an older one.
     /// </summary>
     private ulong NumberAtRead(RepairRange range, ulong askersNumber)
     {
@@ -287,7 +287,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         }
 
         await disk.SpendAsync(held.BytesRead, cancellation).ConfigureAwait(false);
-        return new EntriesWanted(EntryDifference.Lacking(offer, held.Done()));
+        return new EntriesWanted(EntryDifference.Shortfall(offer, held.Done()));
     }
 
     /// <summary>Joins adjacent leaves into ranges, so that each range is read at once.</summary>

@@ -46,7 +46,7 @@ internal sealed record CoordinatorEnvironment(
     public long HintAfterMilliseconds { get; init; } = 2_000;
 
     /// <summary>While W is not reached, an owner that has not acknowledged for this long is replaced by the next node of the preference list.</summary>
-    public long StandInAfterMilliseconds { get; init; } = 500;
+    public long FallbackAfterMilliseconds { get; init; } = 500;
 
     /// <summary>Whether this node still has hints for a replica. Such a replica is asked for reads last, so that it has time to catch up.</summary>
     public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
@@ -162,7 +162,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Milliseconds after which an answer to a read is late; never while <see cref="IsBusy"/>.</summary>
     public long HedgeAfterMilliseconds => IsBusy
         ? long.MaxValue
-        : Math.Max(Environment.HedgeAfterMilliseconds, _readLatencies.NineteenInTwenty);
+        : Math.Max(Environment.HedgeAfterMilliseconds, _readLatencies.P95);
 
     /// <summary>How fast replicas answer reads.</summary>
     public ReplicaSpeeds Speeds { get; } = new();
@@ -189,7 +189,7 @@ internal sealed class Coordinator : IRegisterPort
         }
 
         // The rule may have changed on the way here.
-        if (RequestCheck.RuleFaultOf(request, Ring) is { } fault)
+        if (RequestCheck.ValidateRule(request, Ring) is { } fault)
         {
             _port.Reply(ticket, fault);
             return;
@@ -214,7 +214,7 @@ internal sealed class Coordinator : IRegisterPort
         };
         Count++;
         operation.Begin();
-        if (operation.IsUnderWay) ScheduleCheck(operation, Now);
+        if (operation.IsInFlight) ScheduleCheck(operation, Now);
     }
 
     /// <summary>Settles a key (<see cref="RegisterCoordinator.Settle"/>), if it is strong.</summary>
@@ -277,9 +277,9 @@ internal sealed class Coordinator : IRegisterPort
         while (_checks.TryPeek(out var operation, out var time) && time <= now)
         {
             _checks.Dequeue();
-            if (operation.IsUnderWay && now >= operation.Deadline) operation.Expire();
-            else if (operation.IsUnderWay) operation.Late();
-            if (operation.IsUnderWay) ScheduleCheck(operation, now);
+            if (operation.IsInFlight && now >= operation.Deadline) operation.Expire();
+            else if (operation.IsInFlight) operation.Late();
+            if (operation.IsInFlight) ScheduleCheck(operation, now);
         }
     }
 
@@ -322,7 +322,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <returns>The request's number, which its answer will carry.</returns>
     internal ulong Ask(Operation operation, ReplicaId replica, ReplicaRequest request, long deadline)
     {
-        if (!operation.IsUnderWay) return 0;
+        if (!operation.IsInFlight) return 0;
         var number = NewNumber();
         _openRequests.Add(number, new OpenRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         operation.Asks.Add(number);
@@ -388,7 +388,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Answers the client while the operation goes on, until <see cref="End"/>.</summary>
     internal void Reply(Operation operation, ClientReply reply)
     {
-        if (!operation.IsUnderWay || operation.IsAnswered) return;
+        if (!operation.IsInFlight || operation.IsAnswered) return;
         operation.IsAnswered = true;
         Count--;
         CountBehind++;
@@ -398,17 +398,17 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Passes a request that is still unanswered from one operation to the next.</summary>
     internal void Continue(Operation finished, Operation next)
     {
-        if (!finished.IsUnderWay) return;
-        finished.IsUnderWay = false;
+        if (!finished.IsInFlight) return;
+        finished.IsInFlight = false;
         next.Begin();
-        if (next.IsUnderWay) ScheduleCheck(next, Now);
+        if (next.IsInFlight) ScheduleCheck(next, Now);
     }
 
     /// <summary>Ends an operation whose client is answered already.</summary>
     internal void End(Operation operation)
     {
-        if (!operation.IsUnderWay) return;
-        operation.IsUnderWay = false;
+        if (!operation.IsInFlight) return;
+        operation.IsInFlight = false;
         CountBehind--;
         Disregard(operation);
     }
@@ -416,8 +416,8 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Answers the client and ends the operation.</summary>
     internal void Finish(Operation operation, ClientReply reply)
     {
-        if (!operation.IsUnderWay) return;
-        operation.IsUnderWay = false;
+        if (!operation.IsInFlight) return;
+        operation.IsInFlight = false;
         Count--;
         Disregard(operation);
         _port.Reply(operation.Ticket, reply);

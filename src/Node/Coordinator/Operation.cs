@@ -20,7 +20,7 @@ internal abstract class Operation
     public long Deadline { get; protected set; }
 
     /// <summary>False once the operation has ended. Set by the coordinator.</summary>
-    public bool IsUnderWay { get; set; } = true;
+    public bool IsInFlight { get; set; } = true;
 
     /// <summary>True if the client is answered and the operation goes on. Set by the coordinator.</summary>
     public bool IsAnswered { get; set; }
@@ -55,7 +55,7 @@ internal abstract class Operation
     /// <summary>A newer ring is known. If it changes the owners of the operation's tokens, the operation repeats its current step under it.</summary>
     public void Use(Ring ring)
     {
-        if (!IsUnderWay || RingFence.ChangedIn(ring, Tokens) <= Ring.Epoch) return;
+        if (!IsInFlight || RingFence.ChangedIn(ring, Tokens) <= Ring.Epoch) return;
         Ring = ring;
         OnRing();
     }

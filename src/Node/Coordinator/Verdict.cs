@@ -12,7 +12,7 @@ internal static class Verdict
     /// <param name="environment">The coordinator's environment, with its clock.</param>
     /// <param name="ring">The newest ring that this node has.</param>
     /// <param name="shown">The record to be shown, or to be checked against a condition.</param>
-    public static RequestFailure? FaultOf(CoordinatorEnvironment environment, Ring ring, Record? shown) =>
+    public static RequestFailure? Validate(CoordinatorEnvironment environment, Ring ring, Record? shown) =>
         shown is null ? null
         : !ring.Seal.Knows(shown.Vector) ? new StaleRing(ring.Epoch)
         : shown.DependsOnClock() && !environment.Clocks.MayJudge ? Off(environment, ring)
@@ -23,7 +23,7 @@ internal static class Verdict
     /// For a timestamp only a clock that is ahead does harm. For an expiry both directions do: one set by a clock that is behind would be over
     /// too early for the other nodes, and the write lost.
     /// </remarks>
-    public static ClockOff? FaultOf(CoordinatorEnvironment environment, Ring ring, WriteRequest request, ConflictPolicy policy)
+    public static ClockOff? Validate(CoordinatorEnvironment environment, Ring ring, WriteRequest request, ConflictPolicy policy)
     {
         var isRefused = (policy == ConflictPolicy.LastWriteWins && !environment.Clocks.MayStamp)
             || (request is Put { TimeToLive: not null } && !environment.Clocks.MayJudge);

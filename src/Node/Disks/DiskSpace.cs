@@ -43,7 +43,7 @@ internal sealed class DiskSpace(IFileSystem files, string directory)
     }
 
     /// <summary>True if this many bytes can be written and synced.</summary>
-    public bool HasRoomFor(long bytes)
+    public bool HasCapacityFor(long bytes)
     {
         var path = Path.Combine(directory, FileName);
         try

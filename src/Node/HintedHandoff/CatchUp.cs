@@ -71,7 +71,7 @@ internal sealed class CatchUp(bool isRestart)
     }
 
     /// <summary>This node was away: every member must report again.</summary>
-    public void BeginAnew()
+    public void Restart()
     {
         lock (_gate)
         {

@@ -59,7 +59,7 @@ internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Fail
 /// <param name="near">Reads and removes the hints' rows.</param>
 /// <param name="ask">Sends a request to another node.</param>
 /// <param name="pace">Limits the rate of bytes sent.</param>
-internal sealed class Handoff(HintIndex index, IHintSide near, AskReplica ask, IRepairPace pace)
+internal sealed class Handoff(HintIndex index, IHintSide near, AskReplica ask, IRateLimiter pace)
 {
     /// <summary>The clock that decides when withheld hints are tried again.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

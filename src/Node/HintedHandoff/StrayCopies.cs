@@ -64,7 +64,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     /// Sends the owners of a partition what they lack of this node's stray copies, then removes the copies that no hint needs. Null on success;
     /// copies that arrived meanwhile stay.
     /// </summary>
-    public async Task<ReplicaRefusal?> HandOverAsync(Ring ring, int partition, CancellationToken cancellation)
+    public async Task<ReplicaRefusal?> HandOffAsync(Ring ring, int partition, CancellationToken cancellation)
     {
         if (IsWriter(ring, partition)) return null;
         return await GiveAndRemoveAsync(ring, partition, ring.WriterIdsOf(partition), () => { }, cancellation).ConfigureAwait(false);

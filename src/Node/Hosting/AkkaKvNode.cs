@@ -104,7 +104,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         var descriptors = Descriptors.OfThisProcess();
         builder.Services.AddSingleton<IConnectionListenerFactory>(provider => new BoundedTransport(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
-            new ConnectionBound(settings.HttpConnections, () => node?.Traffic.Descriptors ?? descriptors),
+            new ConnectionLimiter(settings.HttpConnections, () => node?.Traffic.Descriptors ?? descriptors),
             provider.GetRequiredService<ILoggerFactory>()));
 
         var app = builder.Build();
@@ -112,7 +112,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         try
         {
             app.Use(next => http => ServerErrors.AnswerAsync(http, next));
-            var early = new EarlyAnswers();
+            var early = new EarlyResponses();
             app.Use(next => http => early.AnswerAsync(http, next));
             app.MapAkkaKv();
             NodeTelemetry.Map(app, settings);

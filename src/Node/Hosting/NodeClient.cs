@@ -31,7 +31,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
                 return reply is RequestFailure { CoversAllAttempts: false } ? unknown ?? reply : reply;
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             if (reply is RequestTimeout late && request is WriteRequest write)
-                (unknown, request) = (late, RequestMaker.Again(write, reply));
+                (unknown, request) = (late, RequestBuilder.Again(write, reply));
         }
     }
 

@@ -70,13 +70,13 @@ internal sealed class NodeSystems : IAsyncDisposable
         }
     }
 
-    private async Task ReplaceAsync(ShutOut shutOut)
+    private async Task ReplaceAsync(NodeDowned shutOut)
     {
         _log.LogWarning("The actor system is made anew, because {Reason}. The stores and the HTTP API stay open", shutOut.Reason);
         await _node.Traffic.Router.WithdrawAsync(Patience).ConfigureAwait(false);
         await _system.AbandonAsync().ConfigureAwait(false);
         _node.Context.Meters.Rejoins.Add(1);
-        await _node.Life.BeginAnewAsync().ConfigureAwait(false);
+        await _node.Life.RestartAsync().ConfigureAwait(false);
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -103,7 +103,7 @@ internal sealed class NodeSystems : IAsyncDisposable
     /// <summary>
     /// The nodes to rejoin through. This node is its own seed only if the ring has no other member: otherwise it would form a second Akka cluster.
     /// </summary>
-    private ImmutableArray<string> SeedsFor(ShutOut shutOut)
+    private ImmutableArray<string> SeedsFor(NodeDowned shutOut)
     {
         var others = (_node.Context.Ring?.Members ?? []).Where(member => member.ReplicaId != _node.Context.Self).ToList();
         var through = others.Where(member => shutOut.Through.Contains(member.ReplicaId)).ToList();

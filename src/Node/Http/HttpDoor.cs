@@ -38,7 +38,7 @@ public static class HttpDoor
         AkkaEndpoints.Map(own);
         ChangeEndpoints.Map(own);
         ConsoleEndpoint.Map(own);
-        TrialEndpoints.Map(own);
+        FaultInjectionEndpoints.Map(own);
         return routes;
     }
 
@@ -100,7 +100,7 @@ public static class HttpDoor
         switch (await AskAsync(http, get, get.Timeout).ConfigureAwait(false))
         {
             case Found found:
-                await FoundAnswer.SendAsync(http, get, found).ConfigureAwait(false);
+                await FoundResponse.SendAsync(http, get, found).ConfigureAwait(false);
                 break;
             case NotFound notFound:
                 Describe(http, notFound.Context, "", "", notFound.Replicas);
@@ -133,7 +133,7 @@ public static class HttpDoor
             lines.WriteByte((byte)'\n');
         }
 
-        await AnswerBody.SendAsync(http, lines.GetBuffer().AsMemory(0, (int)lines.Length)).ConfigureAwait(false);
+        await ResponseBody.SendAsync(http, lines.GetBuffer().AsMemory(0, (int)lines.Length)).ConfigureAwait(false);
     }
 
     /// <summary>Sends a request to the node's router, and returns the reply.</summary>
@@ -208,6 +208,6 @@ public static class HttpDoor
         CacheHeaders.Add(http);
         http.Response.StatusCode = status;
         http.Response.ContentType = JsonType;
-        await AnswerBody.SendAsync(http, json).ConfigureAwait(false);
+        await ResponseBody.SendAsync(http, json).ConfigureAwait(false);
     }
 }

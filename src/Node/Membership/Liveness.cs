@@ -99,7 +99,7 @@ internal sealed class Liveness
     }
 
     /// <summary>Notes that this node has a new actor system. Suspicions of the old one are void.</summary>
-    public void BeginAnew()
+    public void Restart()
     {
         lock (_gate) _own = _own with { Count = _own.Count + 1 };
     }
@@ -147,9 +147,9 @@ internal sealed class Liveness
     }
 
     /// <summary>When the latest sign of life of a member came; null if there was none.</summary>
-    public long? SignAt(ReplicaId peer)
+    public long? HeartbeatAt(ReplicaId peer)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.SignAt : null;
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.HeartbeatAt : null;
     }
 
     /// <summary>
@@ -170,7 +170,7 @@ internal sealed class Liveness
     /// <summary>True if a member's latest sign says that it can reach this node.</summary>
     public bool IsTrustedBy(ReplicaId peer)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.SignAt is not null && !_doubters.Contains(peer);
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !_doubters.Contains(peer);
     }
 
     /// <summary>
@@ -183,7 +183,7 @@ internal sealed class Liveness
     }
 
     /// <summary>Creates this node's sign of life for a member. The caller adds the state of the Akka cluster.</summary>
-    public SignOfLife SignFor(ReplicaId peer, long now)
+    public SignOfLife HeartbeatFor(ReplicaId peer, long now)
     {
         lock (_gate)
         {
@@ -203,7 +203,7 @@ internal sealed class Liveness
         lock (_gate)
         {
             if (sign.ClusterId != _cluster || !_peers.TryGetValue(sign.Replica, out var evidence)) return null;
-            var (before, known) = (evidence.SignAt, evidence.Known);
+            var (before, known) = (evidence.HeartbeatAt, evidence.Known);
             if (!evidence.Take(sign, now)) return null;
             Hear(sign, now);
             return before is { } last && sign.Incarnation.Starts == known.Starts ? Math.Max(0, now - last - _settings.Interval) : null;

@@ -33,7 +33,7 @@ internal sealed class PeerEvidence
     private bool _isLaneOpen;
     private bool _wasLaneOpen;
     private long _closedAt;
-    private long? _wellSince;
+    private long? _healthySince;
     private long? _echoChangedAt;
 
     /// <summary>Starts without evidence. The member counts as up until something is overdue.</summary>
@@ -50,7 +50,7 @@ internal sealed class PeerEvidence
     public long AnsweredAt { get; private set; }
 
     /// <summary>When the latest sign of life came; null before the first.</summary>
-    public long? SignAt { get; private set; }
+    public long? HeartbeatAt { get; private set; }
 
     /// <summary>The sender's clock in the latest sign of life. This node echoes it.</summary>
     public long Echo { get; private set; }
@@ -100,7 +100,7 @@ internal sealed class PeerEvidence
         }
 
         if (sign.Echo != Sign?.Echo) _echoChangedAt = now;
-        (Known, Echo, Sign, SignAt) = (sign.Incarnation, sign.SentAt, sign, now);
+        (Known, Echo, Sign, HeartbeatAt) = (sign.Incarnation, sign.SentAt, sign, now);
         Heard(now);
         // The echo may be of a clock reading from before this machine was restarted, and then lie in the future.
         if (sign.Echo <= now) Answered(sign.Echo);
@@ -135,16 +135,16 @@ internal sealed class PeerEvidence
 
         if (!overdue)
         {
-            _wellSince ??= now;
+            _healthySince ??= now;
         }
-        else if (_wellSince is not null)
+        else if (_healthySince is not null)
         {
             // The member was lost again during its probation.
-            _wellSince = null;
+            _healthySince = null;
             NoteLoss(now);
         }
 
-        if (_wellSince is { } since && (Known.Starts > _suspectedAs.Starts || now - since >= Probation(now)))
+        if (_healthySince is { } since && (Known.Starts > _suspectedAs.Starts || now - since >= Probation(now)))
             IsSuspected = false;
     }
 
@@ -152,7 +152,7 @@ internal sealed class PeerEvidence
     public void Suspect(long now)
     {
         if (IsSuspected) return;
-        (IsSuspected, _suspectedAs, _wellSince) = (true, Known, null);
+        (IsSuspected, _suspectedAs, _healthySince) = (true, Known, null);
         NoteLoss(now);
     }
 

@@ -43,7 +43,7 @@ internal readonly record struct PurgeStanding(ulong Digest, bool IsOwner);
 /// <param name="disk">Limits the rate at which rows are read.</param>
 /// <param name="standingOf">The role of this node in a partition; null if it has no ring, or its ring has no such partition.</param>
 internal sealed class PurgeServer(
-    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRepairPace disk, Func<RepairRange, PurgeStanding?> standingOf)
+    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeStanding?> standingOf)
 {
     /// <summary>A page of a list ends after the row that exceeds this size, so that a response does not take too long.</summary>
     private const int PageBytes = 4 * 1024 * 1024;

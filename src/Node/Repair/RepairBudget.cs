@@ -28,9 +28,9 @@ internal sealed class RepairBudget(int places, long leaseMilliseconds, long begu
         }
 
         // A job that has stopped asking no longer waits.
-        foreach (var (asker, waiting) in _waiting.ToList())
+        foreach (var (caller, waiting) in _waiting.ToList())
         {
-            if (now - waiting.AskedAt >= leaseMilliseconds) _waiting.Remove(asker);
+            if (now - waiting.AskedAt >= leaseMilliseconds) _waiting.Remove(caller);
         }
 
         var isWarmingUp = now - begunAt < leaseMilliseconds;

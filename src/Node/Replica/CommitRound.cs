@@ -77,7 +77,7 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     private const int LimitBytes = 4 * 1024 * 1024;
 
     private readonly Dictionary<byte[], RoundRow> _rows = new(RowKeyComparer.Instance);
-    private readonly List<(object Asker, ulong Number, ReplicaReply Reply)> _writers = [];
+    private readonly List<(object Caller, ulong Number, ReplicaReply Reply)> _writers = [];
     private readonly LeafDeltas? _leaves = keepsLeaves ? new LeafDeltas() : null;
     private long _metBytes;
 
@@ -147,15 +147,15 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     }
 
     /// <summary>Answers a write when the round is committed.</summary>
-    public void AnswerLater(in PendingWrite write, ReplicaReply reply) => AnswerLater(write.Asker, write.Work.Number, reply);
+    public void AnswerLater(in PendingWrite write, ReplicaReply reply) => AnswerLater(write.Caller, write.Work.Number, reply);
 
     /// <inheritdoc cref="AnswerLater(in PendingWrite, ReplicaReply)"/>
-    public void AnswerLater(object asker, ulong number, ReplicaReply reply) => _writers.Add((asker, number, reply));
+    public void AnswerLater(object caller, ulong number, ReplicaReply reply) => _writers.Add((caller, number, reply));
 
     /// <summary>Sends the answers, or the refusal to all if the commit failed, and empties the round.</summary>
     public void End(IStorePort port, ReplicaRefusal? refusal)
     {
-        foreach (var (asker, number, reply) in _writers) port.Answer(asker, new Answer(number, refusal ?? reply));
+        foreach (var (caller, number, reply) in _writers) port.Answer(caller, new Answer(number, refusal ?? reply));
         Clear();
     }
 

@@ -122,7 +122,7 @@ internal sealed class DataDirectory : IDisposable
             identity.IsCleanlyStopped = false;
             var directory = new DataDirectory(files, path, directoryLock, identity);
             if (retired is var (target, reason)) directory._notices.Add($"The data directory was moved aside to {target}, because {reason}");
-            isUnclean |= directory.MakeLostStoresAnew();
+            isUnclean |= directory.RecreateLostStores();
             directory.Save(directory._identity);
             directory.Epochs = directory.OpenEpochs(isUnclean);
             if (directory.TryOpenPurges() is { } damage)
@@ -161,7 +161,7 @@ internal sealed class DataDirectory : IDisposable
     /// </summary>
     /// <param name="index">The store's index.</param>
     /// <param name="why">The reason as a clause, for the log and the status.</param>
-    public void MakeStoreAnew(int index, string why)
+    public void RecreateStore(int index, string why)
     {
         lock (_gate)
         {
@@ -325,7 +325,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>A random store id; never 0, which means none.</summary>
     private static ulong NewStoreId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
-    private bool MakeLostStoresAnew()
+    private bool RecreateLostStores()
     {
         if (_identity.StoreIds.Count == 0)
         {
@@ -337,7 +337,7 @@ internal sealed class DataDirectory : IDisposable
         for (var index = 0; index < Stores; index++)
         {
             if (_identityFiles.WhyLost(_identity, index) is not { } why) continue;
-            MakeStoreAnew(index, why);
+            RecreateStore(index, why);
             isAnyLost = true;
         }
 

@@ -35,8 +35,8 @@ public static class DataDirectoryVerifier
         var identity = Read("identity", isNeeded: true, Wire.NodeIdentity.Parser.ParseFrom);
         var ring = Read("ring", isNeeded: false, bytes => RingCodec.Decode(bytes));
         Read("vote", isNeeded: false, Wire.RingAcceptorState.Parser.ParseFrom);
-        Read("purges", isNeeded: false, bytes => PurgeTable.FaultOf(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
-        Read("epochs", isNeeded: false, bytes => EpochTable.FaultOf(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
+        Read("purges", isNeeded: false, bytes => PurgeTable.Validate(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
+        Read("epochs", isNeeded: false, bytes => EpochTable.Validate(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
         Read(PeerMemories.FileName, isNeeded: false, Wire.PeerMemories.Parser.ParseFrom);
         if (identity is { ClusterId.IsEmpty: false } && ring is not null && new Guid(identity.ClusterId.Span) != ring.ClusterId)
             fault(Path.Combine(path, "ring"), "the ring is of another cluster than the identity");

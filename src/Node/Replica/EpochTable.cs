@@ -55,7 +55,7 @@ internal sealed class EpochTable
     }
 
     /// <summary>What is wrong with the content of the file; null for nothing.</summary>
-    public static string? FaultOf(byte[] content)
+    public static string? Validate(byte[] content)
     {
         try
         {

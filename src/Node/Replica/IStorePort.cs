@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 internal interface IStorePort
 {
     /// <summary>Sends an answer. Answers arrive in the order of the calls; those of one step may go as one message.</summary>
-    void Answer(object asker, Answer answer);
+    void Answer(object caller, Answer answer);
 
     /// <summary>
     /// Asks for a call of <see cref="StoreReplica.Drain"/> after the messages that have already been sent to the replica, so that their writes
@@ -26,9 +26,9 @@ internal interface IStorePort
     void Fetch(byte[] rowKey);
 
     /// <summary>Reads a row from disk and answers with <see cref="StoreReplica.ReplyOf"/>. False if too many reads wait.</summary>
-    bool TryRead(object asker, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
+    bool TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
 
-    void Scan(object asker, ulong number, ReplicaScan scan);
+    void Scan(object caller, ulong number, ReplicaScan scan);
 
     /// <summary>Reports a failure to the node's operator.</summary>
     void Report(string what, Exception failure);

@@ -6,10 +6,10 @@ namespace AkkaKv.Node;
 /// <param name="Work">
 /// A <see cref="MintRequest"/>, <see cref="ReplicaStore"/>, <see cref="RemoveRequest"/> or <see cref="StoreBarrier"/>, for example.
 /// </param>
-/// <param name="Asker">Gets the answer.</param>
+/// <param name="Caller">Gets the answer.</param>
 /// <param name="RowKey">The row to change.</param>
 /// <param name="Fetched">The row as it was read from disk; null if it was not needed.</param>
-internal readonly record struct PendingWrite(ReplicaWork Work, object Asker, byte[] RowKey, FetchedRow? Fetched = null);
+internal readonly record struct PendingWrite(ReplicaWork Work, object Caller, byte[] RowKey, FetchedRow? Fetched = null);
 
 /// <summary>A row that was read from disk.</summary>
 /// <param name="RowKey">The row key.</param>

@@ -307,7 +307,7 @@ internal sealed class RoundWriter(
     }
 
     /// <summary>Answers without waiting for the commit.</summary>
-    private void AnswerNow(in PendingWrite write, ReplicaReply reply) => port.Answer(write.Asker, new Answer(write.Work.Number, reply));
+    private void AnswerNow(in PendingWrite write, ReplicaReply reply) => port.Answer(write.Caller, new Answer(write.Work.Number, reply));
 
     [InlineArray(GroupLimit)]
     private struct KeyBuffer

@@ -42,11 +42,11 @@ internal sealed class StoreReplica
     private readonly ReadGroup _reads;
     private readonly RingFence _fence = new();
     private readonly RangeWatch _watch = new();
-    private readonly Queue<(object Asker, ulong Number, RangeDropRequest Drop)> _drops = new();
+    private readonly Queue<(object Caller, ulong Number, RangeDropRequest Drop)> _drops = new();
     private readonly Action<ulong, ReplicaRead, byte[], MemoryRow, Exception?> _isLookedUp;
 
     /// <summary>Sent the reads in <see cref="_reads"/>, which came in one message.</summary>
-    private object _readsAsker = Stored;
+    private object _readsCaller = Stored;
     private TokenMap<PurgeState> _purgesAtReads;
     private Exception? _failure;
 
@@ -115,18 +115,18 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Takes a request.</summary>
-    public void Take(object asker, ReplicaWork work)
+    public void Take(object caller, ReplicaWork work)
     {
-        _readsAsker = asker;
-        Begin(asker, work);
+        _readsCaller = caller;
+        Begin(caller, work);
         LookUp();
     }
 
     /// <summary>Takes several requests that came in one message.</summary>
-    public void Take(object asker, IReadOnlyList<ReplicaWork> works)
+    public void Take(object caller, IReadOnlyList<ReplicaWork> works)
     {
-        _readsAsker = asker;
-        foreach (var work in works) Begin(asker, work);
+        _readsCaller = caller;
+        foreach (var work in works) Begin(caller, work);
         LookUp();
     }
 
@@ -139,7 +139,7 @@ internal sealed class StoreReplica
         if (WhyReadOnly is { } why)
         {
             var refusal = new ReplicaRefusal(RefusalReason.ReadOnly, why);
-            while (_pending.TryTake(out var write)) _port.Answer(write.Asker, new Answer(write.Work.Number, refusal));
+            while (_pending.TryTake(out var write)) _port.Answer(write.Caller, new Answer(write.Work.Number, refusal));
         }
         else if (_drops.Count == 0)
         {
@@ -165,7 +165,7 @@ internal sealed class StoreReplica
         // The next round is built on rows of the failed batch, which the log may lack.
         if (refusal is not null) _next.End(_port, refusal);
         NoteRing();
-        while (!_isCommitting && _next.IsEmpty && _drops.TryDequeue(out var drop)) Drop(drop.Asker, drop.Number, drop.Drop);
+        while (!_isCommitting && _next.IsEmpty && _drops.TryDequeue(out var drop)) Drop(drop.Caller, drop.Number, drop.Drop);
         ScheduleDrain();
     }
 
@@ -190,7 +190,7 @@ internal sealed class StoreReplica
             }
 
             foreach (var write in _pending.Abandon(row.RowKey))
-                Refuse(write.Asker, write.Work.Number, RefusalReason.Unreadable, row.Failure.Message);
+                Refuse(write.Caller, write.Work.Number, RefusalReason.Unreadable, row.Failure.Message);
         }
 
         ScheduleDrain();
@@ -212,24 +212,24 @@ internal sealed class StoreReplica
         }
     }
 
-    private void Begin(object asker, ReplicaWork work)
+    private void Begin(object caller, ReplicaWork work)
     {
         if (Monotonic.Milliseconds(_time) >= work.Deadline)
         {
-            Refuse(asker, work.Number, RefusalReason.Expired, "its deadline has passed");
+            Refuse(caller, work.Number, RefusalReason.Expired, "its deadline has passed");
             return;
         }
 
         if (Gate?.WhyNot(work.Request) is { } closed)
         {
-            _port.Answer(asker, new Answer(work.Number, closed));
+            _port.Answer(caller, new Answer(work.Number, closed));
             return;
         }
 
         // Writes are checked against the ring when they are applied.
         if (work.Request is ReplicaRead or ReplicaScan && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
         {
-            _port.Answer(asker, new Answer(work.Number, refusal));
+            _port.Answer(caller, new Answer(work.Number, refusal));
             return;
         }
 
@@ -241,51 +241,51 @@ internal sealed class StoreReplica
                 if (_reads.Count == ReadGroup.Limit) LookUp();
                 break;
             case ReplicaScan scan:
-                _port.Scan(asker, work.Number, scan);
+                _port.Scan(caller, work.Number, scan);
                 break;
             case MintRequest mint:
-                Enqueue(asker, work, RowKey.Of(mint.Key.Span));
+                Enqueue(caller, work, RowKey.Of(mint.Key.Span));
                 break;
             case ReplicaStore store:
-                Enqueue(asker, work, RowKey.Of(store.Key.Span));
+                Enqueue(caller, work, RowKey.Of(store.Key.Span));
                 break;
             case RegisterRequest register:
-                Enqueue(asker, work, RowKey.Of(register.Key.Span));
+                Enqueue(caller, work, RowKey.Of(register.Key.Span));
                 break;
             case KeepHints keep:
-                Enqueue(asker, work, RowKey.Of(keep.Store.Key.Span));
+                Enqueue(caller, work, RowKey.Of(keep.Store.Key.Span));
                 break;
             case KeepRegisterHint hint:
-                Enqueue(asker, work, RowKey.Of(hint.Key.Span));
+                Enqueue(caller, work, RowKey.Of(hint.Key.Span));
                 break;
             case SettleHint settle:
-                Enqueue(asker, work, RowKey.Of(settle.Key.Span));
+                Enqueue(caller, work, RowKey.Of(settle.Key.Span));
                 break;
             case HintSettled settled:
-                Enqueue(asker, work, RowKey.Of(settled.Key.Span));
+                Enqueue(caller, work, RowKey.Of(settled.Key.Span));
                 break;
             case RangeWatchRequest watch:
                 // Watches every write applied from now on. The caller compares the earlier ones on disk, so it is answered when they are durable.
                 _watch.Begin(watch);
-                Enqueue(asker, work, StoreBarrier.RowKey);
+                Enqueue(caller, work, StoreBarrier.RowKey);
                 break;
             case RangeDropRequest drop:
-                Drop(asker, work.Number, drop);
+                Drop(caller, work.Number, drop);
                 break;
             case RemoveRequest forget:
-                Enqueue(asker, work, forget.RowKey.ToArray());
+                Enqueue(caller, work, forget.RowKey.ToArray());
                 break;
             case PruneRequest trim:
-                Enqueue(asker, work, trim.RowKey.ToArray());
+                Enqueue(caller, work, trim.RowKey.ToArray());
                 break;
             case StoreBarrier:
-                Enqueue(asker, work, StoreBarrier.RowKey);
+                Enqueue(caller, work, StoreBarrier.RowKey);
                 break;
             case RewriteRequest rewrite:
-                Enqueue(asker, work, rewrite.RowKey.ToArray());
+                Enqueue(caller, work, rewrite.RowKey.ToArray());
                 break;
             default:
-                Refuse(asker, work.Number, RefusalReason.Unreadable, $"no store answers {work.Request.GetType().Name}");
+                Refuse(caller, work.Number, RefusalReason.Unreadable, $"no store answers {work.Request.GetType().Name}");
                 break;
         }
     }
@@ -318,28 +318,28 @@ internal sealed class StoreReplica
     {
         var purge = _purgesAtReads.ValueOf(RowKey.TokenOf(rowKey)).Number;
         if (failure is not null)
-            Refuse(_readsAsker, number, RefusalReason.Unreadable, failure.Message);
+            Refuse(_readsCaller, number, RefusalReason.Unreadable, failure.Message);
         else if (row.Lookup != MemoryLookup.OnDisk)
-            _port.Answer(_readsAsker, new Answer(number, ReplyOf(read, row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?), purge)));
-        else if (!_port.TryRead(_readsAsker, number, read, rowKey, purge))
-            Refuse(_readsAsker, number, RefusalReason.Overloaded, "too many reads wait for the disk");
+            _port.Answer(_readsCaller, new Answer(number, ReplyOf(read, row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?), purge)));
+        else if (!_port.TryRead(_readsCaller, number, read, rowKey, purge))
+            Refuse(_readsCaller, number, RefusalReason.Overloaded, "too many reads wait for the disk");
     }
 
-    private void Enqueue(object asker, ReplicaWork work, byte[] rowKey)
+    private void Enqueue(object caller, ReplicaWork work, byte[] rowKey)
     {
         if (WhyReadOnly is { } why)
         {
-            Refuse(asker, work.Number, RefusalReason.ReadOnly, why);
+            Refuse(caller, work.Number, RefusalReason.ReadOnly, why);
             return;
         }
 
         if (_pending.IsFull)
         {
-            Refuse(asker, work.Number, RefusalReason.Overloaded, "too many writes wait for the disk");
+            Refuse(caller, work.Number, RefusalReason.Overloaded, "too many writes wait for the disk");
             return;
         }
 
-        _pending.Add(new PendingWrite(work, asker, rowKey));
+        _pending.Add(new PendingWrite(work, caller, rowKey));
         ScheduleDrain();
     }
 
@@ -374,26 +374,26 @@ internal sealed class StoreReplica
     /// <summary>
     /// Drops a range of rows, while nothing else is committed. So a write to the range comes either before, and prevents the drop, or after, and stays.
     /// </summary>
-    private void Drop(object asker, ulong number, RangeDropRequest drop)
+    private void Drop(object caller, ulong number, RangeDropRequest drop)
     {
         if (_isCommitting || !_next.IsEmpty)
         {
-            _drops.Enqueue((asker, number, drop));
+            _drops.Enqueue((caller, number, drop));
             return;
         }
 
         if (WhyReadOnly is { } why)
         {
-            Refuse(asker, number, RefusalReason.ReadOnly, why);
+            Refuse(caller, number, RefusalReason.ReadOnly, why);
         }
         else if (!_watch.IsUnchanged(drop))
         {
-            Refuse(asker, number, RefusalReason.Changed, "the range was written to meanwhile");
+            Refuse(caller, number, RefusalReason.Changed, "the range was written to meanwhile");
         }
         else if (Hints is not null && Hints.HoldsAny(RowKey.TokenOf(drop.From.Span), EndOf(drop)))
         {
             // Copies that this node holds for owners are in the range. They are handed over first, and the drop is tried again.
-            Refuse(asker, number, RefusalReason.Changed, "others have hints in the range");
+            Refuse(caller, number, RefusalReason.Changed, "others have hints in the range");
         }
         else
         {
@@ -404,12 +404,12 @@ internal sealed class StoreReplica
             }
             catch (IOException e)
             {
-                Refuse(asker, number, RefusalReason.ReadOnly, e.Message);
+                Refuse(caller, number, RefusalReason.ReadOnly, e.Message);
                 return;
             }
 
             _isCommitting = _isDropping = true;
-            _current.AnswerLater(asker, number, Stored);
+            _current.AnswerLater(caller, number, Stored);
             _port.Drop(drop);
         }
     }
@@ -419,6 +419,6 @@ internal sealed class StoreReplica
         ? new Token(until.Value - 1)
         : new Token(ulong.MaxValue);
 
-    private void Refuse(object asker, ulong number, RefusalReason reason, string detail) =>
-        _port.Answer(asker, new Answer(number, new ReplicaRefusal(reason, detail)));
+    private void Refuse(object caller, ulong number, RefusalReason reason, string detail) =>
+        _port.Answer(caller, new Answer(number, new ReplicaRefusal(reason, detail)));
 }

@@ -31,7 +31,7 @@ internal static class ClaimPlanner
     /// <param name="members">The ring's members, in its order. Members that leave or are gone get no partitions.</param>
     /// <param name="partitions">The number of partitions (Q).</param>
     /// <param name="replicas">
-    /// N of each data centre. Throws <see cref="ArgumentException"/> if <see cref="PlacementFault.Of"/> finds a fault.
+    /// N of each data centre. Throws <see cref="ArgumentException"/> if <see cref="PlacementError.Of"/> finds a fault.
     /// </param>
     /// <param name="previous">The present owners of the same partitions, which are kept where possible; null if there are none.</param>
     /// <returns>For each partition, places in <paramref name="members"/>.</returns>
@@ -39,7 +39,7 @@ internal static class ClaimPlanner
         IReadOnlyList<RingMember> members, int partitions, ImmutableArray<DataCenterReplicas> replicas,
         IReadOnlyList<ImmutableArray<int>>? previous = null)
     {
-        if (PlacementFault.Of(members, replicas) is { } fault) throw new ArgumentException(fault.Message, nameof(members));
+        if (PlacementError.Of(members, replicas) is { } fault) throw new ArgumentException(fault.Message, nameof(members));
         if (previous is not null && previous.Count != partitions)
             throw new ArgumentException($"There were {previous.Count} partitions, and there are to be {partitions}.", nameof(previous));
         var owners = new ImmutableArray<int>.Builder[partitions];

@@ -40,7 +40,7 @@ internal sealed class FoundingProposal(ReplicaId self, ClusterSettings settings,
     private long _notBefore;
 
     /// <summary>Returns why the members of a ring cannot work with it; null if they can.</summary>
-    public Func<RingDocument, string?> FaultOf { get; init; } = _ => null;
+    public Func<RingDocument, string?> Validate { get; init; } = _ => null;
 
     /// <summary>Why no ring is founded although enough nodes are present; null if there is no obstacle.</summary>
     public string? Obstacle { get; private set; }
@@ -115,7 +115,7 @@ internal sealed class FoundingProposal(ReplicaId self, ClusterSettings settings,
             return;
         }
 
-        if (_found.Length == 0 && RingFounding.FaultOf(cards, settings) is { } fault)
+        if (_found.Length == 0 && RingFounding.Validate(cards, settings) is { } fault)
         {
             Obstacle = fault.Message;
             return;
@@ -130,7 +130,7 @@ internal sealed class FoundingProposal(ReplicaId self, ClusterSettings settings,
             return;
         }
 
-        if (FaultOf(proposed) is { } lacking)
+        if (Validate(proposed) is { } lacking)
         {
             Obstacle = lacking;
             return;

@@ -26,7 +26,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
     public static ImmutableArray<NodeFeature> Own { get; } = [.. Enum.GetValues<NodeFeature>()];
 
     /// <summary>Why this release cannot work with a ring; null if it can.</summary>
-    public static string? Obstacle(RingDocument ring) => Lacking(ring, Own) is { Length: > 0 } lacking
+    public static string? Obstacle(RingDocument ring) => Shortfall(ring, Own) is { Length: > 0 } lacking
         ? $"The ring of epoch {ring.Epoch} needs {lacking}, a feature that this release does not know: upgrade it."
         : null;
 
@@ -49,7 +49,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
         : (memories.Of(replica)?.Features ?? _outside.GetValueOrDefault(replica, [])).Contains(feature);
 
     /// <summary>Why this node refuses a member's lane; null if the member supports all features of the ring.</summary>
-    public string? RefusalOf(LaneHello hello) => _ring is { } ring && Lacking(ring, hello.Features) is { Length: > 0 } lacking
+    public string? RefusalOf(LaneHello hello) => _ring is { } ring && Shortfall(ring, hello.Features) is { Length: > 0 } lacking
         ? $"the ring needs {lacking}, a feature that the release of {hello.Name} does not know: upgrade it"
         : null;
 
@@ -68,16 +68,16 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
         foreach (var feature in after.Features)
         {
             var isNew = !before.Features.Contains(feature);
-            if (FaultOf(after.Members.Where((_, place) => isNew || place >= before.Members.Length), feature) is { } fault) return fault;
+            if (Validate(after.Members.Where((_, place) => isNew || place >= before.Members.Length), feature) is { } fault) return fault;
         }
 
         return null;
     }
 
     /// <summary>Why the members of a first ring cannot work with it; null if they can.</summary>
-    public string? FaultOf(RingDocument first) => first.Features.Select(feature => FaultOf(first.Members, feature)).FirstOrDefault(fault => fault is not null);
+    public string? Validate(RingDocument first) => first.Features.Select(feature => Validate(first.Members, feature)).FirstOrDefault(fault => fault is not null);
 
-    private string? FaultOf(IEnumerable<RingMember> members, NodeFeature feature)
+    private string? Validate(IEnumerable<RingMember> members, NodeFeature feature)
     {
         var lacking = members.Where(member => member.IsPresent && !Knows(member.ReplicaId, feature)).Select(member => member.Name).ToList();
         return lacking.Count == 0
@@ -85,5 +85,5 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
             : $"This needs the feature {feature} on every node, but the release of {string.Join(", ", lacking)} is not known to have it: upgrade it, then try again.";
     }
 
-    private static string Lacking(RingDocument ring, ImmutableArray<NodeFeature> known) => string.Join(", ", ring.Features.Except(known));
+    private static string Shortfall(RingDocument ring, ImmutableArray<NodeFeature> known) => string.Join(", ", ring.Features.Except(known));
 }

@@ -28,7 +28,7 @@ internal sealed record QuorumGroup(string DataCenter, ImmutableArray<ReplicaId> 
 internal readonly record struct GroupCount(QuorumGroup Group, int Count)
 {
     /// <summary>How many more are required; negative if there are more than enough.</summary>
-    public int Lacking => Group.Required - Count;
+    public int Shortfall => Group.Required - Count;
 }
 
 /// <summary>
@@ -111,7 +111,7 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
         var weakest = new GroupCount(Groups[0], count(Groups[0]));
         for (var i = 1; i < Groups.Length; i++)
         {
-            if (new GroupCount(Groups[i], count(Groups[i])) is var next && next.Lacking > weakest.Lacking) weakest = next;
+            if (new GroupCount(Groups[i], count(Groups[i])) is var next && next.Shortfall > weakest.Shortfall) weakest = next;
         }
 
         return weakest;
@@ -122,7 +122,7 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
     public NotEnoughReplicas? Unreachable(Func<ReplicaId, bool> isReachable)
     {
         var weakest = Weakest(group => group.Count(isReachable));
-        return weakest.Lacking > 0 ? NotEnough(weakest) : null;
+        return weakest.Shortfall > 0 ? NotEnough(weakest) : null;
     }
 
     /// <summary>The error for a group that has too few answers, and no more to expect.</summary>

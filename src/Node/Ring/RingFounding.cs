@@ -9,7 +9,7 @@ internal static class RingFounding
 {
     /// <summary>Creates a ring of epoch 1 with a new cluster id.</summary>
     /// <param name="cards">The nodes, in any order, with distinct names and replica ids.</param>
-    /// <param name="settings">Q, N, W and R. Throws <see cref="ArgumentException"/> if <see cref="FaultOf"/> finds a fault.</param>
+    /// <param name="settings">Q, N, W and R. Throws <see cref="ArgumentException"/> if <see cref="Validate"/> finds a fault.</param>
     public static RingDocument Found(IEnumerable<MemberCard> cards, ClusterSettings settings)
     {
         var members = MembersOf(cards);
@@ -31,16 +31,16 @@ internal static class RingFounding
     }
 
     /// <summary>Why these nodes cannot hold the configured replicas; null if they can.</summary>
-    public static PlacementFault? FaultOf(IEnumerable<MemberCard> cards, ClusterSettings settings)
+    public static PlacementError? Validate(IEnumerable<MemberCard> cards, ClusterSettings settings)
     {
         var members = MembersOf(cards);
         var replicas = ReplicasOf(members, settings);
-        return PlacementFault.Of(members, replicas) ?? RingTooLarge.Of(settings.Partitions, replicas.Sum(dataCenter => dataCenter.Replicas));
+        return PlacementError.Of(members, replicas) ?? RingTooLarge.Of(settings.Partitions, replicas.Sum(dataCenter => dataCenter.Replicas));
     }
 
     /// <summary>Warnings for the operator about the placement of these nodes.</summary>
-    public static IEnumerable<PlacementFault> WarningsOf(RingDocument ring, ClusterSettings settings) =>
-        PlacementFault.WarningsOf(ring.Members, ReplicasOf(ring.Members, settings));
+    public static IEnumerable<PlacementError> WarningsOf(RingDocument ring, ClusterSettings settings) =>
+        PlacementError.WarningsOf(ring.Members, ReplicasOf(ring.Members, settings));
 
     private static ImmutableArray<DataCenterReplicas> ReplicasOf(ImmutableArray<RingMember> members, ClusterSettings settings) =>
         ClaimPlanner.ReplicasOf(members, settings.Replicas, settings.ReplicasByDataCenter);

@@ -49,8 +49,8 @@ public sealed partial record NodeSettings
         var (admin, viewer) = (ReadToken(read, "akkakv.http.admin-token"), ReadToken(read, "akkakv.http.viewer-token"));
         if (viewer.Token.Length > 0 && viewer.Token == admin.Token)
             read.Fail(viewer.Key, "holds the admin token too, so whoever may look could change everything; choose another one");
-        if (!hasRemote) CheckDoor(read, "akkakv.remote", RemoteHost, allows, open);
-        if (!hasHttp) CheckDoor(read, "akkakv.http", HttpHost, allows, open);
+        if (!hasRemote) CheckListener(read, "akkakv.remote", RemoteHost, allows, open);
+        if (!hasHttp) CheckListener(read, "akkakv.http", HttpHost, allows, open);
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
@@ -62,7 +62,7 @@ public sealed partial record NodeSettings
         };
     }
 
-    private static void CheckDoor(SettingsReader read, string door, string host, bool allows, List<string> open)
+    private static void CheckListener(SettingsReader read, string door, string host, bool allows, List<string> open)
     {
         if (HostText.IsLoopback(host)) return;
         open.Add($"{door}.host is {host}");

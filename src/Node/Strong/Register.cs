@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <summary>What became of a write to a strong key.</summary>
 /// <param name="IsMade">True if the write changed the key; false if it was refused.</param>
 /// <param name="Revision">The key's revision after the write; 0 if the write was refused and the key has no value.</param>
-internal readonly record struct RegisterAnswer(bool IsMade, ulong Revision)
+internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 {
     /// <summary>The sum that an <see cref="Add"/> has made, or the fencing token of a lease.</summary>
     public long Number { get; init; }
@@ -29,7 +29,7 @@ internal readonly record struct RegisterLease(Guid Holder, long DurationMillisec
 /// <param name="Writer">The sender (<see cref="WriteId.Source"/>).</param>
 /// <param name="Stamp">The sender's number of the write (<see cref="WriteId.Number"/>).</param>
 /// <param name="Answer">What the sender is told.</param>
-internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, RegisterAnswer Answer);
+internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, RegisterResponse Answer);
 
 /// <summary>What the owners of a strong key agree on: its value, its revision, and the latest writes. Immutable.</summary>
 /// <remarks>
@@ -133,7 +133,7 @@ internal sealed record Register
     /// <summary>True if a write must not be applied, because it has been applied already or may have been.</summary>
     /// <param name="id">The write's id. During a rule change, attempts of one write can arrive under both its id and its alias.</param>
     /// <param name="result">The original result; null if it is no longer known.</param>
-    public bool IsDuplicate(WriteId id, out RegisterAnswer? result)
+    public bool IsDuplicate(WriteId id, out RegisterResponse? result)
     {
         var own = RememberedOf(id.Source);
         var alias = RegisterWriters.IsStamp(id) ? RememberedOf(id.Alias.Source) : null;
@@ -162,7 +162,7 @@ internal sealed record Register
     /// The next register, which is the same instance if nothing changes. No answer if the write comes too late: it may have taken effect or not, and
     /// is not applied.
     /// </returns>
-    public (Register Next, RegisterAnswer? Answer) Apply(
+    public (Register Next, RegisterResponse? Answer) Apply(
         WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false, LeaseTerms terms = default)
     {
         var held = At(now);
@@ -192,7 +192,7 @@ internal sealed record Register
     };
 
     /// <summary>The register after a write whose condition is met; null if the value does not fit the write.</summary>
-    private (Register? Made, RegisterAnswer Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)
+    private (Register? Made, RegisterResponse Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)
     {
         switch (write)
         {
@@ -203,7 +203,7 @@ internal sealed record Register
             case Add add:
                 return Lease is null && Single(now) is { } single
                     ? single.Sum(add, id, now)
-                    : (null, new RegisterAnswer { Unfit = UnfitValueReason.NoNumber });
+                    : (null, new RegisterResponse { Unfit = UnfitValueReason.NoNumber });
             case Acquire acquire:
                 return Leased(acquire, id, isLeaseOver, terms);
             case Release release:
@@ -232,12 +232,12 @@ internal sealed record Register
         };
     }
 
-    private (Register? Made, RegisterAnswer Answer) Leased(Acquire acquire, WriteId id, bool isLeaseOver, LeaseTerms terms)
+    private (Register? Made, RegisterResponse Answer) Leased(Acquire acquire, WriteId id, bool isLeaseOver, LeaseTerms terms)
     {
         var isOwn = Lease?.Holder == acquire.Holder;
         if (acquire.FencingToken != 0 && (!isOwn || (ulong)acquire.FencingToken != Lease!.Value.FencingToken)) return (null, default);
-        if (!IsDeleted && Lease is null) return (null, new RegisterAnswer { Unfit = UnfitValueReason.NoLease });
-        if (!isOwn && ((Lease is not null && !isLeaseOver) || terms.WaitersAhead > 0)) return (null, new RegisterAnswer { IsHeld = true });
+        if (!IsDeleted && Lease is null) return (null, new RegisterResponse { Unfit = UnfitValueReason.NoLease });
+        if (!isOwn && ((Lease is not null && !isLeaseOver) || terms.WaitersAhead > 0)) return (null, new RegisterResponse { IsHeld = true });
         var revision = Math.Max(Revision + 1, terms.MinimumToken);
         var token = isOwn ? Lease!.Value.FencingToken : revision;
         var made = this with
@@ -252,13 +252,13 @@ internal sealed record Register
             Lease = new RegisterLease(acquire.Holder, (long)Math.Ceiling(acquire.Duration.TotalMilliseconds), token),
             WrittenBy = id.AsFirst(),
         };
-        return (made, new RegisterAnswer { Number = (long)token });
+        return (made, new RegisterResponse { Number = (long)token });
     }
 
-    private (Register? Made, RegisterAnswer Answer) Sum(Add add, WriteId id, long now)
+    private (Register? Made, RegisterResponse Answer) Sum(Add add, WriteId id, long now)
     {
         var (sum, unfit) = NumberText.Add(IsDeleted ? default(ReadOnlyMemory<byte>?) : Value, add.By);
-        if (unfit is not null) return (null, new RegisterAnswer { Unfit = unfit });
+        if (unfit is not null) return (null, new RegisterResponse { Unfit = unfit });
         var made = this with
         {
             Revision = Revision + 1,
@@ -271,7 +271,7 @@ internal sealed record Register
                 : null,
             WrittenBy = id.AsFirst(),
         };
-        return (made, new RegisterAnswer { Number = sum });
+        return (made, new RegisterResponse { Number = sum });
     }
 
     private Register With(Put put, WriteId id, long now) => this with
@@ -310,7 +310,7 @@ internal sealed record Register
         return null;
     }
 
-    private Register Remembering(WriteId id, RegisterAnswer answer, long now)
+    private Register Remembering(WriteId id, RegisterResponse answer, long now)
     {
         var all = Remembered.RemoveAll(write => write.Writer == id.Source).Add(new RememberedWrite(id.Source, id.Number, answer));
         var forgotten = ForgottenUpTo;

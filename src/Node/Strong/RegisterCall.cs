@@ -98,7 +98,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
         write is (Put or Delete) and { WriteId: { IsRetry: true } id }
             && (version.WriteId.IsSameWriteAs(id) || version.WriteId.IsSameWriteAs(id.Alias));
 
-    private WriteDone Done(WriteRequest write, RegisterAnswer done)
+    private WriteDone Done(WriteRequest write, RegisterResponse done)
     {
         // Use the write's own revision: by the time of a retry, the register may hold a value that this client has not seen.
         var context = ContextOf(new Register { Revision = done.Revision, IsDeleted = write is Delete or Release });

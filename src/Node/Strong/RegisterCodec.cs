@@ -279,7 +279,7 @@ internal static class RegisterCodec
             }
         }
 
-        return new RememberedWrite(writer, stamp, new RegisterAnswer(!isRefused, revision)
+        return new RememberedWrite(writer, stamp, new RegisterResponse(!isRefused, revision)
         {
             Number = number,
             Unfit = unfit == 0 ? null : (UnfitValueReason)unfit,

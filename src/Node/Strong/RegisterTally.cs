@@ -46,7 +46,7 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         get
         {
             var weakest = majority.Weakest(group => group.Count(owner => AnswerOf(owner).Vote != Vote.Absent));
-            return weakest.Lacking > 0 ? majority.NotEnough(weakest) : null;
+            return weakest.Shortfall > 0 ? majority.NotEnough(weakest) : null;
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     }
 
     /// <summary>What to answer if a client's stamp for a strong key is too far in the future, else null.</summary>
-    public RequestFailure? FaultOf(IProtocolMessage request, Ring ring)
+    public RequestFailure? Validate(IProtocolMessage request, Ring ring)
     {
         if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + MostAhead) return null;
         return ring.Conflicts.IsStrong(write.Key.Span)

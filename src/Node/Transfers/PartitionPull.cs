@@ -45,7 +45,7 @@ internal sealed record PullProgress(
 /// <param name="range">The partition.</param>
 /// <param name="keep">Stores the progress now and then; durable when it returns.</param>
 internal sealed class PartitionPull(
-    PullProgress progress, AskReplica ask, INearSide near, IRegisterSettler settler, IRepairPace pace, RepairRange range, Action<PullProgress> keep)
+    PullProgress progress, AskReplica ask, INearSide near, IRegisterSettler settler, IRateLimiter pace, RepairRange range, Action<PullProgress> keep)
 {
     /// <summary>How many bytes are pulled between two stored cursors; after a restart they are pulled again.</summary>
     private const long KeepEveryBytes = 8 * 1024 * 1024;

@@ -138,7 +138,7 @@ internal sealed class CommitPipeline(
 
     private void BeginNextMemtable()
     {
-        throttle.WaitForRoom();
+        throttle.WaitForCapacity();
         var next = new Memtable(log.BeginNext(), options.MemtableLimitBytes);
         versions.BeginMemtable(next);
         next.Release();

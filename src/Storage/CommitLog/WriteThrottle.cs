@@ -51,7 +51,7 @@ internal sealed class WriteThrottle(
 
     /// <summary>Before the next memtable: waits while there are too many immutable ones, or too many tables in level 0.</summary>
     /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
-    public void WaitForRoom()
+    public void WaitForCapacity()
     {
         lock (_gate)
         {

@@ -11,7 +11,7 @@ namespace AkkaKv.Storage;
 internal sealed class Compactor : IDisposable
 {
     /// <summary>Bytes of rows between two looks at the rate limit and at whether to stop.</summary>
-    private const int PaceBytes = 64 << 10;
+    private const int RateLimitBytes = 64 << 10;
 
     private readonly IFileSystem _files;
     private readonly string _directory;
@@ -90,7 +90,7 @@ internal sealed class Compactor : IDisposable
 
     private void Merge(RowIterator row)
     {
-        PaceBy(row.Key.Length + row.Value.Length);
+        LimitRateBy(row.Key.Length + row.Value.Length);
         if (_keyLength >= 0 && row.Key.SequenceEqual(_key.AsSpan(0, _keyLength)))
             return;
 
@@ -147,10 +147,10 @@ internal sealed class Compactor : IDisposable
         _writer = null;
     }
 
-    private void PaceBy(int bytes)
+    private void LimitRateBy(int bytes)
     {
         _unpaced += bytes;
-        if (_unpaced < PaceBytes)
+        if (_unpaced < RateLimitBytes)
             return;
 
         Pace(_unpaced);

@@ -63,7 +63,7 @@ public sealed class DevScalingTests : IDisposable
     [Fact]
     public async Task Door_should_start_and_stop_nodes_within_the_limits_for_whoever_has_the_token()
     {
-        await using var door = await ScalingDoor.OpenAsync();
+        await using var door = await ScalingListener.OpenAsync();
         var started = new List<string>();
         var plan = DevPlan.Create(_folder.Path, 1, FreePorts(), FreePorts(), new DevScaling(1, 3, door.Address, door.Token));
         await using var cluster = new DevCluster(

@@ -39,12 +39,12 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         using var folder = new TemporaryFolder();
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         await File.WriteAllTextAsync(folder["script"], "test \"$1\" = 'a b' && test $# = 2 && kill -PIPE $$\n");
-        Assert.Equal(ExitCode.CannotExecute, (await FaultOf(Run(folder["script"]))).ExitCode);
+        Assert.Equal(ExitCode.CannotExecute, (await Validate(Run(folder["script"]))).ExitCode);
         Assert.Equal(0, await Run("chmod", "+x", folder["script"]));
         // The script has no #! line, and SIGPIPE has its default action.
         Assert.Equal(128 + Posix.SigPipe, await Run(folder["script"], "a b", ""));
         // This file is in the working directory, but not in PATH.
-        Assert.Equal(ExitCode.CommandNotFound, (await FaultOf(Run("akkakv.dll"))).ExitCode);
+        Assert.Equal(ExitCode.CommandNotFound, (await Validate(Run("akkakv.dll"))).ExitCode);
 
         Task<int> Run(params string[] words) => GuardedCommand.RunAsync(words, lease, isKeptRunning: false, Terminal());
     }
@@ -62,7 +62,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         if (isLost)
         {
             await LoseAsync(lease);
-            Assert.Equal("LeaseLost", (await FaultOf(run)).Error);
+            Assert.Equal("LeaseLost", (await Validate(run)).Error);
         }
         else
         {
@@ -78,7 +78,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         var run = RunAsync(lease, isKeptRunning: false, "trap 'exit 3' TERM; while :; do sleep 0.05; done");
         await LoseAsync(lease);
-        Assert.Equal((ExitCode.Unavailable, "LeaseLost"), await FaultOf(run));
+        Assert.Equal((ExitCode.Unavailable, "LeaseLost"), await Validate(run));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.Equal(3, await run);
     }
 
-    private static async Task<(ExitCode ExitCode, string Error)> FaultOf(Task<int> run)
+    private static async Task<(ExitCode ExitCode, string Error)> Validate(Task<int> run)
     {
         var fault = await Assert.ThrowsAsync<CliException>(() => run);
         return (fault.ExitCode, fault.Error);

@@ -197,7 +197,7 @@ public sealed class KvClientTests
 
     private static KvRequest PutOfK() => KvRequest.Put("k"u8, "v"u8.ToArray(), contentType: null);
 
-    private static async Task<KvAnswer> SendAsync(KvRequest request, TimeProvider time, params Uri[] servers)
+    private static async Task<KvResponse> SendAsync(KvRequest request, TimeProvider time, params Uri[] servers)
     {
         using var client = new KvClient(new ServerSet(servers, time), NoPauses, time);
         return await client.SendAsync(request, TimeSpan.FromSeconds(10), CancellationToken.None);

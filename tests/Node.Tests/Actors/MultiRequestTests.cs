@@ -41,7 +41,7 @@ public sealed class MultiRequestTests : TestKit
     [Fact]
     public void Door_should_get_one_answer_under_its_number()
     {
-        _router.Tell(new DoorRequest(17, new MultiGet([new Get(Here), new Get(Here)]), null), TestActor);
+        _router.Tell(new RouterRequest(17, new MultiGet([new Get(Here), new Get(Here)]), null), TestActor);
         AnswerTogether(2);
         ExpectMsg<Answer>(answer => Assert.Equal((17ul, 2), (answer.Number, ((MultiReply)answer.Message).Replies.Length)));
     }

@@ -102,8 +102,8 @@ public sealed class PeerLaneActorTests : TestKit
     {
         Open();
         _lane.Tell(Hello() with { Session = PeerSession + 1 });
-        foreach (var asker in new[] { _router, _coordinator })
-            asker.FishForMessage<PeerLost>(lost => lost.Replica == LoneNode.Second, Eventually.Limit);
+        foreach (var caller in new[] { _router, _coordinator })
+            caller.FishForMessage<PeerLost>(lost => lost.Replica == LoneNode.Second, Eventually.Limit);
         Assert.True(Peer.IsOpen);
     }
 
@@ -309,8 +309,8 @@ public sealed class PeerLaneActorTests : TestKit
 
     private void LostByAll()
     {
-        foreach (var asker in new[] { _router, _coordinator })
-            asker.FishForMessage<PeerLost>(lost => lost.Replica == LoneNode.Second, Eventually.Limit);
+        foreach (var caller in new[] { _router, _coordinator })
+            caller.FishForMessage<PeerLost>(lost => lost.Replica == LoneNode.Second, Eventually.Limit);
         Assert.False(Peer.IsOpen);
     }
 

@@ -51,7 +51,7 @@ public sealed class RequestRouterActorTests : TestKit
         _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
         ExpectMsg<NotFound>();
 
-        _router.Tell(new DoorRequest(17, new Get(_node.KeyOf(Self)), null), TestActor);
+        _router.Tell(new RouterRequest(17, new Get(_node.KeyOf(Self)), null), TestActor);
         _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
         ExpectMsg<Answer>(answer => Assert.Equal((17ul, true), (answer.Number, answer.Message is NotFound)));
     }

@@ -60,7 +60,7 @@ public sealed class LeafScrubTests
         await store.WriteAsync(Keys());
         await store.Store.DropRangeAsync(RowKey.First(default), default);
         await store.WriteAsync(Keys());
-        var run = ScrubOf(store, new RepairPace(1000, _time)).RunAsync(default);
+        var run = ScrubOf(store, new RepairRateLimiter(1000, _time)).RunAsync(default);
         Assert.False(run.IsCompleted);
         Assert.InRange(store.Leaves.DoubtfulBlocks, 1, LeafStore.Shape.Blocks - 1);
         await Eventually.HoldsAsync(
@@ -78,7 +78,7 @@ public sealed class LeafScrubTests
     [Fact]
     public async Task Rate_should_let_no_more_pass_than_it_says_and_owe_nobody_for_pauses()
     {
-        var pace = new RepairPace(1000, _time);
+        var pace = new RepairRateLimiter(1000, _time);
         await pace.SpendAsync(5, default);
         var second = pace.SpendAsync(1000, default).AsTask();
         Assert.False(second.IsCompleted);
@@ -96,6 +96,6 @@ public sealed class LeafScrubTests
 
     private static IEnumerable<string> Keys() => Enumerable.Range(0, 300).Select(key => $"key-{key}");
 
-    private LeafScrub ScrubOf(LeafStore store, IRepairPace? pace = null) =>
-        new(store.Leaves, store.Store, pace ?? new RepairPace(long.MaxValue, _time), NodeMeters.Unobserved, _time, Pass);
+    private LeafScrub ScrubOf(LeafStore store, IRateLimiter? pace = null) =>
+        new(store.Leaves, store.Store, pace ?? new RepairRateLimiter(long.MaxValue, _time), NodeMeters.Unobserved, _time, Pass);
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A node holds a hundred records for B. Of these one cannot be read, and one B does not take.</summary>
-public sealed class HandoffTests : IHintSide, IRepairPace
+public sealed class HandoffTests : IHintSide, IRateLimiter
 {
     private static readonly ReplicaId A = new(1);
     private static readonly ReplicaId B = new(2);
@@ -88,7 +88,7 @@ public sealed class HandoffTests : IHintSide, IRepairPace
         return Task.FromResult<ReplicaReply>(new ReplicaStored());
     }
 
-    ValueTask IRepairPace.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+    ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
     private Task<HandoffReport> RunAsync() =>
         _handoff.RunAsync(B, A, _ring, new LeafShape(16), new HandoffWindow(64 * 1024, backOff: 100), CancellationToken.None);

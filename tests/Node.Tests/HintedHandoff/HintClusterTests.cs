@@ -69,7 +69,7 @@ public sealed class HintClusterTests
         var copies = self.Administration.Copies!;
         Assert.True(copies.HoldsAny(ring, partition));
         var epoch = self.Disk.Directory.Epoch;
-        Assert.Null(await Eventually.CompletesAsync(copies.HandOverAsync(ring, partition, default), "the copies are handed over"));
+        Assert.Null(await Eventually.CompletesAsync(copies.HandOffAsync(ring, partition, default), "the copies are handed over"));
         Assert.False(copies.HoldsAny(ring, partition));
         Assert.Equal(epoch + 1, self.Disk.Directory.Epoch);
         Assert.Equal("x", (await cluster[1].Http.GetAsync($"/kv/{key}?r=3&strict=true")).Json.GetProperty("value").GetString());

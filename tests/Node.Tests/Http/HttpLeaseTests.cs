@@ -70,7 +70,7 @@ public sealed class HttpLeaseTests
         await using var cluster = await TestCluster.StartAsync(
             nodes: 1, """akkakv.cluster { replicas = 1, write-quorum = 1, read-quorum = 1, expect = 1, consistency.strong = ["lock/"] }""");
         await Eventually.HoldsAsync(async () => (await cluster.Http.PutAsync("/kv/lock/text", "john")).Status == HttpStatusCode.NoContent, "the text is written");
-        Assert.Equal((HttpStatusCode.Conflict, "UnfitValue"), await FaultOf("acquire?key=lock/text&ttl=30"));
+        Assert.Equal((HttpStatusCode.Conflict, "UnfitValue"), await Validate("acquire?key=lock/text&ttl=30"));
         var ordinary = await PostAsync(cluster[0], "acquire?key=ordinary&ttl=30");
         Assert.Equal(HttpStatusCode.BadRequest, ordinary.Status);
         Assert.Contains("akkakv cluster rule PREFIX strong", ordinary.Message, StringComparison.Ordinal);
@@ -80,10 +80,10 @@ public sealed class HttpLeaseTests
             "acquire?key=lock/a&ttl=30&token=4", "acquire?key=lock/a&ttl=30&by=1", "release?key=lock/a", "acquire?key=lock/a&ttl=30&wait=601",
         })
         {
-            Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), await FaultOf(wrong));
+            Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), await Validate(wrong));
         }
 
-        async Task<(HttpStatusCode Status, string Error)> FaultOf(string request)
+        async Task<(HttpStatusCode Status, string Error)> Validate(string request)
         {
             var answer = await PostAsync(cluster[0], request);
             return (answer.Status, answer.Error);

@@ -36,7 +36,7 @@ public sealed class HttpValueTests(SharedCluster shared)
         Assert.Equal(HttpStatusCode.NoContent, (await Http.PutAsync("/kv/cv", "x", ("Content-Type", "text/plain;\tname=\"a b\""))).Status);
         Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/kv/cv", ("Accept", "text/plain"))).Status);
         // What earlier releases have taken is given back all the same.
-        Assert.Equal(("application/octet-stream", "text/plain"), (FoundAnswer.ContentTypeOf("text/plain; name=\u00e9"), FoundAnswer.ContentTypeOf("text/plain")));
+        Assert.Equal(("application/octet-stream", "text/plain"), (FoundResponse.ContentTypeOf("text/plain; name=\u00e9"), FoundResponse.ContentTypeOf("text/plain")));
     }
 
     [Fact]

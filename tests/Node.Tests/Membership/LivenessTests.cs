@@ -138,7 +138,7 @@ public sealed class LivenessTests : IDisposable
         hearer.Tick(now - 250);
         for (var turn = 0; turn < 4; turn++, now += 250)
         {
-            var sign = speaker.SignFor(members[1], now);
+            var sign = speaker.HeartbeatFor(members[1], now);
             Assert.InRange(sign.Suspicions.Length, 1, SignOfLife.SuspicionLimit);
             Assert.True(sign.IsPartial);
             hearer.Take(sign, now);

@@ -79,24 +79,24 @@ public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnType
 
     public sealed record Nameless(int Amount);
 
-    public sealed record Question(IActorRef Asker);
+    public sealed record Question(IActorRef Caller);
 
     private sealed class Answering : ReceiveActor
     {
-        public Answering() => Receive<Question>(question => question.Asker.Tell(new Deposit(7)));
+        public Answering() => Receive<Question>(question => question.Caller.Tell(new Deposit(7)));
     }
 
     private sealed class Waiting : ReceiveActor
     {
         public Waiting(ActorSelection other)
         {
-            IActorRef asker = ActorRefs.Nobody;
+            IActorRef caller = ActorRefs.Nobody;
             Receive<string>(_ =>
             {
-                asker = Sender;
+                caller = Sender;
                 other.Tell(new Question(Self));
             });
-            Receive<Deposit>(deposit => asker.Tell(deposit));
+            Receive<Deposit>(deposit => caller.Tell(deposit));
         }
     }
 

@@ -18,14 +18,14 @@ public sealed class WriteRoundTests : TestKit
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(56));
     private readonly WriteIdSource _writeIds = new();
     private readonly IActorRef _store;
-    private readonly TestProbe _pace;
+    private readonly TestProbe _rateLimiter;
     private readonly TestProbe _asker;
 
     public WriteRoundTests()
         : base("akka.loglevel = OFF")
     {
         _store = Sys.ActorOf(StorageActor.Props([_engine], 0, MergeOf(0xA), _time));
-        _pace = CreateTestProbe();
+        _rateLimiter = CreateTestProbe();
         _asker = CreateTestProbe();
     }
 
@@ -38,13 +38,13 @@ public sealed class WriteRoundTests : TestKit
             for (ulong number = 1; number <= 40; number++) Mint(number % 2 == 0 ? _asker : other, number, $"key-{number}", "x");
         });
 
-        foreach (var (asker, first) in new[] { (other, 1), (_asker, 2) })
+        foreach (var (caller, first) in new[] { (other, 1), (_asker, 2) })
         {
             var numbers = Enumerable.Range(0, 20).Select(i => (ulong)(first + 2 * i));
-            var minted = asker.ExpectMsg<Batch<Answer>>(Eventually.Limit);
+            var minted = caller.ExpectMsg<Batch<Answer>>(Eventually.Limit);
             Assert.All(minted.Items, reply => Assert.IsType<Minted>(reply.Message));
             Assert.Equal(numbers, minted.Items.Select(reply => reply.Number));
-            var stored = asker.ExpectMsg<Batch<Answer>>(Eventually.Limit);
+            var stored = caller.ExpectMsg<Batch<Answer>>(Eventually.Limit);
             Assert.All(stored.Items, reply => Assert.IsType<ReplicaStored>(reply.Message));
             Assert.Equal(numbers, stored.Items.Select(reply => reply.Number));
         }
@@ -168,8 +168,8 @@ public sealed class WriteRoundTests : TestKit
         Value = Encoding.UTF8.GetBytes(value),
     };
 
-    private void Mint(TestProbe asker, ulong number, string key, string value) =>
-        _store.Tell(new ReplicaWork(number, MintOf(key, value), Never), asker);
+    private void Mint(TestProbe caller, ulong number, string key, string value) =>
+        _store.Tell(new ReplicaWork(number, MintOf(key, value), Never), caller);
 
     private void Store(ulong number, string key, byte[] record) =>
         _store.Tell(new ReplicaWork(number, new ReplicaStore(Encoding.UTF8.GetBytes(key), record), Never), _asker);
@@ -186,13 +186,13 @@ public sealed class WriteRoundTests : TestKit
             Assert.True(asked.Wait(Eventually.Limit), "the test has asked");
             return Task.CompletedTask;
         };
-        Mint(_pace, 0, "pace", "x");
-        _pace.ExpectMsg<Answer>(answer => Assert.IsType<Minted>(answer.Message), Eventually.Limit);
+        Mint(_rateLimiter, 0, "pace", "x");
+        _rateLimiter.ExpectMsg<Answer>(answer => Assert.IsType<Minted>(answer.Message), Eventually.Limit);
         Assert.True(committing.Wait(Eventually.Limit), "the store commits");
         ask();
         _engine.BeforeCommit = () => Task.CompletedTask;
         asked.Set();
-        _pace.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
+        _rateLimiter.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
     }
 
     private void Stored(int count)

@@ -68,7 +68,7 @@ public sealed class FindingsTests
         var log = new FindingLog(_time);
         Assert.Empty(log.Take(Findings.Of(moving)));
         _time.Advance(Findings.MovePatience);
-        var progress = moving with { Moves = new MoveFigures(1, 0, 1024, 0) };
+        var progress = moving with { Moves = new MoveStatistics(1, 0, 1024, 0) };
         Assert.Empty(log.Take(Findings.Of(progress)));
         _time.Advance(Findings.MovePatience);
 

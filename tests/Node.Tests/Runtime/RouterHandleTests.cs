@@ -5,7 +5,7 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class RouterHandleTests : TestKit
 {
-    private readonly RouterHandle _handle = new(TimeSpan.Zero, new ReadRoom(1 << 20));
+    private readonly RouterHandle _handle = new(TimeSpan.Zero, new ReadLimiter(1 << 20));
 
     public RouterHandleTests()
         : base("akka.loglevel = OFF")

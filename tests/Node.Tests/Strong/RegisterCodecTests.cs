@@ -17,7 +17,7 @@ public sealed class RegisterCodecTests
         ExpiresAtUnixMilliseconds = 1_700_000_000_000,
         WrittenBy = new WriteId(Writer, 42),
         ForgottenUpTo = 3,
-        Remembered = [new RememberedWrite(Writer, 42, new RegisterAnswer(IsMade: true, Revision: 7))],
+        Remembered = [new RememberedWrite(Writer, 42, new RegisterResponse(IsMade: true, Revision: 7))],
     };
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class PartitionPullTests
         Assert.Equal(_floor, _here.Floor);
     }
 
-    private PartitionPull Pull(PullProgress progress) => new(progress, AskAsync, _here, _here, new RepairPace(long.MaxValue, TimeProvider.System), Everything, _kept.Add);
+    private PartitionPull Pull(PullProgress progress) => new(progress, AskAsync, _here, _here, new RepairRateLimiter(long.MaxValue, TimeProvider.System), Everything, _kept.Add);
 
     private Task<ReplicaReply> AskAsync(ReplicaId source, ReplicaRequest request, CancellationToken cancellation)
     {

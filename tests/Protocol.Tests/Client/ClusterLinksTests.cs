@@ -145,7 +145,7 @@ public sealed class ClusterLinksTests
     public void Health_check_should_not_wait_for_a_restart()
     {
         _nodes.RefusesProbes = true;
-        var check = new UnderWay<ClientReply>(
+        var check = new PendingRequest<ClientReply>(
             MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false) { FailsFast = true };
         _nodes.Dispatcher.Take(check);
         _nodes.Advance(2 * Moment);

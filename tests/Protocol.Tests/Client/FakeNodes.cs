@@ -97,13 +97,13 @@ internal sealed class FakeNodes : IClientPort
 
     public Task<ClientReply?> Begin(ClientRequest request, TimeSpan? timeout, CancellationToken cancellationToken = default)
     {
-        var underWay = new UnderWay<ClientReply>(
+        var inFlight = new PendingRequest<ClientReply>(
             ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span),
             Dispatcher.Now + (long)(timeout ?? Options.Timeout).TotalMilliseconds, throws: false);
-        underWay.CancelWith(Dispatcher.Take, cancellationToken);
-        Dispatcher.Take(underWay);
+        inFlight.CancelWith(Dispatcher.Take, cancellationToken);
+        Dispatcher.Take(inFlight);
         Dispatcher.Pump();
-        return underWay.Task;
+        return inFlight.Task;
     }
 
     /// <summary>The one message of a kind that was sent since the last look; fails if there was none or another.</summary>
@@ -205,7 +205,7 @@ internal sealed class FakeNodes : IClientPort
         _asked.AddRange(batch.Select(item => new Asked(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body))));
     }
 
-    public void Complete(UnderWay request, ClientReply reply) => request.Complete(reply);
+    public void Complete(PendingRequest request, ClientReply reply) => request.Complete(reply);
 
     private static byte[] KeyOf(int partition, int partitions)
     {

@@ -54,7 +54,7 @@ public sealed class WriteRetryTests
     {
         var id = _pool.Take(Key);
         var body = ProtocolCodec.Encode(write with { WriteId = id });
-        var request = new UnderWay<ClientReply>(ProtocolCodec.KindOf(write), body, Key, _nodes.Dispatcher.Now + 10_000, throws: false)
+        var request = new PendingRequest<ClientReply>(ProtocolCodec.KindOf(write), body, Key, _nodes.Dispatcher.Now + 10_000, throws: false)
         {
             Writer = (_pool, id),
         };

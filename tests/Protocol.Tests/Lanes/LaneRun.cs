@@ -17,7 +17,7 @@ internal sealed class LaneRun
     private readonly HashSet<ulong> _givenUp = [];
     private readonly Queue<LaneFrame> _frames = new();
     private readonly Queue<LaneAck> _acks = new();
-    private readonly Dictionary<ulong, int> _underWay = [];
+    private readonly Dictionary<ulong, int> _inFlight = [];
     private ulong _session;
     private ulong _number;
     private long _now = 1_000;
@@ -47,7 +47,7 @@ internal sealed class LaneRun
         {
             Do(act, choice);
             Assert.InRange(_outbox.QueuedBytes, 0, Settings.QueueBytes);
-            Assert.InRange(_underWay.Values.Sum(), 0, Settings.WindowBytes + Settings.FrameBytes);
+            Assert.InRange(_inFlight.Values.Sum(), 0, Settings.WindowBytes + Settings.FrameBytes);
         }
 
         // From here on the network behaves, so all that was not lost before arrives, and the queue ends empty.
@@ -149,7 +149,7 @@ internal sealed class LaneRun
             if (isWhole) Assert.Equal(Math.Min(_taken[item.Number].RingEpoch, _ringEpoch), frame.RingEpoch);
         }
 
-        _underWay[frame.Sequence] = frame.Items.Sum(item => item.Body.Length);
+        _inFlight[frame.Sequence] = frame.Items.Sum(item => item.Body.Length);
         _frames.Enqueue(frame);
         return true;
     }
@@ -178,7 +178,7 @@ internal sealed class LaneRun
         {
             _outbox.Acknowledge(ack.Session, ack.Through);
             if (ack.Session != _session) continue;
-            foreach (var sequence in _underWay.Keys.Where(sequence => sequence <= ack.Through).ToList()) _underWay.Remove(sequence);
+            foreach (var sequence in _inFlight.Keys.Where(sequence => sequence <= ack.Through).ToList()) _inFlight.Remove(sequence);
         }
     }
 
@@ -191,7 +191,7 @@ internal sealed class LaneRun
     private void Reconnect()
     {
         _session++;
-        _underWay.Clear();
+        _inFlight.Clear();
         _inbox.Open(_session);
         _outbox.Open(_session);
     }

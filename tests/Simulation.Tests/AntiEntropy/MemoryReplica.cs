@@ -6,7 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>What one replica holds, in memory: rows by their leaves, and the leaves of several stores kept up as a node does.</summary>
-internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRepairPace, IRegisterSettler
+internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter, IRegisterSettler
 {
     private static readonly IComparer<byte[]> ByBytes = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
 
@@ -133,7 +133,7 @@ internal sealed class MemoryLink(MemoryReplica target, Random random, double los
     private IProtocolMessage Carry(IProtocolMessage message)
     {
         var bytes = ProtocolCodec.Encode(message);
-        // With a number as an asker marks it.
+        // With a number as an caller marks it.
         var item = new LaneItem(3UL << 56 | 5UL << 48 | (uint)Messages, ProtocolCodec.KindOf(message), TimeSpan.FromSeconds(30), bytes, bytes.Length);
         Bytes += ProtocolCodec.Encode(new LaneFrame(0, 0, [item], 0, default)).Length;
         LongestBytes = Math.Max(LongestBytes, bytes.Length);

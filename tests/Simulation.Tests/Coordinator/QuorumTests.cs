@@ -155,7 +155,7 @@ public sealed class QuorumTests
     public void Floor_should_have_everybody_asked_and_be_reached_or_exhausted()
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
-        var quorum = new ReadQuorum(Owners, Fallbacks, Requires(1), floor, _ => "");
+        var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "");
         Assert.Equal([A], quorum.Next(Now));
         quorum.Answered(A, null);
         Assert.Equal([B, C, D, E], quorum.Next(Now));
@@ -173,7 +173,7 @@ public sealed class QuorumTests
     public void Strict_read_should_not_take_for_purged_what_a_stand_in_holds(bool isHeld)
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
-        var quorum = new ReadQuorum(Owners, Fallbacks, Requires(1), floor, _ => "") { IsStrict = true };
+        var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "") { IsStrict = true };
         Assert.Equal([A], quorum.Next(Now));
         quorum.Answered(A, null, purgeNumber: 2);
         Assert.Equal([B, C], quorum.Next(Now));
@@ -201,9 +201,9 @@ public sealed class QuorumTests
     private static RingMember[] Fallbacks { get; } =
         [.. new[] { D, E }.Select(id => new RingMember($"{id}", id, "host", 1, "dc1", "r1", 1, RingMemberState.Member))];
 
-    private static WriteQuorum Write(int required) => new(Owners, Requires(required));
+    private static WriteTally Write(int required) => new(Owners, Requires(required));
 
-    private static ReadQuorum Read(int required, ImmutableArray<ReplicaId>? owners = null) =>
+    private static ReadTally Read(int required, ImmutableArray<ReplicaId>? owners = null) =>
         new(owners ?? Owners, Fallbacks, Requires(required, owners), VersionVector.Empty, _ => "");
 
     private static QuorumRequirement Requires(int required, ImmutableArray<ReplicaId>? owners = null) =>

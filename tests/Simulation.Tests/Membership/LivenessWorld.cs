@@ -123,7 +123,7 @@ internal sealed class LivenessWorld
 
     private void Send(Host from, Host to)
     {
-        var sign = from.Liveness.SignFor(IdOf(to.Place), Now);
+        var sign = from.Liveness.HeartbeatFor(IdOf(to.Place), Now);
         if (_cut.Contains((from.Place, to.Place)) || Chance.Of(Loss)) return;
         _events.After(Chance.Between(200, 20_000), () =>
         {

@@ -7,7 +7,7 @@ internal sealed partial class PurgeWorld
     private static readonly string[] Keys = ["a", "b"];
 
     private readonly List<(string Key, Record? Record, ulong PurgeNumber)> _contexts = [];
-    private readonly List<Task> _underWay = [];
+    private readonly List<Task> _inFlight = [];
 
     /// <summary>Runs a history and checks its end.</summary>
     public static void Explore(int seed, PurgeBug bug = PurgeBug.None)
@@ -32,8 +32,8 @@ internal sealed partial class PurgeWorld
 
     private void Step()
     {
-        foreach (var failed in _underWay.Where(task => task.IsFaulted)) failed.GetAwaiter().GetResult();
-        _underWay.RemoveAll(task => task.IsCompleted);
+        foreach (var failed in _inFlight.Where(task => task.IsFaulted)) failed.GetAwaiter().GetResult();
+        _inFlight.RemoveAll(task => task.IsCompleted);
         var key = Keys[_random.Next(Keys.Length)];
         switch (_random.Next(24))
         {
@@ -78,11 +78,11 @@ internal sealed partial class PurgeWorld
                 Advance(_random.Next(1, 60));
                 Any().Compact();
                 break;
-            case 14 or 15 when _underWay.Count < 4:
-                _underWay.Add(ExchangeAsync(OwnerThatIsUp(), Owners[_random.Next(3)]));
+            case 14 or 15 when _inFlight.Count < 4:
+                _inFlight.Add(ExchangeAsync(OwnerThatIsUp(), Owners[_random.Next(3)]));
                 break;
-            case 16 or 17 when _underWay.Count < 4:
-                _underWay.Add(PurgeAsync(OwnerThatIsUp()));
+            case 16 or 17 when _inFlight.Count < 4:
+                _inFlight.Add(PurgeAsync(OwnerThatIsUp()));
                 break;
             case 18:
                 Any().Sync();

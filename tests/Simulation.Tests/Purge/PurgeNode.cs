@@ -9,7 +9,7 @@ namespace AkkaKv.Simulation.Tests;
 /// A member in memory, with the real rules: what a write makes of a record, epochs and purge numbers on a disk that survives the process, the answers
 /// to exchanges and purges. Rows are synced when the world says so; a crash takes what was not.
 /// </summary>
-internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRepairPace
+internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRateLimiter
 {
     private static readonly IComparer<byte[]> ByBytes = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
 

@@ -236,8 +236,8 @@ internal sealed partial class PurgeWorld
         var (wanted, offered) = EntryDifference.Of(there, here, until: null);
         try
         {
-            var mending = new RecordMending(near.Server, request => AskAsync(near, far, request), Range, ExchangeMode.Both, default);
-            var equal = await mending.MendAsync(wanted, offered).ConfigureAwait(false);
+            var mending = new RecordRepair(near.Server, request => AskAsync(near, far, request), Range, ExchangeMode.Both, default);
+            var equal = await mending.RepairAsync(wanted, offered).ConfigureAwait(false);
             return wanted.Union(offered).Count() - equal;
         }
         catch (RepairException)

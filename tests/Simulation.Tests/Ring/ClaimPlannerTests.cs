@@ -177,16 +177,16 @@ public sealed class ClaimPlannerTests
     public void Shape_that_cannot_be_should_be_explained()
     {
         ImmutableArray<RingMember> members = [Member(0, "east", "r1", 1), Member(1, "east", "r2", 1), Member(2, "west", "r1", 1)];
-        var few = Assert.IsType<TooFewNodes>(PlacementFault.Of(members, [new("east", 2), new("west", 2)]));
+        var few = Assert.IsType<TooFewNodes>(PlacementError.Of(members, [new("east", 2), new("west", 2)]));
         Assert.Equal(("west", 1, 2), (few.DataCenter, few.Nodes, few.Replicas));
-        Assert.Equal("west", Assert.IsType<DataCenterWithoutReplicas>(PlacementFault.Of(members, [new("east", 2)])).DataCenter);
-        Assert.Equal(new TooFewNodes("north", 0, 1), PlacementFault.Of(members, [new("east", 1), new("west", 1), new("north", 1)]));
-        Assert.Null(PlacementFault.Of(members, [new("east", 2), new("west", 1)]));
+        Assert.Equal("west", Assert.IsType<DataCenterWithoutReplicas>(PlacementError.Of(members, [new("east", 2)])).DataCenter);
+        Assert.Equal(new TooFewNodes("north", 0, 1), PlacementError.Of(members, [new("east", 1), new("west", 1), new("north", 1)]));
+        Assert.Null(PlacementError.Of(members, [new("east", 2), new("west", 1)]));
         Assert.Contains(few.Message, Assert.Throws<ArgumentException>(
             () => ClaimPlanner.Claim(members, 16, [new("east", 2), new("west", 2)])).Message, StringComparison.Ordinal);
         Assert.Equal(
             new TooFewRacks("east", 2, 3),
-            Assert.Single(PlacementFault.WarningsOf(members.Add(Member(3, "east", "r2", 1)), [new("east", 3), new("west", 1)])));
+            Assert.Single(PlacementError.WarningsOf(members.Add(Member(3, "east", "r2", 1)), [new("east", 3), new("west", 1)])));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class CounterExpiryTests
     public void Time_to_live_should_be_refused_where_an_older_node_would_drop_it()
     {
         Assert.Equal(MessageKind.AddWithExpiry, ProtocolCodec.KindOf(Hit));
-        Assert.IsType<BadRequest>(RequestCheck.FeatureFaultOf(Hit, _ => false));
-        Assert.Null(RequestCheck.FeatureFaultOf(Hit with { TimeToLive = null }, _ => false));
+        Assert.IsType<BadRequest>(RequestCheck.ValidateFeatures(Hit, _ => false));
+        Assert.Null(RequestCheck.ValidateFeatures(Hit with { TimeToLive = null }, _ => false));
     }
 }

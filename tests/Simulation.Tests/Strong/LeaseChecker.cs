@@ -15,7 +15,7 @@ internal static class LeaseChecker
     private readonly record struct Hold(Guid Holder, long Token, long Asked, long From, long Until);
 
     /// <summary>What is wrong with a history; null if nothing is.</summary>
-    public static string? FaultOf(IReadOnlyCollection<RegisterOperation> history)
+    public static string? Validate(IReadOnlyCollection<RegisterOperation> history)
     {
         var holds = history.Where(operation => operation.Reply is Acquired).Select(operation => HoldOf(operation, history)).ToList();
         foreach (var one in holds)

@@ -19,7 +19,7 @@ public sealed class LeaseCheckerTests
         Acquire(Ben, 100, 152, token: 3);
         Release(Ben, 160);
         Acquire(Anna, 161, 162, token: 5);
-        Assert.Null(LeaseChecker.FaultOf(_history));
+        Assert.Null(LeaseChecker.Validate(_history));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class LeaseCheckerTests
     {
         Acquire(Anna, 0, 10, token: 1);
         Acquire(Ben, 50, 99, token: 2);
-        Assert.Contains("two holders", LeaseChecker.FaultOf(_history), StringComparison.Ordinal);
+        Assert.Contains("two holders", LeaseChecker.Validate(_history), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class LeaseCheckerTests
     {
         Acquire(Anna, 0, 110, token: 1);
         Acquire(Ben, 50, 105, token: 2);
-        Assert.Null(LeaseChecker.FaultOf(_history));
+        Assert.Null(LeaseChecker.Validate(_history));
     }
 
     [Fact]
@@ -43,11 +43,11 @@ public sealed class LeaseCheckerTests
     {
         Acquire(Anna, 0, 10, token: 2);
         Acquire(Ben, 200, 210, token: 1);
-        Assert.Contains("after", LeaseChecker.FaultOf(_history), StringComparison.Ordinal);
+        Assert.Contains("after", LeaseChecker.Validate(_history), StringComparison.Ordinal);
         _history.Clear();
         Acquire(Anna, 0, 10, token: 2);
         Acquire(Ben, 200, 210, token: 2);
-        Assert.Contains("for two holders", LeaseChecker.FaultOf(_history), StringComparison.Ordinal);
+        Assert.Contains("for two holders", LeaseChecker.Validate(_history), StringComparison.Ordinal);
     }
 
     /// <summary>Takes or prolongs the lease for 100 ms. Times are in milliseconds.</summary>

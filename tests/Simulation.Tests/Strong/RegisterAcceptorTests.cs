@@ -12,7 +12,7 @@ public sealed class RegisterAcceptorTests
     private static readonly Gen<Ballot> Ballots = Gen.Select(Gen.ULong[1, 9], Gen.ULong[1, 3], (round, process) => new Ballot(round, process));
 
     private static readonly Gen<RememberedWrite> Writes = Gen.Select(
-        Gen.Guid, Gen.ULong, Gen.Bool, (writer, stamp, isMade) => new RememberedWrite(writer, stamp, new RegisterAnswer(isMade, stamp % 7)));
+        Gen.Guid, Gen.ULong, Gen.Bool, (writer, stamp, isMade) => new RememberedWrite(writer, stamp, new RegisterResponse(isMade, stamp % 7)));
 
     private static readonly Gen<Register> Registers =
         from revision in Gen.ULong[0, 9]

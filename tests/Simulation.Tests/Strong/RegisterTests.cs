@@ -16,7 +16,7 @@ public sealed class RegisterTests
     {
         var (first, written) = Empty.Apply(Put("a", Anna, 1), isRepeated: false, Now);
         var (second, deleted) = first.Apply(Delete(Anna, 2), isRepeated: false, Now);
-        Assert.Equal([new RegisterAnswer(true, 1), new RegisterAnswer(true, 2)], [written!.Value, deleted!.Value]);
+        Assert.Equal([new RegisterResponse(true, 1), new RegisterResponse(true, 2)], [written!.Value, deleted!.Value]);
         Assert.Equal(("a", "0000000000000001", "1"), (Text(first), first.ETag, first.Version));
         Assert.Equal((true, "", ""), (second.IsDeleted, second.ETag, second.Version));
     }
@@ -67,7 +67,7 @@ public sealed class RegisterTests
         var write = Put("b", Ben, 2) with { Condition = new WriteCondition(kind, text) };
         Assert.Equal(isMetWithout, Empty.Apply(write, isRepeated: false, Now).Answer!.Value.IsMade);
         var (next, answer) = held.Apply(write, isRepeated: false, Now);
-        Assert.Equal(isMetWith ? new RegisterAnswer(true, 2) : new RegisterAnswer(false, 1), answer);
+        Assert.Equal(isMetWith ? new RegisterResponse(true, 2) : new RegisterResponse(false, 1), answer);
         Assert.Equal(isMetWith ? "b" : "a", Text(next));
     }
 
@@ -79,7 +79,7 @@ public sealed class RegisterTests
         Assert.Same(Empty, Empty.Apply(write, isRepeated: false, Now).Next);
 
         var (refused, answer) = Empty.Apply(write, isRepeated: true, Now);
-        Assert.Equal(new RegisterAnswer(false, 0), answer);
+        Assert.Equal(new RegisterResponse(false, 0), answer);
         var held = refused.Apply(Put("b", Ben, 2), isRepeated: false, Now).Next;
         Assert.Equal((held, answer), held.Apply(write, isRepeated: true, Now));
     }
@@ -179,7 +179,7 @@ public sealed class RegisterTests
         var floor = new RegisterFloor(Round: 3, Stamp: 20, Revision: 7);
         var register = Register.After(floor);
         Assert.Null(register.Apply(Put("a", Anna, 20), isRepeated: true, Now).Answer);
-        Assert.Equal(new RegisterAnswer(true, 8), register.Apply(Put("a", Anna, 21), isRepeated: false, Now).Answer);
+        Assert.Equal(new RegisterResponse(true, 8), register.Apply(Put("a", Anna, 21), isRepeated: false, Now).Answer);
     }
 
     private static Put Put(string value, Guid writer, ulong stamp) => new("key", value) { WriteId = new WriteId(writer, stamp) };

@@ -8,7 +8,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 /// <param name="run">The run.</param>
 /// <param name="bug">A planted mistake.</param>
-internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None) : IRepairPace
+internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None) : IRateLimiter
 {
     private const long RetryMicroseconds = 20_000;
     private const long AnswerMicroseconds = 60_000;
@@ -51,7 +51,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         return report.Outcome != ExchangeOutcome.Failed;
     }
 
-    ValueTask IRepairPace.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+    ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
     private async void Run(SimNode node, int partition, long epoch, RepairRange range, IReadOnlyList<SimNode> sources)
     {

@@ -136,7 +136,7 @@ internal sealed class StrongRun : IStrongRun
     {
         const ulong Later = 1UL << 40;
         var others = Enumerable.Range(0, Register.RememberedLimit - FreeMemory)
-            .Select(other => new RememberedWrite(Chance.Guid(), Later + (ulong)other, new RegisterAnswer(IsMade: true, Revision: 1)));
+            .Select(other => new RememberedWrite(Chance.Guid(), Later + (ulong)other, new RegisterResponse(IsMade: true, Revision: 1)));
         var record = RegisterRecord.Proposed(new Ballot(1, 1), new Register { Revision = 1, Remembered = [.. others] });
         var row = new Row(RegisterCodec.Encode(record).ToArray(), DotSet.Empty);
         foreach (var owner in Simulation.OwnersOf(key)) owner.Disk.Write(RowKey.Of(Encoding.UTF8.GetBytes(key)), row);
@@ -204,7 +204,7 @@ internal sealed class StrongRun : IStrongRun
     {
         foreach (var (key, history) in _histories)
         {
-            var fault = Workload == StrongWorkload.Leases ? LeaseChecker.FaultOf(history)
+            var fault = Workload == StrongWorkload.Leases ? LeaseChecker.Validate(history)
                 : RegisterChecker.IsLinearizable(history, ClockSpread) ? null
                 : "is not linearizable";
             if (fault is null) continue;

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>Strong keys in a store: with its disk, and beside requests that know nothing of them.</summary>
-public sealed class StrongStoreTests : IRepairPace
+public sealed class StrongStoreTests : IRateLimiter
 {
     private static readonly ReadOnlyMemory<byte> Key = "key"u8.ToArray();
 
@@ -84,7 +84,7 @@ public sealed class StrongStoreTests : IRepairPace
         }
     }
 
-    ValueTask IRepairPace.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+    ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
     private void Ask(ReplicaRequest request)
     {

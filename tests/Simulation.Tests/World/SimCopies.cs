@@ -34,7 +34,7 @@ internal sealed class SimCopies : IPartitionExchange
         .FirstOrDefault(partition => !_node.Ring.WriterIdsOf(partition!.Value).Contains(_node.Id));
 
     /// <summary>Gives its owners what this node holds of a partition, and removes it.</summary>
-    public Task<ReplicaRefusal?> HandOverAsync(int partition) => _copies.HandOverAsync(_node.Ring, partition, default);
+    public Task<ReplicaRefusal?> HandOffAsync(int partition) => _copies.HandOffAsync(_node.Ring, partition, default);
 
     /// <summary>Makes a range of some hints, if there are too many.</summary>
     public async Task CollapseAsync()

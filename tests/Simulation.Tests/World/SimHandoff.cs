@@ -7,7 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 /// can reach, and tries again; and tells whom the real <see cref="HintReports"/> says.
 /// </summary>
 /// <remarks>All of it runs within the events of the simulation: what is waited for completes where an event says so.</remarks>
-internal sealed class SimHandoff : IHintSide, IRepairPace
+internal sealed class SimHandoff : IHintSide, IRateLimiter
 {
     private const long TickMicroseconds = 20_000;
     private const long AnswerMicroseconds = 500_000;
@@ -115,7 +115,7 @@ internal sealed class SimHandoff : IHintSide, IRepairPace
         return answer.Task;
     }
 
-    ValueTask IRepairPace.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+    ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
     /// <summary>What is held for one that has left the ring goes to others.</summary>
     private bool CanBeServed(ReplicaId target) => _node.Ring.MemberOf(target) is null || _node.IsReachable(target);
@@ -135,7 +135,7 @@ internal sealed class SimHandoff : IHintSide, IRepairPace
     private async void Clear(int partition)
     {
         _isClearing = true;
-        if (await _copies.HandOverAsync(partition) is null) Simulation.Checker.Sight("range handed over");
+        if (await _copies.HandOffAsync(partition) is null) Simulation.Checker.Sight("range handed over");
         _isClearing = false;
         LookAfter();
     }

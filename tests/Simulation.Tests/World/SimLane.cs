@@ -58,9 +58,9 @@ internal sealed class SimLane : ILanePort
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Sends a request; a refusal of this side is its answer.</summary>
-    public void Ask(SimAsker asker, ulong number, IProtocolMessage request, long deadline, long ringEpoch, Sent sent)
+    public void Ask(SimAsker caller, ulong number, IProtocolMessage request, long deadline, long ringEpoch, Sent sent)
     {
-        number |= SenderMark.Of((int)asker, (byte)_node.Incarnation);
+        number |= SenderMark.Of((int)caller, (byte)_node.Incarnation);
         _node.Sent[number] = sent;
         if (Simulation.Network.Loses(_node, _peer, request)) return;
         Open();
@@ -111,10 +111,10 @@ internal sealed class SimLane : ILanePort
     bool ILanePort.TryAnswer(Answer answer)
     {
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{_peer} -> {_node} {Trace.Short(answer.Message)}");
-        var asker = SenderMark.SenderOf(answer.Number);
+        var caller = SenderMark.SenderOf(answer.Number);
         // One to an earlier process fits nothing.
-        if (!SenderMark.IsOf(answer.Number, SenderMark.Of(asker, (byte)_node.Incarnation))) return true;
-        _node.Answered((SimAsker)asker, SenderMark.CountOf(answer.Number), _peer, _node.Sent[answer.Number], answer.Message);
+        if (!SenderMark.IsOf(answer.Number, SenderMark.Of(caller, (byte)_node.Incarnation))) return true;
+        _node.Answered((SimAsker)caller, SenderMark.CountOf(answer.Number), _peer, _node.Sent[answer.Number], answer.Message);
         return true;
     }
 

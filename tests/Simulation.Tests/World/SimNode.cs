@@ -101,7 +101,7 @@ internal sealed class SimNode : ICoordinatorPort
             new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
             {
                 Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockWatch(Time) : Clocks,
-                StandInAfterMilliseconds = 50,
+                FallbackAfterMilliseconds = 50,
                 HintAfterMilliseconds = 300,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
@@ -335,10 +335,10 @@ internal sealed class SimNode : ICoordinatorPort
     }
 
     /// <summary>Another node has answered, or its lane.</summary>
-    public void Answered(SimAsker asker, ulong number, SimNode from, Sent sent, IProtocolMessage answer)
+    public void Answered(SimAsker caller, ulong number, SimNode from, Sent sent, IProtocolMessage answer)
     {
-        if (asker == SimAsker.Router) Router.Answer(number, answer);
-        else if (asker == SimAsker.Coordinator) Answered(number, from, sent, (ReplicaReply)answer, sent.Answered);
+        if (caller == SimAsker.Router) Router.Answer(number, answer);
+        else if (caller == SimAsker.Coordinator) Answered(number, from, sent, (ReplicaReply)answer, sent.Answered);
         else _handoff!.Answered(number, (ReplicaReply)answer);
     }
 

@@ -130,9 +130,9 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
     }
 
-    void IStorePort.Answer(object asker, Answer answer)
+    void IStorePort.Answer(object caller, Answer answer)
     {
-        var (ask, reply) = ((Ask)asker, (ReplicaReply)answer.Message);
+        var (ask, reply) = ((Ask)caller, (ReplicaReply)answer.Message);
         switch (reply)
         {
             case ReplicaRefusal { Reason: RefusalReason.Unreadable } refusal:
@@ -182,21 +182,21 @@ internal class SimStorage : IStorePort, IStoreObserver
         _replica.Fetched([new FetchedRow(rowKey, Engine.Get(rowKey))]);
     });
 
-    bool IStorePort.TryRead(object asker, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber)
+    bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber)
     {
-        AfterReading(() => ((IStorePort)this).Answer(asker, new Answer(number, StoreReplica.ReplyOf(read, Engine.Get(rowKey), purgeNumber))));
+        AfterReading(() => ((IStorePort)this).Answer(caller, new Answer(number, StoreReplica.ReplyOf(read, Engine.Get(rowKey), purgeNumber))));
         return true;
     }
 
-    void IStorePort.Scan(object asker, ulong number, ReplicaScan scan) =>
-        ((IStorePort)this).Answer(asker, new Answer(number, StoreScan.Page([Engine], scan)));
+    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) =>
+        ((IStorePort)this).Answer(caller, new Answer(number, StoreScan.Page([Engine], scan)));
 
     void IStorePort.Report(string what, Exception failure) => throw new SimulationFault($"{Node}: {what}", failure);
 
     void IStoreObserver.Applied(in PendingWrite write, Record? held, Record? became)
     {
         if (!Simulation.IsModelled) return;
-        var ask = (Ask)write.Asker;
+        var ask = (Ask)write.Caller;
         var before = held is null ? DotSet.Empty
             : _made.TryGetValue(write.RowKey, out var made) || _committing?.TryGetValue(write.RowKey, out made) == true ? made
             : Node.Disk.RowOf(write.RowKey)?.Known ?? DotSet.Empty;

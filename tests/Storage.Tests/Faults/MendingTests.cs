@@ -16,7 +16,7 @@ public sealed class MendingTests
     public async Task Damaged_block_should_be_mended_with_what_can_be_read_and_what_is_fetched()
     {
         await using var store = await DamagedAsync();
-        var (lost, kept, range) = await MendAsync(store);
+        var (lost, kept, range) = await RepairAsync(store);
 
         foreach (var key in lost) Assert.Null(store.Get(key));
         foreach (var key in kept) Assert.Equal("newer", store.Get(key));
@@ -43,7 +43,7 @@ public sealed class MendingTests
         }
 
         await using var damaged = await DamagedAsync();
-        var (lost, _, _) = await MendAsync(damaged);
+        var (lost, _, _) = await RepairAsync(damaged);
         Assert.NotEmpty(lost);
         foreach (var key in lost) Assert.Null(damaged.Get(key));
         await damaged.CompactAsync();
@@ -53,7 +53,7 @@ public sealed class MendingTests
     [Fact]
     public async Task Mended_store_should_be_so_after_opening_it_again_before_any_merge()
     {
-        await using (var store = await DamagedAsync()) await MendAsync(store);
+        await using (var store = await DamagedAsync()) await RepairAsync(store);
         await using var again = Rows.Open(_files.Copy(), Options);
         Assert.All(again.ScanAll(), row => Assert.True(row.Item2 == "newer" || row.Item2.StartsWith("the value")));
         Assert.Empty(again.DamagedRanges());
@@ -93,7 +93,7 @@ public sealed class MendingTests
         return Rows.Open(_files, Options);
     }
 
-    private static async Task<(List<string> Lost, List<string> Kept, DamagedRange Range)> MendAsync(LsmStore store)
+    private static async Task<(List<string> Lost, List<string> Kept, DamagedRange Range)> RepairAsync(LsmStore store)
     {
         Assert.Throws<CorruptionException>(() => store.ScanAll());
         var range = Assert.Single(store.DamagedRanges());

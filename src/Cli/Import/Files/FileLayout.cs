@@ -78,9 +78,9 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
         var needsHeader = rules.Options.BuildsObjects || rules.Options.IgnoredFields.Count > 0;
         if (format is not null && (needsHeader || rules.Options.HasBackslashEscapes))
             throw CliException.Usage("TSV does not support --key, --as-object, --ignore or --backslash-escapes.", "Use --format csv.");
-        if (format is null && (needsHeader || PlainDoubt.IsTable(records, cut)))
+        if (format is null && (needsHeader || FormatAmbiguity.IsTable(records, cut)))
             return new FileLayout(RecordLayout.Table, cut);
-        var doubt = format is null or { IsImplied: true } ? PlainDoubt.Of(records, cut) : null;
+        var doubt = format is null or { IsImplied: true } ? FormatAmbiguity.Of(records, cut) : null;
         if (format is null && doubt is not null)
             throw new CliException(ExitCode.Failed, $"{name}{doubt.Fault}", doubt.NextStep, "Ambiguous");
         return new FileLayout(RecordLayout.PlainLines, cut)

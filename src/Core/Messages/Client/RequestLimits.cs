@@ -18,7 +18,7 @@ internal static class RequestLimits
     public static TimeSpan MaximumTimeout { get; } = TimeSpan.FromSeconds(60);
 
     /// <summary>What to answer if a request breaks a limit, else null.</summary>
-    public static RequestFailure? FaultOf(IProtocolMessage request, int valueBytesLimit) => request switch
+    public static RequestFailure? Validate(IProtocolMessage request, int valueBytesLimit) => request switch
     {
         ClientRequest { Key.Length: < 1 or > KeyLimits.MaximumBytes } client => new KeyTooLarge(client.Key.Length, KeyLimits.MaximumBytes),
         IClientRequest and not MultiRequest and { Timeout: { } timeout } when timeout < TimeSpan.FromMilliseconds(1) || timeout > MaximumTimeout =>

@@ -43,7 +43,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         _path = path;
         _liveness = peers.Liveness;
         Receive<Tick>(_ => OnTick());
-        Receive<SignOfLife>(OnSign);
+        Receive<SignOfLife>(OnHeartbeat);
     }
 
     private sealed class Tick
@@ -96,7 +96,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             _log.Info("{0} is not responding to heartbeats; reopening the Akka connection to it", member.Name);
     }
 
-    private SignOfLife Sign(ReplicaId peer, AkkaView akka, long now) => _liveness.SignFor(peer, now) with
+    private SignOfLife Sign(ReplicaId peer, AkkaView akka, long now) => _liveness.HeartbeatFor(peer, now) with
     {
         AkkaUid = akka.SelfUid,
         AkkaMembers = akka.Connected.Length,
@@ -104,7 +104,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         SharesAkka = _liveness.LatestOf(peer) is { } latest && akka.Holds(peer, latest.AkkaUid),
     };
 
-    private void OnSign(SignOfLife sign)
+    private void OnHeartbeat(SignOfLife sign)
     {
         if (_liveness.Take(sign, Now) is not { } late) return;
         _peers.Lateness.Add(late);

@@ -8,13 +8,13 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// <c>/user/akkakv/membership</c>: detects that the other nodes have shut this one out of their Akka cluster, and reports it when it is this node's
-/// turn to join again (<see cref="NodeLife.ReportShutOut"/>). If joining does not succeed, it tries other members than the seeds.
+/// turn to join again (<see cref="NodeLife.ReportDowned"/>). If joining does not succeed, it tries other members than the seeds.
 /// </summary>
 /// <remarks>
 /// <code>
 /// ThisActorSystemQuarantinedEvent   a peer refuses all messages of this actor system
 /// MemberDowned, MemberRemoved       if it concerns this node: the others have removed it
-/// Look                              asks ShutOutWatch; joins a cluster if this node is in none
+/// Look                              asks DowningWatch; joins a cluster if this node is in none
 /// </code>
 /// </remarks>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
@@ -27,7 +27,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
     private readonly NodeLife _life;
-    private readonly ShutOutWatch _watch;
+    private readonly DowningWatch _watch;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -42,7 +42,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         _node = node;
         _peers = peers;
         _life = life;
-        _watch = new ShutOutWatch(node.Self);
+        _watch = new DowningWatch(node.Self);
         _lastJoined = Now;
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<ClusterEvent.MemberDowned>(downed => OnRemoved(downed.Member));
@@ -111,12 +111,12 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             _log.Warning("This node is shut out of the Akka cluster: {0}. It joins again in {1:0.0} s", shutOut.Reason, wait.TotalSeconds);
         }
 
-        if (now >= _rejoinsAt) _life.ReportShutOut(shutOut);
+        if (now >= _rejoinsAt) _life.ReportDowned(shutOut);
     }
 
     /// <summary>The latest sign of life of a member; null if it is overdue.</summary>
     private SignOfLife? Heard(ReplicaId replica, long now) =>
-        now - _peers.Liveness.SignAt(replica) <= _node.Settings.Liveness.SuspectAfter ? _peers.Liveness.LatestOf(replica) : null;
+        now - _peers.Liveness.HeartbeatAt(replica) <= _node.Settings.Liveness.SuspectAfter ? _peers.Liveness.LatestOf(replica) : null;
 
     /// <summary>
     /// Keeps trying to join an Akka cluster while this node is in none: through all members of the ring, because the seeds may be gone for good.

@@ -45,7 +45,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly StrayCopies _copies;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ReplicaQuestions _questions;
+    private readonly ReplicaClient _questions;
     private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
     private readonly HashSet<ReplicaId> _running = [];
 
@@ -55,7 +55,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isCollapsing;
     private bool _isClearing;
 
-    public HandoffActor(NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaQuestions questions)
+    public HandoffActor(NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaClient questions)
     {
         _node = node;
         _disk = disk;
@@ -65,7 +65,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
             disk.Hints, new StoredHints(disk.Stores, (settle, stop) => _questions.AskAsync(node.Self, settle, stop)), _questions.AskAsync,
-            new RepairPace(node.Settings.Hints.BytesPerSecond, node.Time))
+            new RepairRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {
             Time = node.Time,
             NewestRing = () => node.Ring,
@@ -113,7 +113,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaQuestions questions) =>
+        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaClient questions) =>
         Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, administration, exchange, questions));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
@@ -249,7 +249,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             string? failure;
             try
             {
-                failure = (await _copies.HandOverAsync(ring, partition, stopping).ConfigureAwait(false))?.Detail;
+                failure = (await _copies.HandOffAsync(ring, partition, stopping).ConfigureAwait(false))?.Detail;
             }
             catch (Exception e)
             {

@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 /// <param name="ask">Sends requests to the peers.</param>
 internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide near, AskReplica ask) : IPartitionExchange
 {
-    private readonly RepairPace _pace = new(node.Settings.Repair.BytesPerSecond, node.Time);
+    private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
 
     /// <summary>
     /// Lets one exchange with each peer run at a time. Not disposed, because without a wait handle a semaphore holds no system resources.
@@ -47,7 +47,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
 
         try
         {
-            report = await PartitionExchange.RunAsync(near, new PeerSide(peer, ask, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number)), _pace, range, mode, cancellation).ConfigureAwait(false);
+            report = await PartitionExchange.RunAsync(near, new PeerSide(peer, ask, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number)), _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 {
     private readonly NodeContext _node;
-    private readonly ReplicaQuestions _questions;
+    private readonly ReplicaClient _questions;
 
     /// <summary>Puts the parts together.</summary>
     /// <param name="node">This node.</param>
@@ -19,10 +19,10 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
-        NodeContext node, NodeDisk disk, Administration administration, ReplicaQuestions questions, IRegisterSettler settler, Action<TokenRange> copiesFound)
+        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient questions, IRegisterSettler settler, Action<TokenRange> copiesFound)
     {
         (_node, _questions) = (node, questions);
-        Reads = new RepairPace(node.Settings.Repair.ReadBytesPerSecond, node.Time);
+        Reads = new RepairRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
         var rows = new StoreRows(disk.Stores);
         var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, StandingOf)
         {
@@ -41,7 +41,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     }
 
     /// <summary>Limits the rate at which repair reads this node's disk.</summary>
-    public RepairPace Reads { get; }
+    public RepairRateLimiter Reads { get; }
 
     /// <summary>Answers the requests of exchanges and purges.</summary>
     public RepairServer Server { get; }

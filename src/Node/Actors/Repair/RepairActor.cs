@@ -44,7 +44,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isPruning;
     private bool _isTakingNumbers;
 
-    public RepairActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaQuestions questions)
+    public RepairActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaClient questions)
     {
         (_node, _disk, _peers, _administration, _repair) = (node, disk, peers, administration, repair);
         _self = Self;
@@ -96,7 +96,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaQuestions questions) =>
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaClient questions) =>
         Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, administration, repair, questions));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>

@@ -39,7 +39,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private long _placeUntil;
 
     /// <summary>The exchange under way. For a step of a purge, both places have the owner that runs it.</summary>
-    private RepairPair? _underWay;
+    private RepairPair? _inFlight;
 
     /// <summary>The purge whose step is under way; null during an exchange.</summary>
     private PurgeRun? _purging;
@@ -128,10 +128,10 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             RepairVerb.HintedRange => _job.Hinted(order.HintedRange),
             _ => _job,
         };
-        var asker = order.Verb is RepairVerb.Touch or RepairVerb.HintedRange ? ActorRefs.Nobody : Sender;
+        var caller = order.Verb is RepairVerb.Touch or RepairVerb.HintedRange ? ActorRefs.Nobody : Sender;
         Keep(changed, () =>
         {
-            asker.Tell(new RepairShown(_job, _waitingFor));
+            caller.Tell(new RepairShown(_job, _waitingFor));
             if (order.Verb is RepairVerb.Start or RepairVerb.Resume) _notBefore = 0;
             if (order.Verb is not (RepairVerb.Touch or RepairVerb.Show)) OnStep();
         });
@@ -139,17 +139,17 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnStep()
     {
-        if (_underWay is { } purging && _purging is not null && MonotonicNow > _exchangeUntil)
+        if (_inFlight is { } purging && _purging is not null && MonotonicNow > _exchangeUntil)
             Fail($"{NameOf(purging.Source)} has not taken the next step of a purge within {Settings.ExchangeLimit}");
-        else if (_underWay is { } pair && MonotonicNow > _exchangeUntil)
+        else if (_inFlight is { } pair && MonotonicNow > _exchangeUntil)
             Fail($"{NameOf(pair.Source)} has not compared itself with {NameOf(pair.Target)} within {Settings.ExchangeLimit}");
         if (_hasPlace && MonotonicNow > _placeUntil) _hasPlace = false;
-        if (_underWay is null && !_job.IsDue(Now, _interval)) Rest("");
-        else if (_underWay is null && MonotonicNow < _notBefore) ReturnPlace();
+        if (_inFlight is null && !_job.IsDue(Now, _interval)) Rest("");
+        else if (_inFlight is null && MonotonicNow < _notBefore) ReturnPlace();
         else
         {
             if (!_hasPlace) _waitingFor = $"one of {Settings.Places} places";
-            _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasPlace || _underWay is not null));
+            _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasPlace || _inFlight is not null));
         }
     }
 
@@ -157,15 +157,15 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     {
         _hasPlace = true;
         _placeUntil = MonotonicNow + (long)Settings.Lease.TotalMilliseconds;
-        if (_underWay is null) Proceed();
+        if (_inFlight is null) Proceed();
     }
 
     /// <summary>Begins the next exchange or purge step, if one is due and this job has a place.</summary>
     private void Proceed()
     {
-        if (!_hasPlace || _underWay is not null || !_job.IsDue(Now, _interval))
+        if (!_hasPlace || _inFlight is not null || !_job.IsDue(Now, _interval))
         {
-            if (_underWay is null) Rest("");
+            if (_inFlight is null) Rest("");
             return;
         }
 
@@ -190,7 +190,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
         Keep(_job.Begun(ring.OwnerIdsOf(_job.Partition), Now), () =>
         {
-            if (_underWay is null && _job is { IsPaused: false, Left: [var next, ..] }) Compare(ring, next);
+            if (_inFlight is null && _job is { IsPaused: false, Left: [var next, ..] }) Compare(ring, next);
         });
     }
 
@@ -209,7 +209,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        _underWay = pair;
+        _inFlight = pair;
         _waitingFor = $"{source.Name} to compare itself with {NameOf(pair.Target)}";
         _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
         Context.ActorSelection($"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{source.Host}:{source.Port}{RepairWorkerActor.Path}")
@@ -219,7 +219,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <summary>Has an owner take the next step of the purge.</summary>
     private void Purge(Ring ring)
     {
-        if (_underWay is not null || _job is not { IsPaused: false, Purge: { } run }) return;
+        if (_inFlight is not null || _job is not { IsPaused: false, Purge: { } run }) return;
         var owners = ring.OwnersOf(_job.Partition);
         if (owners.FirstOrDefault(owner => _peers.IsReachable(owner.ReplicaId)) is not { } owner)
         {
@@ -227,7 +227,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        (_purging, _underWay) = (run, new RepairPair(owner.ReplicaId, owner.ReplicaId));
+        (_purging, _inFlight) = (run, new RepairPair(owner.ReplicaId, owner.ReplicaId));
         _waitingFor = $"{owner.Name} to take a step of a purge ({run.Phase.ToString().ToLowerInvariant()})";
         _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
         Context.ActorSelection($"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{owner.Host}:{owner.Port}{RepairWorkerActor.Path}")
@@ -251,7 +251,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
                 return;
             }
 
-            (_underWay, _purging) = (null, null);
+            (_inFlight, _purging) = (null, null);
             if (_job.LastPurge is { BlockedBy.Length: > 0 } last && _job.Purge is null)
                 _log.Info("The purge of partition {0} was given up: {1}", _job.Partition, last.BlockedBy);
             Proceed();
@@ -262,7 +262,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnDone(ExchangeDone done)
     {
-        if (_underWay is not { } pair || _purging is not null || done.Number != _number) return;
+        if (_inFlight is not { } pair || _purging is not null || done.Number != _number) return;
         if (done.Report.Outcome == ExchangeOutcome.Failed)
         {
             Fail($"{NameOf(pair.Source)} could not compare itself with {NameOf(pair.Target)}: {done.Report.Detail}");
@@ -272,7 +272,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         _failures = 0;
         Keep(_job.Compared(pair, done.Report, Now), () =>
         {
-            _underWay = null;
+            _inFlight = null;
             Proceed();
         });
     }
@@ -280,7 +280,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <summary>Returns the place and tries again later, after a longer pause with each failure.</summary>
     private void Fail(string why)
     {
-        (_underWay, _purging) = (null, null);
+        (_inFlight, _purging) = (null, null);
         _number++;
         _notBefore = MonotonicNow + (long)Settings.StepInterval.TotalMilliseconds * Math.Min(1 << Math.Min(_failures++, 6), MaximumBackoffSteps);
         _waitingFor = why;

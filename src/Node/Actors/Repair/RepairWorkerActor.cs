@@ -18,42 +18,42 @@ internal sealed class RepairWorkerActor : ReceiveActor, IDisposable
     private const string TooMany = "it has too many orders of repair jobs under way";
 
     private readonly CancellationTokenSource _stopped = new();
-    private int _underWay;
+    private int _inFlight;
 
     public RepairWorkerActor(IPartitionExchange exchange, NodePurge purge)
     {
         Receive<ExchangeOrder>(order =>
         {
-            if (_underWay >= MaximumOrders)
+            if (_inFlight >= MaximumOrders)
             {
                 Sender.Tell(new ExchangeDone(order.Number, Failed(TooMany)));
                 return;
             }
 
-            _underWay++;
+            _inFlight++;
             var (job, self) = (Sender, Self);
             CompareAsync(exchange, order).PipeTo(self, sender: job);
         });
         Receive<PurgeOrder>(order =>
         {
-            if (_underWay >= MaximumOrders)
+            if (_inFlight >= MaximumOrders)
             {
                 Sender.Tell(new PurgeDone(order.Number, new PurgeReport(PurgeOutcome.Failed, TooMany)));
                 return;
             }
 
-            _underWay++;
+            _inFlight++;
             var (job, self) = (Sender, Self);
             PurgeAsync(purge, order).PipeTo(self, sender: job);
         });
         Receive<PurgeDone>(done =>
         {
-            _underWay--;
+            _inFlight--;
             Sender.Tell(done);
         });
         Receive<ExchangeDone>(done =>
         {
-            _underWay--;
+            _inFlight--;
             Sender.Tell(done);
         });
     }

@@ -66,7 +66,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 Clocks = node.Clocks,
                 Siblings = node.Settings.SiblingLimits,
                 HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
-                StandInAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
+                FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
@@ -111,10 +111,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         switch (message)
         {
             case Batch<Answer> batch:
-                foreach (var answer in batch.Items) OnAnswer(answer);
+                foreach (var answer in batch.Items) OnResponse(answer);
                 break;
             case Answer answer:
-                OnAnswer(answer);
+                OnResponse(answer);
                 break;
             case Batch<CoordinatorWork> batch:
                 foreach (var work in batch.Items) OnWork(work);
@@ -201,7 +201,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         }
     }
 
-    private void OnAnswer(Answer answer)
+    private void OnResponse(Answer answer)
     {
         if (!SenderMark.IsOf(answer.Number, _mark)) return;
         _replicaTimer.End(SenderMark.CountOf(answer.Number));

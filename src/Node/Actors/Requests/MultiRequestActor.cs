@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// MultiGet, MultiPut   of any actor                     -> a MultiReply to its sender
-/// DoorRequest          with one of these                -> Answer(MultiReply) to its sender
+/// RouterRequest          with one of these                -> Answer(MultiReply) to its sender
 /// Answer               of the router, for one key       -> the reply; a key that was refused for overload waits
 /// Again                sends waiting keys again, even if no answer has made room for them
 /// </code>
@@ -35,27 +35,27 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly Traffic _traffic;
     private readonly Dictionary<ulong, Key> _keys = [];
     private readonly Queue<Key> _waiting = new();
-    private readonly Outgoing<DoorRequest> _toRouter = new();
+    private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly Sweeper<Again> _sweeper = new(TimeSpan.FromMilliseconds(20));
     private ulong _last;
 
     public MultiRequestActor(IActorRef router, NodeContext node, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
-        Receive<MultiRequest>(request => Take(request, new UnderWay(Sender, null, new MultiGathering(request)), request.Timeout));
-        Receive<DoorRequest>(door =>
+        Receive<MultiRequest>(request => Take(request, new PendingRequest(Sender, null, new MultiGathering(request)), request.Timeout));
+        Receive<RouterRequest>(door =>
         {
             var request = (MultiRequest)door.Request;
-            Take(request, new UnderWay(Sender, door.Number, new MultiGathering(request)), door.Remaining);
+            Take(request, new PendingRequest(Sender, door.Number, new MultiGathering(request)), door.Remaining);
         });
         Receive<Answer>(answer =>
         {
-            OnAnswer(answer);
+            OnResponse(answer);
             _toRouter.Flush(Self);
         });
         Receive<Batch<Answer>>(batch =>
         {
-            foreach (var answer in batch.Items) OnAnswer(answer);
+            foreach (var answer in batch.Items) OnResponse(answer);
             _toRouter.Flush(Self);
         });
         Receive<Again>(_ => OnAgain());
@@ -63,12 +63,12 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     /// <summary>A request for several keys.</summary>
     /// <param name="Client">The actor that gets the reply.</param>
-    /// <param name="DoorNumber">The number of its <see cref="DoorRequest"/>; null if the actor sent the bare request.</param>
+    /// <param name="ListenerNumber">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     /// <param name="Gathering">The answers so far.</param>
-    private sealed record UnderWay(IActorRef Client, ulong? DoorNumber, MultiGathering Gathering);
+    private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiGathering Gathering);
 
     /// <summary>One key of a request, with its place in the request.</summary>
-    private sealed record Key(UnderWay Of, int Place, ClientRequest Request, long Deadline);
+    private sealed record Key(PendingRequest Of, int Place, ClientRequest Request, long Deadline);
 
     private sealed class Again : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -76,24 +76,24 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     public static Props Props(IActorRef router, NodeContext node, Traffic traffic) => Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
 
-    private void Take(MultiRequest request, UnderWay underWay, TimeSpan? remaining)
+    private void Take(MultiRequest request, PendingRequest inFlight, TimeSpan? remaining)
     {
         if (request.Fault() is { } fault)
         {
-            Reply(underWay, fault);
+            Reply(inFlight, fault);
             return;
         }
 
-        if (underWay.Gathering.Missing == 0)
+        if (inFlight.Gathering.Missing == 0)
         {
-            Reply(underWay, underWay.Gathering.Reply());
+            Reply(inFlight, inFlight.Gathering.Reply());
             return;
         }
 
         if (_traffic.Admission.IsFull || _waiting.Count >= WaitingLimit)
         {
             _node.Meters.Overloads.Add(1);
-            Reply(underWay, new Overloaded(RetryAfter));
+            Reply(inFlight, new Overloaded(RetryAfter));
             return;
         }
 
@@ -102,7 +102,7 @@ internal sealed class MultiRequestActor : ReceiveActor
         {
             var one = request.Requests[place];
             var time = Least(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
-            Send(new Key(underWay, place, one, now + (long)time.TotalMilliseconds), now);
+            Send(new Key(inFlight, place, one, now + (long)time.TotalMilliseconds), now);
         }
 
         _toRouter.Flush(Self);
@@ -111,10 +111,10 @@ internal sealed class MultiRequestActor : ReceiveActor
     private void Send(Key key, long now)
     {
         _keys.Add(++_last, key);
-        _toRouter.Add(_router, new DoorRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
+        _toRouter.Add(_router, new RouterRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
     }
 
-    private void OnAnswer(Answer answer)
+    private void OnResponse(Answer answer)
     {
         if (!_keys.Remove(answer.Number, out var key)) return;
         if (answer.Message is Overloaded && Now < key.Deadline)
@@ -160,8 +160,8 @@ internal sealed class MultiRequestActor : ReceiveActor
         if (gathering.Missing == 0) Reply(key.Of, gathering.Reply());
     }
 
-    private static void Reply(UnderWay request, ClientReply reply) =>
-        request.Client.Tell(request.DoorNumber is { } number ? new Answer(number, reply) : reply);
+    private static void Reply(PendingRequest request, ClientReply reply) =>
+        request.Client.Tell(request.ListenerNumber is { } number ? new Answer(number, reply) : reply);
 
     /// <summary>The shorter of two timeouts; null if neither is set.</summary>
     private static TimeSpan? Least(TimeSpan? own, TimeSpan? all) => own is null || all < own ? all ?? own : own;

@@ -14,7 +14,7 @@ internal sealed class RequestPath
     private readonly ConcurrentDictionary<ReplicaId, IActorRef> _lanes = new();
 
     /// <summary>
-    /// The actors that send requests to other nodes: the router, the coordinators and the <see cref="ReplicaQuestionsActor"/>, in this order. An actor's
+    /// The actors that send requests to other nodes: the router, the coordinators and the <see cref="ReplicaClientActor"/>, in this order. An actor's
     /// index is part of its request numbers (<see cref="SenderMark"/>), so that a lane can return the answers.
     /// </summary>
     public ImmutableArray<IActorRef> Senders { get; set; } = [];

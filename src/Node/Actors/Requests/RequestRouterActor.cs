@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
 /// <param name="Remaining">How long the client still waits; null for the node's default timeout.</param>
-internal sealed record DoorRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining) : INoSerializationVerificationNeeded;
+internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining) : INoSerializationVerificationNeeded;
 
 /// <summary>
 /// <c>/user/kv</c>: takes all client requests of this node. The <see cref="RequestRouter{TClient}"/> chooses the owner that coordinates a request;
@@ -20,10 +20,10 @@ internal sealed record DoorRequest(ulong Number, IProtocolMessage Request, TimeS
 /// <remarks>
 /// <code>
 /// Put, Get, Delete, Scan   of any actor        -> a ClientReply to its sender
-/// MultiGet, MultiPut       of any actor        -> MultiRequestActor, which sends back one DoorRequest for each key
-/// DoorRequest              of HTTP, of lanes   -> Answer(ClientReply) to its sender
+/// MultiGet, MultiPut       of any actor        -> MultiRequestActor, which sends back one RouterRequest for each key
+/// RouterRequest              of HTTP, of lanes   -> Answer(ClientReply) to its sender
 /// Answer                   of a coordinator    -> the client, or the request goes to the next owner
-/// Batch                    of DoorRequest or Answer
+/// Batch                    of RouterRequest or Answer
 /// PeerLost                 the requests that the peer had go to the next owner
 /// RingChanged              for new requests, and for those that wait for a newer ring
 /// Sweep                    checks deadlines, every 50 ms while there are requests
@@ -42,7 +42,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly RequestRouter<Client> _router;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
-    private readonly Outgoing<Answer> _toDoors = new();
+    private readonly Outgoing<Answer> _toListeners = new();
     private readonly ulong _mark;
     private readonly IActorRef _multi;
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(50));
@@ -69,17 +69,17 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         };
         _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi");
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
-        Receive<DoorRequest>(OnDoor);
+        Receive<RouterRequest>(OnListener);
         Receive<ClientRequest>(request => _router.Take(request, new Client(Sender, null), request.Timeout));
         Receive<Scan>(scan => _router.Take(scan, new Client(Sender, null), scan.Timeout));
-        Receive<Answer>(OnAnswer);
+        Receive<Answer>(OnResponse);
         Receive<Batch<Answer>>(batch =>
         {
-            foreach (var answer in batch.Items) OnAnswer(answer);
+            foreach (var answer in batch.Items) OnResponse(answer);
         });
-        Receive<Batch<DoorRequest>>(batch =>
+        Receive<Batch<RouterRequest>>(batch =>
         {
-            foreach (var door in batch.Items) OnDoor(door);
+            foreach (var door in batch.Items) OnListener(door);
         });
         Receive<PeerLost>(lost => _router.PeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
@@ -94,7 +94,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 
     /// <summary>Where the answer to a request goes.</summary>
     /// <param name="Actor">The actor that sent the request.</param>
-    /// <param name="Number">The number of its <see cref="DoorRequest"/>; null if the actor sent the bare request.</param>
+    /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
     public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path) => Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path));
@@ -117,7 +117,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     {
         // If this node's own stores take no writes, that may be the cause, so the client is told.
         if (reply is NotEnoughReplicas { Cause: "" } few && _disk.WhyReadOnly is { } outage) reply = few with { Cause = $"At {_node.Settings.Name} {outage}." };
-        if (client.Number is { } number) _toDoors.Add(client.Actor, new Answer(number, reply));
+        if (client.Number is { } number) _toListeners.Add(client.Actor, new Answer(number, reply));
         else client.Actor.Tell(reply);
     }
 
@@ -127,7 +127,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         var isHandled = base.AroundReceive(receive, message);
         _toCoordinators.Flush(Self);
         _toLanes.Flush(Self);
-        _toDoors.Flush(Self);
+        _toListeners.Flush(Self);
         if (_router.Count > 0) _sweeper.Begin(Context);
         return isHandled;
     }
@@ -135,7 +135,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     protected override void PostStop() => _traffic.Admission.Leave(_router.Count);
 
-    private void OnDoor(DoorRequest door)
+    private void OnListener(RouterRequest door)
     {
         var client = new Client(Sender, door.Number);
         if (door.Request is MultiRequest) Split(door, client);
@@ -156,7 +156,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         : _life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
         : null;
 
-    private void OnAnswer(Answer answer)
+    private void OnResponse(Answer answer)
     {
         if (SenderMark.IsOf(answer.Number, _mark)) _router.Answer(SenderMark.CountOf(answer.Number), answer.Message);
     }

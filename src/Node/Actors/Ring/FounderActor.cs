@@ -41,7 +41,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _proposal = new FoundingProposal(
             node.Self, node.Settings.Cluster, disk.Directory.ReadVote().Promised.Round, Random.Shared, (to, message) => _keepers[to].Tell(message, Self))
         {
-            FaultOf = peers.Features.FaultOf,
+            Validate = peers.Features.Validate,
         };
         Receive<Step>(_ => OnStep());
         Receive<LaneHello>(peers.Features.Note);

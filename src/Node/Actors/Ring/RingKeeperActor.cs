@@ -71,7 +71,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _startedAt = Monotonic.Milliseconds(node.Time);
         Receive<Look>(_ => OnLook());
         Receive<RingQuery>(OnQuery);
-        Receive<RingAnswer>(OnAnswer);
+        Receive<RingAnswer>(OnResponse);
         Receive<RingPrepare>(prepare => Vote(() => _vote.Prepare(prepare)));
         Receive<RingAccept>(accept => Vote(() => _vote.Accept(accept)));
         Receive<EpochPrepare>(OnEpoch);
@@ -187,7 +187,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             keeper.Tell(new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts) { Features = NodeFeatures.Own }, Self);
     }
 
-    private void OnAnswer(RingAnswer answer)
+    private void OnResponse(RingAnswer answer)
     {
         _heard.Add(Sender.Path.Address);
         Meet(answer.Card);

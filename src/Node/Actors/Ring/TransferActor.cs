@@ -30,16 +30,16 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private const int MostDoublings = 9;
 
     /// <summary>A pull that has failed so often in a row is worth a warning.</summary>
-    private const int PatientPulls = 60;
+    private const int RetryingPulls = 60;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly NodeMoves _moves;
     private readonly NodeRepair _repair;
-    private readonly ReplicaQuestions _questions;
+    private readonly ReplicaClient _questions;
     private readonly IRegisterSettler _settler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly CountedPace _pace;
+    private readonly CountingRateLimiter _rateLimiter;
     private readonly LeafShape _shape;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<(int Partition, long Epoch), CancellationTokenSource> _pulls = [];
@@ -61,7 +61,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>The moves for which this node must pull a partition, and the epoch of the ring with these moves.</summary>
     private (long Epoch, IReadOnlyList<(int Partition, long Epoch)> Moves) _arriving = (0, []);
 
-    public TransferActor(NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaQuestions questions, IRegisterSettler settler)
+    public TransferActor(NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler)
     {
         _node = node;
         _disk = disk;
@@ -69,7 +69,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         _repair = repair;
         _questions = questions;
         _settler = settler;
-        _pace = new CountedPace(new RepairPace(node.Settings.Transfers.BytesPerSecond, node.Time), node.Meters);
+        _rateLimiter = new CountingRateLimiter(new RepairRateLimiter(node.Settings.Transfers.BytesPerSecond, node.Time), node.Meters);
         _shape = new LeafShape(node.Settings.Repair.LeafBits);
         Receive<RingChanged>(_ => OnRing());
         Receive<Pulled>(OnPulled);
@@ -79,7 +79,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     /// <summary>Limits the rate of pulls, and counts their bytes.</summary>
-    private sealed class CountedPace(RepairPace pace, NodeMeters meters) : IRepairPace
+    private sealed class CountingRateLimiter(RepairRateLimiter pace, NodeMeters meters) : IRateLimiter
     {
         public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
         {
@@ -107,7 +107,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private TransferLog Log => _disk.Transfers;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaQuestions questions, IRegisterSettler settler) =>
+        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler) =>
         Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, repair, questions, settler));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
@@ -178,7 +178,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
             _pulls.Add(move, ending);
             var leaves = _shape.RangeOf(move.Partition, ring.Document.Partitions.Length);
             var range = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)_shape.LeafBits);
-            var pull = new PartitionPull(progress, _questions.AskAsync, _repair.Server, _settler, _pace, range, Log.Keep);
+            var pull = new PartitionPull(progress, _questions.AskAsync, _repair.Server, _settler, _rateLimiter, range, Log.Keep);
             var self = Self;
             Task.Run(async () =>
             {
@@ -210,7 +210,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
         var times = _failedPulls.GetValueOrDefault(pulled.Move).Times + 1;
         _failedPulls[pulled.Move] = (times, Now + (long)RetryPause.TotalMilliseconds);
-        if (times == PatientPulls) _log.Warning("The pull of partition {0} still waits: {1}", pulled.Move.Partition, pulled.Failure);
+        if (times == RetryingPulls) _log.Warning("The pull of partition {0} still waits: {1}", pulled.Move.Partition, pulled.Failure);
         else _log.Debug("The pull of partition {0} pauses: {1}", pulled.Move.Partition, pulled.Failure);
     }
 
@@ -309,7 +309,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         if (_node.Ring is not { } ring) return;
         var pulls = Log.Pulls;
         _moves.Use(pulls.Where(pull => pull.IsComplete).Select(pull => (pull.Partition, pull.Epoch)));
-        var figures = new MoveFigures(
+        var figures = new MoveStatistics(
             Arriving(ring).Count, pulls.Count(pull => pull.IsComplete), pulls.Sum(pull => pull.Bytes), _stray?.Count ?? 0);
         _moves.Note(figures, _stray is { Count: 0 } ? _lookedAtEpoch : 0);
     }

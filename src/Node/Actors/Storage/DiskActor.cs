@@ -29,14 +29,14 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isAtWork;
     private string? _outageTold;
 
-    public DiskActor(NodeContext node, NodeDisk disk, NodeLife life, ReplicaQuestions questions, IRegisterSettler settler, RingChanges changes)
+    public DiskActor(NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient questions, IRegisterSettler settler, RingChanges changes)
     {
         _node = node;
         _disk = disk;
         _life = life;
         _startedAt = Monotonic.Milliseconds(node.Time);
         _rebuild = new RangeRebuild(
-            node, disk, questions.AskAsync, new StrongRebuild(node, disk, questions.AskAsync, settler, changes), new RepairPace(node.Settings.Disks.RebuildBytesPerSecond, node.Time));
+            node, disk, questions.AskAsync, new StrongRebuild(node, disk, questions.AskAsync, settler, changes), new RepairRateLimiter(node.Settings.Disks.RebuildBytesPerSecond, node.Time));
         Receive<Look>(_ => OnLook());
         Receive<Looked>(OnLooked);
     }
@@ -52,7 +52,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeLife life, ReplicaQuestions questions, IRegisterSettler settler, RingChanges changes) =>
+        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient questions, IRegisterSettler settler, RingChanges changes) =>
         Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, questions, settler, changes));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>

@@ -30,7 +30,7 @@ namespace AkkaKv.Node;
 /// <param name="ask">Sends a request to this node's replica or another one.</param>
 /// <param name="strong">Restores the votes on strong keys.</param>
 /// <param name="pace">Limits the rate of fetched bytes.</param>
-internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica ask, StrongRebuild strong, IRepairPace pace)
+internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica ask, StrongRebuild strong, IRateLimiter pace)
 {
     private const int WritesAtOnce = 64;
     private const int PageRows = 512;

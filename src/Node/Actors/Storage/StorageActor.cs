@@ -31,7 +31,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly Outgoing<Answer> _answers = new();
-    private readonly RowReaders<(IActorRef Asker, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
+    private readonly RowReaders<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
     private readonly RowReaders<byte[]> _fetchers;
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
@@ -123,7 +123,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         return true;
     }
 
-    void IStorePort.Answer(object asker, Answer answer) => _answers.Add((IActorRef)asker, answer);
+    void IStorePort.Answer(object caller, Answer answer) => _answers.Add((IActorRef)caller, answer);
 
     /// <summary>Drains at the end of the event loop's turn, so that all writes of the turn form one batch.</summary>
     void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, TurnEnd.Commit);
@@ -139,13 +139,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     void IStorePort.Fetch(byte[] rowKey) => _fetchers.TryRead(rowKey, rowKey);
 
-    bool IStorePort.TryRead(object asker, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
-        _readers.TryRead(rowKey, ((IActorRef)asker, number, read, purgeNumber));
+    bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
+        _readers.TryRead(rowKey, ((IActorRef)caller, number, read, purgeNumber));
 
     /// <summary>Scans on the thread pool, because a scan may read from disk all the time, and answers from there.</summary>
-    void IStorePort.Scan(object asker, ulong number, ReplicaScan scan)
+    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan)
     {
-        var sender = (IActorRef)asker;
+        var sender = (IActorRef)caller;
         if (_scans >= ScanLimit)
         {
             _answers.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are under way")));
@@ -177,13 +177,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
     void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
 
     /// <summary>Called on a reader's thread.</summary>
-    private void AnswerRead(IReadOnlyList<RowRead<(IActorRef Asker, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
+    private void AnswerRead(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
     {
         var answers = new Outgoing<Answer>();
-        foreach (var ((asker, number, read, purge), value, failure) in rows)
+        foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
             var reply = failure is null ? StoreReplica.ReplyOf(read, value, purge) : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
-            answers.Add(asker, new Answer(number, reply));
+            answers.Add(caller, new Answer(number, reply));
         }
 
         answers.Flush(_self);

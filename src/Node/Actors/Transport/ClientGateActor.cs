@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// LaneHello            of a client that uses Akka     -> a new ClientLaneActor, or LaneRefused
-/// ConnectionAccepted   of LaneDoor                    -> the lane of that session, or a new one
+/// ConnectionAccepted   of LaneListener                    -> the lane of that session, or a new one
 /// </code>
 /// <para>Bounds: <see cref="ClientLimit"/> clients at a time, and fewer if the process may open few files (<see cref="Descriptors"/>).</para>
 /// </remarks>

@@ -42,7 +42,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly LaneOutbox _outbox;
     private readonly LaneInbox _inbox = new();
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
-    private readonly Outgoing<DoorRequest> _toRouter = new();
+    private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private LaneConnection? _connection;
     private long _lastHeard;
@@ -52,7 +52,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private bool _isPumpScheduled;
 
     /// <summary>Requests that went directly to coordinators and are not answered yet.</summary>
-    private int _underWay;
+    private int _inFlight;
 
     /// <summary>
     /// The acknowledgement that the client waits for. It is held back while the node has as many requests as it admits: the client's window stays
@@ -127,10 +127,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 OnFrame(frame);
                 return true;
             case Batch<Answer> batch:
-                foreach (var answer in batch.Items) OnAnswer(answer);
+                foreach (var answer in batch.Items) OnResponse(answer);
                 return true;
             case Answer answer:
-                OnAnswer(answer);
+                OnResponse(answer);
                 return true;
             case LanePump:
                 OnPump();
@@ -163,7 +163,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     protected override void PostStop()
     {
         _connection?.Dispose();
-        _traffic.Admission.Leave(_underWay);
+        _traffic.Admission.Leave(_inFlight);
         foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);
     }
@@ -193,7 +193,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             if (isCounted && !_traffic.Admission.TryEnter())
             {
                 _node.Meters.Overloads.Add(1);
-                SendAnswer(item.Number, MessageKind.Failure, Refusal);
+                SendResponse(item.Number, MessageKind.Failure, Refusal);
                 continue;
             }
 
@@ -203,7 +203,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 {
                     if (isCounted) _traffic.Admission.Leave();
                     _node.Meters.Overloads.Add(1);
-                    SendAnswer(item.Number, MessageKind.Failure, Refusal);
+                    SendResponse(item.Number, MessageKind.Failure, Refusal);
                     continue;
                 }
 
@@ -218,17 +218,17 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                         Take(item, request);
                         break;
                     case ClientRingQuery:
-                        SendAnswer(item.Number, _node.Ring is { } ring ? ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf) : new NotReady($"it waits for {_life.WaitingFor}"));
+                        SendResponse(item.Number, _node.Ring is { } ring ? ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf) : new NotReady($"it waits for {_life.WaitingFor}"));
                         break;
                     default:
-                        SendAnswer(item.Number, new BadRequest($"A message of kind {item.Kind} is not a request."));
+                        SendResponse(item.Number, new BadRequest($"A message of kind {item.Kind} is not a request."));
                         break;
                 }
             }
             catch (InvalidDataException e)
             {
                 if (isCounted) _traffic.Admission.Leave();
-                SendAnswer(item.Number, new BadRequest(e.Message));
+                SendResponse(item.Number, new BadRequest(e.Message));
             }
         }
 
@@ -251,7 +251,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (CoordinatorHere(request) is { } coordinator)
         {
-            _underWay++;
+            _inFlight++;
             if (_sample.Number == 0) _sample = (item.Number, Now);
             var time = item.Remaining == TimeSpan.Zero ? _node.Settings.RequestTimeout : item.Remaining;
             _toCoordinators.Add(coordinator, new CoordinatorWork(item.Number, request, Now + (long)time.TotalMilliseconds));
@@ -260,7 +260,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         {
             // The router admits its requests itself, so this one must not count twice.
             if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
-            _toRouter.Add(_router, new DoorRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining));
+            _toRouter.Add(_router, new RouterRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining));
         }
     }
 
@@ -271,8 +271,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private IActorRef? CoordinatorHere(IProtocolMessage request) =>
         request is Get or Put { WriteId: not null } or Delete { WriteId: not null }
         && _node.Ring is { } ring && _life.Phase != NodePhase.Stopping
-        && RequestCheck.FaultOf(request, _node.Settings.ValueBytesLimit) is null
-        && RequestCheck.QuorumFaultOf(request, ring, ring.DataCenterOf(_node.Self)) is null
+        && RequestCheck.Validate(request, _node.Settings.ValueBytesLimit) is null
+        && RequestCheck.ValidateQuorum(request, ring, ring.DataCenterOf(_node.Self)) is null
         // The router gives writes of strong keys another id.
         && !(request is WriteRequest write && ring.Conflicts.IsStrong(write.Key.Span))
         && Routing.TokenOf(request) is { } token
@@ -287,16 +287,16 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         SchedulePump();
     }
 
-    private void OnAnswer(Answer answer)
+    private void OnResponse(Answer answer)
     {
         if (!Sender.Equals(_router)) OnCoordinated(answer.Number);
-        SendAnswer(answer.Number, answer.Message);
+        SendResponse(answer.Number, answer.Message);
     }
 
     /// <summary>A coordinator has answered a request that this lane had admitted.</summary>
     private void OnCoordinated(ulong number)
     {
-        _underWay--;
+        _inFlight--;
         _traffic.Admission.Leave();
         if (number == _sample.Number)
         {
@@ -307,13 +307,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         Acknowledge();
     }
 
-    private void SendAnswer(ulong number, IProtocolMessage reply) => SendAnswer(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
+    private void SendResponse(ulong number, IProtocolMessage reply) => SendResponse(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
 
-    private void SendAnswer(ulong number, MessageKind kind, byte[] reply)
+    private void SendResponse(ulong number, MessageKind kind, byte[] reply)
     {
         if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.TakenAt);
         var isFull = _outbox.QueuedBytes > Admission.LargeBytes && _traffic.Unread.Bytes + reply.Length > _node.Settings.UntakenBytes;
-        if (isFull && Now - _lastTaken >= UnreadAnswers.Patience.TotalMilliseconds)
+        if (isFull && Now - _lastTaken >= UnreadResponses.Patience.TotalMilliseconds)
         {
             _log.Warning(
                 "A client is cut off because it does not read its answers: {0} bytes wait for it, and {1} for all clients (akkakv.http.untaken-bytes)",
@@ -324,7 +324,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
         if (reply.Length > _outbox.MessageLimitBytes)
         {
-            SendAnswer(number, new AnswerTooLarge(reply.Length, _outbox.MessageLimitBytes));
+            SendResponse(number, new AnswerTooLarge(reply.Length, _outbox.MessageLimitBytes));
             return;
         }
 
@@ -337,7 +337,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage)
         {
             // A burst of large reads has filled the queue. The client retries a refusal much sooner than a missing response.
-            SendAnswer(number, MessageKind.Failure, Refusal);
+            SendResponse(number, MessageKind.Failure, Refusal);
         }
         else if (Now - _lastWarning > WarningMilliseconds)
         {

@@ -16,7 +16,7 @@ internal sealed class QuorumRead
     private readonly ReadOnlyMemory<byte> _key;
     private readonly Token _token;
     private readonly QuorumRequirement _requirement;
-    private readonly ReadQuorum _quorum;
+    private readonly ReadTally _quorum;
     private readonly ImmutableArray<ReplicaId> _owners;
     private readonly ReplicaId? _selfIfFirst;
     private IReadOnlyList<ReplicaId> _waitingForHash = [];
@@ -37,7 +37,7 @@ internal sealed class QuorumRead
         var near = ring.DataCenterOf(self);
         _owners = OrderOwners(ring, partition, near, coordinator.Environment, coordinator.Speeds);
         _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, near);
-        _quorum = new ReadQuorum(_owners, ring.FallbacksOf(partition, near), _requirement, floor, ring.DataCenterOfMember)
+        _quorum = new ReadTally(_owners, ring.FallbacksOf(partition, near), _requirement, floor, ring.DataCenterOfMember)
         {
             Policy = ring.Conflicts.Of(key.Span),
             IsStrict = isStrict,
@@ -54,7 +54,7 @@ internal sealed class QuorumRead
     /// <summary>True if a fallback node's record is part of the answer.</summary>
     public bool IsSloppy => _quorum.IsSloppy;
 
-    /// <inheritdoc cref="ReadQuorum.IsAgreed"/>
+    /// <inheritdoc cref="ReadTally.IsAgreed"/>
     public bool IsAgreed => _quorum.IsAgreed;
 
     public IEnumerable<ReplicaId> Counted => _quorum.Counted;

@@ -71,7 +71,7 @@ internal sealed class ReadOperation : Operation
         {
             _read.NoteLatency();
             var shown = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
-            var fault = Verdict.FaultOf(Coordinator.Environment, Coordinator.Ring!, shown);
+            var fault = Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, shown);
             var reply = (ClientReply?)fault ?? Presenter.Read(Coordinator.Ring!, _token, shown, _read.PurgeNumber, _read.IsSloppy, now);
             if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
             Finish(_request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply);

@@ -173,7 +173,7 @@ internal sealed class ScanOperation : Operation
         var all = records.Select(bytes => RecordCodec.Decode(bytes)).Aggregate(Record.Merge);
         if (_request.OmitsValues) all = all.WithoutValues();
         var record = all.Resolve(Ring.Conflicts.Of(RowKey.KeyOf(rowKey).Span));
-        if (Verdict.FaultOf(Coordinator.Environment, Coordinator.Ring!, record) is { } fault) return fault;
+        if (Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, record) is { } fault) return fault;
         return record.IsDeletedAt(now) ? null : Presenter.Found(Coordinator.Ring!, RowKey.TokenOf(rowKey), record, _purgeNumber, isSloppy: false, now);
     }
 

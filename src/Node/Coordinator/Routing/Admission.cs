@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <para>A fixed number would have to fit the slowest disk and the smallest machine. If requests wait longer than their clients do, a node is
-/// busy only with requests whose clients have given up. So the limit adapts to the time that requests take (<see cref="AdaptiveBound"/>).</para>
+/// busy only with requests whose clients have given up. So the limit adapts to the time that requests take (<see cref="AdaptiveLimit"/>).</para>
 /// <para>A few large values are as much work as thousands of small ones, so their bytes have a limit of their own. It is checked before a value
 /// is read from its connection. Any thread.</para>
 /// </remarks>
@@ -22,8 +22,8 @@ internal sealed class Admission
     /// <summary>How many times longer than others a large request may take.</summary>
     private const int LargeFactor = 5;
 
-    private readonly AdaptiveBound _requests;
-    private readonly AdaptiveBound _large;
+    private readonly AdaptiveLimit _requests;
+    private readonly AdaptiveLimit _large;
     private int _count;
     private long _bytes;
 
@@ -34,8 +34,8 @@ internal sealed class Admission
     /// <param name="bytesLimit">The highest limit of bytes in large requests. A single one is taken whatever its size.</param>
     public Admission(int maximum, TimeSpan queueTime, TimeProvider time, long bytesLimit = 1L << 40)
     {
-        _requests = new AdaptiveBound(Least, maximum, queueTime, time);
-        _large = new AdaptiveBound(LeastBytes, bytesLimit, LargeFactor * queueTime, time);
+        _requests = new AdaptiveLimit(Least, maximum, queueTime, time);
+        _large = new AdaptiveLimit(LeastBytes, bytesLimit, LargeFactor * queueTime, time);
     }
 
     /// <summary>Requests under way.</summary>

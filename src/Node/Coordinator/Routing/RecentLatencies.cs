@@ -11,7 +11,7 @@ internal sealed class RecentLatencies
     private long _count;
 
     /// <summary>The percentile, in the unit of what was added; 0 until there are enough. Computed anew only now and then.</summary>
-    public long NineteenInTwenty { get; private set; }
+    public long P95 { get; private set; }
 
     /// <summary>Adds a duration; only the latest few hundred are kept.</summary>
     public void Add(long latency)
@@ -22,6 +22,6 @@ internal sealed class RecentLatencies
         var known = (int)Math.Min(_count, Kept);
         _latest.AsSpan(0, known).CopyTo(_sorted);
         _sorted.AsSpan(0, known).Sort();
-        NineteenInTwenty = _sorted[(known * 19 / 20)];
+        P95 = _sorted[(known * 19 / 20)];
     }
 }

@@ -68,7 +68,7 @@ internal sealed class RequestRouter<TClient>
 
     private readonly RequestRouterEnvironment _environment;
     private readonly IRequestRouterPort<TClient> _port;
-    private readonly Dictionary<ulong, RoutedRequest<TClient>> _underWay = [];
+    private readonly Dictionary<ulong, RoutedRequest<TClient>> _inFlight = [];
     private readonly List<RoutedRequest<TClient>> _late = [];
     private readonly Func<ReplicaId, bool> _isAble;
     private readonly RegisterWriters _writers;
@@ -90,7 +90,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Requests under way.</summary>
-    public int Count => _underWay.Count;
+    public int Count => _inFlight.Count;
 
     /// <summary>The ring for new requests and for those that wait for a newer one; null until one is decided.</summary>
     public Ring? Ring
@@ -100,7 +100,7 @@ internal sealed class RequestRouter<TClient>
         {
             _ring = value;
             if (value is null) return;
-            foreach (var routed in _underWay.Values.Where(routed => !routed.IsAsked && routed.RingEpoch < value.Epoch).ToList()) StartAgain(routed);
+            foreach (var routed in _inFlight.Values.Where(routed => !routed.IsAsked && routed.RingEpoch < value.Epoch).ToList()) StartAgain(routed);
         }
     }
 
@@ -115,13 +115,13 @@ internal sealed class RequestRouter<TClient>
     /// <param name="remaining">How long the client waits; null for the node's default.</param>
     public void Take(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
-        var refusal = RequestCheck.FaultOf(request, _environment.ValueBytesLimit)
+        var refusal = RequestCheck.Validate(request, _environment.ValueBytesLimit)
             ?? _environment.WhyNotReady()
-            ?? RequestCheck.QuorumFaultOf(request, _ring!, Near)
-            ?? RequestCheck.RuleFaultOf(request, _ring!)
-            ?? RequestCheck.FeatureFaultOf(request, _environment.AllNodesSupport)
-            ?? RequestCheck.RepetitionFaultOf(request, _ring!)
-            ?? _writers.FaultOf(request, _ring!);
+            ?? RequestCheck.ValidateQuorum(request, _ring!, Near)
+            ?? RequestCheck.ValidateRule(request, _ring!)
+            ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
+            ?? RequestCheck.ValidateRetry(request, _ring!)
+            ?? _writers.Validate(request, _ring!);
         if (refusal is null && !_environment.Admission.TryEnter())
         {
             _environment.Meters.Overloads.Add(1);
@@ -152,7 +152,7 @@ internal sealed class RequestRouter<TClient>
     /// <param name="answer">A <see cref="ClientReply"/>, or a <see cref="ReplicaRefusal"/> made by this node if the request did not leave it.</param>
     public void Answer(ulong number, IProtocolMessage answer)
     {
-        if (!_underWay.TryGetValue(number, out var routed)) return;
+        if (!_inFlight.TryGetValue(number, out var routed)) return;
         routed.IsAsked = false;
         switch (answer)
         {
@@ -193,7 +193,7 @@ internal sealed class RequestRouter<TClient>
     /// <summary>The lane to a replica was lost: it will not answer what it was sent.</summary>
     public void PeerLost(ReplicaId replica)
     {
-        foreach (var routed in _underWay.Values.Where(routed => routed.Target == replica).ToList())
+        foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
         {
             // A write that waits for a newer ring was refused by this replica, so it was not written there.
             if (routed is { IsAsked: true, Request: WriteRequest write })
@@ -215,7 +215,7 @@ internal sealed class RequestRouter<TClient>
         var late = Now - GraceMilliseconds;
         if (_firstDeadline >= late) return;
         _firstDeadline = long.MaxValue;
-        foreach (var routed in _underWay.Values)
+        foreach (var routed in _inFlight.Values)
         {
             if (routed.Deadline < late) _late.Add(routed);
             else _firstDeadline = Math.Min(_firstDeadline, routed.Deadline);
@@ -247,9 +247,9 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Sends a request to the next node that may coordinate it, under a new number, so that a late answer of an earlier node is ignored.</summary>
     private void SendOn(RoutedRequest<TClient> routed)
     {
-        _underWay.Remove(routed.Number);
+        _inFlight.Remove(routed.Number);
         routed.Number = ++_lastNumber;
-        _underWay.Add(routed.Number, routed);
+        _inFlight.Add(routed.Number, routed);
         routed.RingEpoch = _ring!.Epoch;
         if (routed.Request is WriteRequest write && !TryIdentify(routed, write))
         {
@@ -341,7 +341,7 @@ internal sealed class RequestRouter<TClient>
 
     private void Finish(RoutedRequest<TClient> routed, ClientReply reply)
     {
-        _underWay.Remove(routed.Number);
+        _inFlight.Remove(routed.Number);
         if (routed.HasWriter) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.Note(Now - routed.TakenAt);

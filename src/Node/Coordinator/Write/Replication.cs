@@ -29,7 +29,7 @@ internal sealed class Replication
     private readonly ImmutableArray<ReplicaId> _owners;
     private readonly QuorumRequirement _requirement;
     private readonly bool _isStrict;
-    private readonly WriteQuorum _quorum;
+    private readonly WriteTally _quorum;
 
     /// <summary>Owners that could be reached when the write began, as far as this node knew.</summary>
     private readonly ulong _reachable;
@@ -52,7 +52,7 @@ internal sealed class Replication
     /// <summary>Owners for which the own replica was asked to store a hint and has not refused.</summary>
     private ulong _hintedHere;
 
-    private List<StandIn>? _standIns;
+    private List<Fallback>? _fallbacks;
     private List<(ulong Number, ulong Owners)>? _hintRequests;
     private Record? _record;
     private ReplicaStore? _store;
@@ -74,7 +74,7 @@ internal sealed class Replication
         _owners = ring.WriterIdsOf(partition);
         _requirement = requirement;
         _isStrict = isStrict;
-        _quorum = new WriteQuorum(_owners, requirement);
+        _quorum = new WriteTally(_owners, requirement);
         for (var place = 0; place < _owners.Length; place++)
         {
             if (coordinator.Environment.IsReachable(_owners[place])) _reachable |= Bit(place);
@@ -85,7 +85,7 @@ internal sealed class Replication
     public bool AsksForUnseen { get; init; }
 
     /// <summary>A node that stores the write, with a hint, for the owner at a place.</summary>
-    private sealed class StandIn(ReplicaId node, int place, long askedAt)
+    private sealed class Fallback(ReplicaId node, int place, long askedAt)
     {
         public ReplicaId Node => node;
 
@@ -105,7 +105,7 @@ internal sealed class Replication
     /// </summary>
     /// <param name="milliseconds">How long after the write was sent to wait for such an owner.</param>
     public bool MayMeetUnseen(long milliseconds) =>
-        AsksForUnseen && _awaited != 0 && _standIns is not null && _coordinator.Now - _sentAt < milliseconds
+        AsksForUnseen && _awaited != 0 && _fallbacks is not null && _coordinator.Now - _sentAt < milliseconds
         && !IsMetByOwners;
 
     /// <summary>True once owners alone, without stand-ins, satisfy the consistency level.</summary>
@@ -135,13 +135,13 @@ internal sealed class Replication
     private static ulong Bit(int place) => 1UL << place;
 
     /// <summary>What to answer if too few nodes of the preference list can be reached to fill W places; null if there are enough.</summary>
-    public NotEnoughReplicas? Lacking()
+    public NotEnoughReplicas? Shortfall()
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
-        return _requirement.Unreachable(IsReachable) is not { } lacking ? null : _isStrict ? lacking : LackingWithStandIns();
+        return _requirement.Unreachable(IsReachable) is not { } lacking ? null : _isStrict ? lacking : ShortfallWithFallbacks();
     }
 
-    private NotEnoughReplicas? LackingWithStandIns()
+    private NotEnoughReplicas? ShortfallWithFallbacks()
     {
         var left = (IsOwner ? 0 : 1) + _ring.FallbacksOf(_partition, DataCenterOf(Self)).Count(member =>
             member.ReplicaId != Self && _coordinator.Environment.IsReachable(member.ReplicaId));
@@ -168,7 +168,7 @@ internal sealed class Replication
         List<ReplicaId> targets = [];
         for (var place = 0; place < _owners.Length; place++)
         {
-            if (IsOwner && (IsReachable(_owners[place]) || NextStandIn(place) is not null)) continue;
+            if (IsOwner && (IsReachable(_owners[place]) || NextFallback(place) is not null)) continue;
             if (_owners[place] == Self) continue;
             _hintedByMint |= Bit(place);
             targets.Add(_owners[place]);
@@ -211,7 +211,7 @@ internal sealed class Replication
     /// <summary>Sends a node that refused the write because of a purge the record that this node holds now, and goes on waiting for it.</summary>
     public void SendAgain(ReplicaId to, ReplicaStore store)
     {
-        var target = _standIns?.FindLast(standIn => standIn.Node == to) is { } standIn && !_owners.Contains(to) ? _owners[standIn.Place] : default;
+        var target = _fallbacks?.FindLast(fallback => fallback.Node == to) is { } fallback && !_owners.Contains(to) ? _owners[fallback.Place] : default;
         Ask(to, store with { HintFor = target, AsksForUnseen = AsksForUnseen });
     }
 
@@ -234,9 +234,9 @@ internal sealed class Replication
             if (isStored) OwnCopySynced();
             else OwnCopyLost();
         }
-        else if (StandInAt(from) is { } standIn)
+        else if (FallbackAt(from) is { } fallback)
         {
-            Answered(standIn, isStored);
+            Answered(fallback, isStored);
         }
     }
 
@@ -249,13 +249,13 @@ internal sealed class Replication
         for (var place = 0; place < _owners.Length; place++)
         {
             if ((_filled & Bit(place)) != 0 || _owners[place] == Self) continue;
-            if (_standIns?.FindLast(standIn => standIn.Place == place && standIn.IsWaitedFor) is { } waited)
+            if (_fallbacks?.FindLast(fallback => fallback.Place == place && fallback.IsWaitedFor) is { } waited)
             {
                 if (now - waited.AskedAt < milliseconds) continue;
                 waited.IsWaitedFor = false;
             }
 
-            if (!CanFillItself(place) && NextStandIn(place) is null) continue;
+            if (!CanFillItself(place) && NextFallback(place) is null) continue;
             Replace(place);
             return;
         }
@@ -266,7 +266,7 @@ internal sealed class Replication
 
     private int HintRequestOf(ulong number) => _hintRequests!.FindIndex(ask => ask.Number == number);
 
-    private StandIn? StandInAt(ReplicaId node) => _standIns?.Find(standIn => standIn.Node == node);
+    private Fallback? FallbackAt(ReplicaId node) => _fallbacks?.Find(fallback => fallback.Node == node);
 
     private bool IsReachable(ReplicaId owner) => (_reachable & Bit(_owners.IndexOf(owner))) != 0;
 
@@ -287,10 +287,10 @@ internal sealed class Replication
 
         // The owner was slow, and nodes hold hints for it that it does not need.
         if (((_hintedByMint | _hintedHere) & Bit(place)) != 0) Withdraw(Self, place);
-        if (_standIns is null) return;
-        foreach (var standIn in _standIns)
+        if (_fallbacks is null) return;
+        foreach (var fallback in _fallbacks)
         {
-            if (standIn.Place == place) Withdraw(standIn.Node, place);
+            if (fallback.Place == place) Withdraw(fallback.Node, place);
         }
     }
 
@@ -328,18 +328,18 @@ internal sealed class Replication
         }
     }
 
-    private void Answered(StandIn standIn, bool isStored)
+    private void Answered(Fallback fallback, bool isStored)
     {
-        standIn.IsWaitedFor = false;
+        fallback.IsWaitedFor = false;
         if (!isStored)
         {
-            if ((_awaited & Bit(standIn.Place)) == 0 || !_operation.IsAnswered) Replace(standIn.Place);
+            if ((_awaited & Bit(fallback.Place)) == 0 || !_operation.IsAnswered) Replace(fallback.Place);
             return;
         }
 
-        _safe |= Bit(standIn.Place);
-        _filled |= Bit(standIn.Place);
-        if (!_isStrict) _quorum.Acknowledged(standIn.Node, _owners[standIn.Place]);
+        _safe |= Bit(fallback.Place);
+        _filled |= Bit(fallback.Place);
+        if (!_isStrict) _quorum.Acknowledged(fallback.Node, _owners[fallback.Place]);
     }
 
     /// <summary>Lets the next node of the preference list hold the write for an owner or, if there is none, lets the own replica store a hint.</summary>
@@ -354,10 +354,10 @@ internal sealed class Replication
             return;
         }
 
-        if (_standIns?.Exists(standIn => standIn.Place == place && standIn.IsWaitedFor) == true) return;
-        if (NextStandIn(place) is { } node)
+        if (_fallbacks?.Exists(fallback => fallback.Place == place && fallback.IsWaitedFor) == true) return;
+        if (NextFallback(place) is { } node)
         {
-            (_standIns ??= []).Add(new StandIn(node, place, _coordinator.Now));
+            (_fallbacks ??= []).Add(new Fallback(node, place, _coordinator.Now));
             Ask(node, _store! with { HintFor = _owners[place] });
             return;
         }
@@ -398,7 +398,7 @@ internal sealed class Replication
     /// <summary>
     /// The next node of the preference list that can hold the write for an owner: one in the owner's data centre, or in any while W needs the place.
     /// </summary>
-    private ReplicaId? NextStandIn(int place)
+    private ReplicaId? NextFallback(int place)
     {
         if (_isStrict) return null;
         var near = DataCenterOf(_owners[place]);
@@ -407,7 +407,7 @@ internal sealed class Replication
         {
             var node = member.ReplicaId;
             if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != near)) continue;
-            if (_standIns?.Exists(standIn => standIn.Node == node) != true && _coordinator.Environment.IsReachable(node)) return node;
+            if (_fallbacks?.Exists(fallback => fallback.Node == node) != true && _coordinator.Environment.IsReachable(node)) return node;
         }
 
         return null;

@@ -8,7 +8,7 @@ internal sealed partial class WriteOperation
     /// <summary>Takes the next step that the acknowledgements allow: answer the client, write again behind what was not seen, or end.</summary>
     private void Proceed()
     {
-        if (!IsUnderWay) return;
+        if (!IsInFlight) return;
         if (IsAnswered)
         {
             if (_replication.IsDone || (_hintAttempts > 0 && _replication.IsSettled)) Coordinator.End(this);

@@ -112,10 +112,10 @@ internal sealed partial class WriteOperation : Operation
     };
 
     /// <summary>Milliseconds after which an owner's answer is late: at most half of the time that the client waits for the replicas.</summary>
-    private long LateMilliseconds => Math.Min(Coordinator.Environment.StandInAfterMilliseconds, (Deadline - _sentAt) / 2);
+    private long LateMilliseconds => Math.Min(Coordinator.Environment.FallbackAfterMilliseconds, (Deadline - _sentAt) / 2);
 
     /// <summary>What to answer if this node's clock is too far off for this write, else null.</summary>
-    private ClockOff? ClockFault => Verdict.FaultOf(Coordinator.Environment, Ring, _request, _policy);
+    private ClockOff? ClockFault => Verdict.Validate(Coordinator.Environment, Ring, _request, _policy);
 
     /// <summary>
     /// True for a last-write-wins write that may supersede versions this replica has not seen. Its timestamp must be higher than theirs, which no
@@ -164,7 +164,7 @@ internal sealed partial class WriteOperation : Operation
             _past = VersionVector.Empty;
         }
 
-        if (_replication.Lacking() is { } lacking)
+        if (_replication.Shortfall() is { } lacking)
         {
             Finish(lacking);
             return;
@@ -333,7 +333,7 @@ internal sealed partial class WriteOperation : Operation
         // A retry of a write that already took effect must not fail because of its own effect.
         if (ToMint().IsSeen) return null;
         var shown = Seen?.Resolve(_policy);
-        if (Verdict.FaultOf(Coordinator.Environment, Coordinator.Ring!, shown) is { } fault) return fault;
+        if (Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, shown) is { } fault) return fault;
         var present = shown is not null && !shown.IsDeletedAt(now) ? shown : null;
         var etag = present is null ? "" : Presenter.ETagOf(present);
         var version = present is null ? "" : Presenter.VersionOf(Coordinator.Ring!, present);

@@ -24,7 +24,7 @@ internal static partial class StatusEndpoints
         body.WriteString("reason", string.Join("; ", new[] { standing.Reason, lane }.Where(text => text.Length > 0)));
     }
 
-    private static void WriteSigns(Utf8JsonWriter body, SignLateness lateness)
+    private static void WriteHeartbeats(Utf8JsonWriter body, HeartbeatDelays lateness)
     {
         body.WriteStartObject("signsOfLife");
         body.WriteNumber("count", lateness.Count);

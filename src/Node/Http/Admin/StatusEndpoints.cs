@@ -112,7 +112,7 @@ internal static partial class StatusEndpoints
         body.WriteNumber("writeQuorum", ring.Document.WriteQuorum);
         body.WriteNumber("readQuorum", ring.Document.ReadQuorum);
         WriteConflicts(body, ring.Document);
-        WriteSigns(body, node.Peers.Lateness);
+        WriteHeartbeats(body, node.Peers.Lateness);
         SelfReport.Write(body, node, ring);
         var view = ClusterView.Of(node)!;
         body.WriteNumber("failuresSurvivable", view.FailuresSurvivable);

@@ -70,7 +70,7 @@ internal static class BatchEndpoint
             return new BadRequest(e.Message);
         }
 
-        if (RequestLimits.FaultOf(message, node.Context.Settings.ValueBytesLimit) is { } invalid) return invalid;
+        if (RequestLimits.Validate(message, node.Context.Settings.ValueBytesLimit) is { } invalid) return invalid;
         var remaining = (item.Remaining == TimeSpan.Zero ? node.Context.Settings.RequestTimeout : item.Remaining) - waited;
         var timeout = TimeSpan.FromMilliseconds(Math.Clamp(remaining.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds));
         return message switch

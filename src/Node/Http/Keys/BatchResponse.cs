@@ -7,10 +7,10 @@ namespace AkkaKv.Node;
 internal sealed class BatchResponse : IDisposable
 {
     private readonly HttpContext _http;
-    private readonly UnreadAnswers _unread;
+    private readonly UnreadResponses _unread;
     private readonly SemaphoreSlim _writer = new(1);
 
-    public BatchResponse(HttpContext http, UnreadAnswers unread)
+    public BatchResponse(HttpContext http, UnreadResponses unread)
     {
         (_http, _unread) = (http, unread);
         http.Response.ContentType = BatchFormat.ContentType;
@@ -27,7 +27,7 @@ internal sealed class BatchResponse : IDisposable
     {
         var length = ProtocolCodec.LengthOf(reply);
         var isLarge = isRead && length >= Admission.LargeBytes;
-        using var reservation = isLarge ? _unread.TryBegin(_http.Connection.Id, length, why => AnswerBody.CutOff(_http, why)) : null;
+        using var reservation = isLarge ? _unread.TryBegin(_http.Connection.Id, length, why => ResponseBody.CutOff(_http, why)) : null;
         if (length > LaneInbox.MaximumMergedBytes) reply = new AnswerTooLarge(length, LaneInbox.MaximumMergedBytes);
         else if (isLarge && reservation is null) reply = new Overloaded(TimeSpan.FromMilliseconds(100));
 
@@ -40,7 +40,7 @@ internal sealed class BatchResponse : IDisposable
             var rest = item.Body;
             do
             {
-                var count = Math.Min(rest.Length, AnswerBody.PartBytes);
+                var count = Math.Min(rest.Length, ResponseBody.PartBytes);
                 output.Write(rest.Span[..count]);
                 rest = rest[count..];
                 await output.FlushAsync(_http.RequestAborted).ConfigureAwait(false);

@@ -37,7 +37,7 @@ internal static class RingChange
         // If members are lost, there may be fewer nodes than replicas, and the ring continues with what it has. But no member may leave if
         // that would cause it.
         var stayed = RingCopies.Possible(next with { Members = edits.Where(edit => edit is not (LeaveEdit or PlaceEdit)).Aggregate(ring.Members, Edited) });
-        if (RingCopies.FaultOf(next, stayed) is { } fault)
+        if (RingCopies.Validate(next, stayed) is { } fault)
             throw new RingChangeException(fault.Message) { IsIncomplete = !ring.DataCenters.IsEmpty };
         foreach (var cut in edits.OfType<PartitionsEdit>()) next = PartitionCut.Apply(next, cut.Partitions);
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
@@ -53,7 +53,7 @@ internal static class RingChange
     {
         var possible = RingCopies.Possible(ring);
         var isDue = PartitionCut.IsDue(ring) || ring.Partitions.Any(partition => partition.Phase != MovePhase.Moved && !IsRight(ring, possible, partition.Target));
-        if (!isDue || possible.IsEmpty || PlacementFault.Of(ClaimantsOf(ring), possible) is not null) return null;
+        if (!isDue || possible.IsEmpty || PlacementError.Of(ClaimantsOf(ring), possible) is not null) return null;
         var next = Planned(ring with { Epoch = ring.Epoch + 1 }, isRebalanced: false);
         return next.Partitions.SequenceEqual(ring.Partitions) ? null : next;
     }
@@ -236,7 +236,7 @@ internal static class RingChange
     {
         var claimants = ClaimantsOf(ring);
         if (replicas.IsEmpty) throw new RingChangeException("No member would be left to own partitions.");
-        if (PlacementFault.Of(claimants, replicas) is { } fault) throw new RingChangeException(fault.Message);
+        if (PlacementError.Of(claimants, replicas) is { } fault) throw new RingChangeException(fault.Message);
         return ClaimPlanner.Claim(claimants, previous.Count, replicas, previous);
     }
 

@@ -32,7 +32,7 @@ internal static class RingCopies
     /// <summary>
     /// A fault if a data centre has fewer nodes than the number of replicas that it could have without the change; null if there is none.
     /// </summary>
-    public static PlacementFault? FaultOf(RingDocument ring, ImmutableArray<DataCenterReplicas> before)
+    public static PlacementError? Validate(RingDocument ring, ImmutableArray<DataCenterReplicas> before)
     {
         var lacking = before.FirstOrDefault(wished => NodesIn(ring, wished.Name) < wished.Replicas);
         return lacking is null ? null : new TooFewNodes(lacking.Name, NodesIn(ring, lacking.Name), lacking.Replicas);

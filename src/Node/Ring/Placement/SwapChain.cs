@@ -16,11 +16,11 @@ internal static class SwapChain
     /// <summary>Finds a chain.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="first">The possible first links.</param>
-    /// <param name="hasRoom">Whether a node may end the chain.</param>
+    /// <param name="hasCapacity">Whether a node may end the chain.</param>
     /// <param name="swaps">The partitions in which the first node may be replaced by the second.</param>
     /// <returns>The links from start to end; empty if there is no chain.</returns>
     public static IReadOnlyList<Link> Find(
-        int nodes, IEnumerable<Link> first, Func<int, bool> hasRoom, Func<int, int, IEnumerable<int>> swaps)
+        int nodes, IEnumerable<Link> first, Func<int, bool> hasCapacity, Func<int, int, IEnumerable<int>> swaps)
     {
         var reachedBy = new Link?[nodes];
         var frontier = new Queue<int>();
@@ -30,7 +30,7 @@ internal static class SwapChain
             origin = link.From;
             if (reachedBy[link.To] is not null || link.To == link.From) continue;
             reachedBy[link.To] = link;
-            if (hasRoom(link.To)) return [link];
+            if (hasCapacity(link.To)) return [link];
             frontier.Enqueue(link.To);
         }
 
@@ -43,7 +43,7 @@ internal static class SwapChain
                 var partition = swaps(from, to).Where(partition => !used.Contains(partition)).DefaultIfEmpty(-1).First();
                 if (partition < 0) continue;
                 reachedBy[to] = new Link(partition, from, to);
-                if (hasRoom(to)) return ChainTo(to);
+                if (hasCapacity(to)) return ChainTo(to);
                 frontier.Enqueue(to);
             }
         }

@@ -42,7 +42,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
     public DateTimeOffset Now { get; init; }
 
     /// <summary>The node's own progress with moves.</summary>
-    public MoveFigures Moves { get; init; }
+    public MoveStatistics Moves { get; init; }
 
     /// <summary>True if an operator has paused the node's moves.</summary>
     public bool IsPaused { get; init; }

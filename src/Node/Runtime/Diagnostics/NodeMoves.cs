@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="Pulled">Those of them that the node has pulled completely.</param>
 /// <param name="PulledBytes">Bytes pulled for the arriving partitions.</param>
 /// <param name="ToHandOn">Partitions that the node does not own, and whose rows it has yet to give to the owners.</param>
-internal readonly record struct MoveFigures(int Arriving, int Pulled, long PulledBytes, int ToHandOn);
+internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn);
 
 /// <summary>This node's progress with the partition moves of the current ring. Written by the <c>TransferActor</c>, read by any thread.</summary>
 internal sealed class NodeMoves
@@ -15,7 +15,7 @@ internal sealed class NodeMoves
     private readonly Lock _gate = new();
     private readonly HashSet<(int Partition, long Epoch)> _pulled = [];
     private volatile bool _isPaused;
-    private MoveFigures _figures;
+    private MoveStatistics _figures;
 
     /// <summary>The latest ring for which the node was found to hold no stray copies; 0 for none.</summary>
     private long _ownOnlyAtEpoch;
@@ -37,7 +37,7 @@ internal sealed class NodeMoves
         }
     }
 
-    public MoveFigures Figures
+    public MoveStatistics Figures
     {
         get
         {
@@ -50,7 +50,7 @@ internal sealed class NodeMoves
     /// <param name="ownOnlyAtEpoch">
     /// The ring by which the node holds no stray copies, which are rows of partitions that it does not own; 0 if it holds some, or has yet to look.
     /// </param>
-    public void Note(MoveFigures figures, long ownOnlyAtEpoch)
+    public void Note(MoveStatistics figures, long ownOnlyAtEpoch)
     {
         lock (_gate) (_figures, _ownOnlyAtEpoch) = (figures, ownOnlyAtEpoch);
     }

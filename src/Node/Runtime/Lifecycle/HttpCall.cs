@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 /// <param name="path">The router's path, because an actor reference must have one.</param>
 /// <param name="room">Learns the size of the answer to a read; null for writes.</param>
-internal sealed class HttpCall(ActorPath path, ReadRoom? room) : MinimalActorRef
+internal sealed class HttpCall(ActorPath path, ReadLimiter? room) : MinimalActorRef
 {
     /// <summary>How many responses one thread writes: few enough that several threads share the work on a large machine.</summary>
     private const int PieceSize = 16;
@@ -42,11 +42,11 @@ internal sealed class HttpCall(ActorPath path, ReadRoom? room) : MinimalActorRef
             return;
         }
 
-        if (_answered is null) loop.Post(TurnEnd.Send, static _ => HandOn(), this);
+        if (_answered is null) loop.Post(TurnEnd.Send, static _ => HandOff(), this);
         (_answered ??= []).Add(this);
     }
 
-    private static void HandOn()
+    private static void HandOff()
     {
         var answered = _answered!;
         _answered = null;

@@ -135,13 +135,13 @@ internal sealed class NodeDisk : IAsyncDisposable
     }
 
     /// <summary>True if a file of <see cref="NeededBytes"/> can be written and synced. Writes such a file to find out.</summary>
-    public bool HasSpaceAgain() => _space.HasRoomFor(NeededBytes);
+    public bool HasSpaceAgain() => _space.HasCapacityFor(NeededBytes);
 
     /// <summary>
     /// Makes durable what the actors of an ended actor system had given to the stores, and raises the dot epochs, so that the dots of writes that they
     /// lost are not given again.
     /// </summary>
-    public async Task BeginAnewAsync()
+    public async Task RestartAsync()
     {
         foreach (var store in Stores)
         {
@@ -185,7 +185,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         }
         catch (CorruptionException damage) when (ring is not null && RingCopies.AreSeveral(ring))
         {
-            directory.MakeStoreAnew(index, damage.Message);
+            directory.RecreateStore(index, damage.Message);
             directory.Epochs.Raise(index, TokenRange.All);
             return open();
         }

@@ -35,14 +35,14 @@ internal sealed class NodeLife
     private volatile string _waitingFor = "its actor system to start";
     private volatile bool _isStopping;
     private volatile bool _isDraining;
-    private volatile TaskCompletionSource<ShutOut> _shutOut = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource<NodeDowned> _shutOut = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public NodeLife(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
         _readiness = new Readiness(context, peers);
         // The seed differs between nodes, so nodes that were shut out together do not rejoin at the same moment.
-        Pace = new RejoinPace(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
+        Pace = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
 
     public NodePhase Phase =>
@@ -75,10 +75,10 @@ internal sealed class NodeLife
     /// Completes when the other nodes have removed or quarantined the current actor system, and it is this node's turn to rejoin with
     /// a new one.
     /// </summary>
-    public Task<ShutOut> WhenShutOut => _shutOut.Task;
+    public Task<NodeDowned> WhenShutOut => _shutOut.Task;
 
     /// <summary>How long this node waits before it rejoins an Akka cluster that has shut it out.</summary>
-    public RejoinPace Pace { get; }
+    public RejoinBackoff Pace { get; }
 
 
     /// <summary>
@@ -158,17 +158,17 @@ internal sealed class NodeLife
     }
 
     /// <summary>The other nodes have shut out the current actor system.</summary>
-    public void ReportShutOut(ShutOut shutOut) => _shutOut.TrySetResult(shutOut);
+    public void ReportDowned(NodeDowned shutOut) => _shutOut.TrySetResult(shutOut);
 
     /// <summary>
     /// Prepares for a new actor system. REQUIRES: the old one has ended. Once this completes, every write that the old actors had handed to a
     /// store is on disk.
     /// </summary>
-    public async Task BeginAnewAsync()
+    public async Task RestartAsync()
     {
-        await _disk.BeginAnewAsync().ConfigureAwait(false);
-        _peers.BeginAnew();
-        _shutOut = new TaskCompletionSource<ShutOut>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await _disk.RestartAsync().ConfigureAwait(false);
+        _peers.Restart();
+        _shutOut = new TaskCompletionSource<NodeDowned>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     /// <inheritdoc cref="IsDraining"/>

@@ -40,7 +40,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     public CutLinks CutLinks { get; } = new();
 
     /// <summary>How late the other members' signs of life arrive.</summary>
-    public SignLateness Lateness { get; } = new();
+    public HeartbeatDelays Lateness { get; } = new();
 
     /// <summary>The features that the release of each member supports.</summary>
     public NodeFeatures Features { get; } = new(context.Self, memories);
@@ -94,9 +94,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     }
 
     /// <summary>Forgets what an ended actor system had heard.</summary>
-    public void BeginAnew()
+    public void Restart()
     {
-        CatchUp.BeginAnew();
-        Liveness.BeginAnew();
+        CatchUp.Restart();
+        Liveness.Restart();
     }
 }

@@ -10,14 +10,14 @@ namespace AkkaKv.Node;
 internal sealed class RouterHandle
 {
     private readonly TimeSpan _grace;
-    private readonly ReadRoom _reads;
+    private readonly ReadLimiter _reads;
     private volatile Tenure _tenure = new();
     private volatile bool _isClosed;
-    private int _underWay;
+    private int _inFlight;
 
     /// <param name="grace">Added to a request's own timeout before the request is given up. A running router always answers earlier.</param>
     /// <param name="reads">Limits the reads that are under way for HTTP clients.</param>
-    public RouterHandle(TimeSpan grace, ReadRoom reads) => (_grace, _reads) = (grace, reads);
+    public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, _reads) = (grace, reads);
 
     /// <summary>The expected size of the response to a read.</summary>
     public long ExpectedReadBytes => _reads.Estimate;
@@ -44,7 +44,7 @@ internal sealed class RouterHandle
         last.Router.TrySetCanceled();
         var until = Environment.TickCount64 + (long)patience.TotalMilliseconds;
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (Volatile.Read(ref _underWay) > 0 && Environment.TickCount64 < until) await looks.WaitForNextTickAsync().ConfigureAwait(false);
+        while (Volatile.Read(ref _inFlight) > 0 && Environment.TickCount64 < until) await looks.WaitForNextTickAsync().ConfigureAwait(false);
         await last.End.CancelAsync().ConfigureAwait(false);
     }
 
@@ -79,7 +79,7 @@ internal sealed class RouterHandle
     /// </summary>
     private static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
 
-    private async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, ReadRoom? reads)
+    private async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, ReadLimiter? reads)
     {
         var until = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;
         while (true)
@@ -100,7 +100,7 @@ internal sealed class RouterHandle
                 return new NotReady("its actor system is being restarted");
             }
 
-            Interlocked.Increment(ref _underWay);
+            Interlocked.Increment(ref _inFlight);
             try
             {
                 var call = new HttpCall(router.Path, reads);
@@ -117,7 +117,7 @@ internal sealed class RouterHandle
             }
             finally
             {
-                Interlocked.Decrement(ref _underWay);
+                Interlocked.Decrement(ref _inFlight);
             }
         }
 

@@ -23,8 +23,8 @@ internal sealed class Traffic : IDisposable
         _starts = disk.Directory.Starts;
         _loops = new(() => [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
-        Unread = new UnreadAnswers(settings.UntakenBytes, time);
-        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadRoom(settings.UntakenBytes / 4));
+        Unread = new UnreadResponses(settings.UntakenBytes, time);
+        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(settings.UntakenBytes / 4));
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
     }
@@ -39,7 +39,7 @@ internal sealed class Traffic : IDisposable
     public Admission Admission { get; }
 
     /// <summary>The answers that clients have yet to read.</summary>
-    public UnreadAnswers Unread { get; }
+    public UnreadResponses Unread { get; }
 
     /// <summary>The way from the HTTP API to the router of the current actor system.</summary>
     public RouterHandle Router { get; }

@@ -9,7 +9,7 @@ namespace AkkaKv.Benchmarks;
 internal sealed class DistributedDataDriver : IClusterDriver
 {
     private readonly ActorSystem _system;
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<DataAnswer>> _underWay = new();
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<DataAnswer>> _inFlight = new();
     private readonly IActorRef _receiver;
     private IActorRef[] _doors = [];
     private long _last;
@@ -29,7 +29,7 @@ internal sealed class DistributedDataDriver : IClusterDriver
             }
             """));
         DataMessageSerializer.AddTo(_system);
-        _receiver = _system.ActorOf(Props.Create(() => new Receiver(_underWay)));
+        _receiver = _system.ActorOf(Props.Create(() => new Receiver(_inFlight)));
     }
 
     public int? Connections => null;
@@ -63,7 +63,7 @@ internal sealed class DistributedDataDriver : IClusterDriver
     private async ValueTask<Answer> AskAsync(int lane, DataMessage question)
     {
         var source = new TaskCompletionSource<DataAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _underWay[question.Number] = source;
+        _inFlight[question.Number] = source;
         _doors[lane % _doors.Length].Tell(question, _receiver);
         try
         {
@@ -72,7 +72,7 @@ internal sealed class DistributedDataDriver : IClusterDriver
         }
         catch (TimeoutException)
         {
-            _underWay.TryRemove(question.Number, out _);
+            _inFlight.TryRemove(question.Number, out _);
             return Answer.Failed("Timeout");
         }
     }
@@ -80,9 +80,9 @@ internal sealed class DistributedDataDriver : IClusterDriver
     /// <summary>Brings answers to who waits for them.</summary>
     private sealed class Receiver : ReceiveActor
     {
-        public Receiver(ConcurrentDictionary<long, TaskCompletionSource<DataAnswer>> underWay) => Receive<DataAnswer>(answer =>
+        public Receiver(ConcurrentDictionary<long, TaskCompletionSource<DataAnswer>> inFlight) => Receive<DataAnswer>(answer =>
         {
-            if (underWay.TryRemove(answer.Number, out var source)) source.TrySetResult(answer);
+            if (inFlight.TryRemove(answer.Number, out var source)) source.TrySetResult(answer);
         });
     }
 }

@@ -84,7 +84,7 @@ internal sealed class DistributedDataDoor : ReceiveActor
     }
 
     /// <summary>Who asked, and what for: comes back with the replicator's answer.</summary>
-    private sealed record Question(IActorRef Asker, long Number, string Key);
+    private sealed record Question(IActorRef Caller, long Number, string Key);
 
     public static Props Props(IActorRef replicator) => Akka.Actor.Props.Create(() => new DistributedDataDoor(replicator));
 
@@ -116,6 +116,6 @@ internal sealed class DistributedDataDoor : ReceiveActor
     private static void Answer(object request, byte[] value, string failure)
     {
         var question = (Question)request;
-        question.Asker.Tell(new DataAnswer(question.Number, value, failure));
+        question.Caller.Tell(new DataAnswer(question.Number, value, failure));
     }
 }

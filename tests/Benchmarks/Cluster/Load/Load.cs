@@ -20,7 +20,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
     private volatile LoadWindow _window = new();
 
     private volatile bool _isStopping;
-    private int _underWay;
+    private int _inFlight;
 
     /// <summary>Puts every row once.</summary>
     /// <exception cref="InvalidOperationException">A row could not be put.</exception>
@@ -81,7 +81,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         _isStopping = false;
         var allEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         // The pacer counts as one, so that it is not over before the pacer is.
-        _underWay = 1;
+        _inFlight = 1;
         var pacer = Task.Factory.StartNew(Pace, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
         {
@@ -104,9 +104,9 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
                 var due = begun + (long)(number / perSecond * 1e9);
                 if (due > MonotonicClock.Now)
                     MonotonicClock.WaitUntil(due);
-                while (Volatile.Read(ref _underWay) > UnderWayLimit && !_isStopping)
+                while (Volatile.Read(ref _inFlight) > UnderWayLimit && !_isStopping)
                     MonotonicClock.WaitUntil(MonotonicClock.Now + WaitForRoomNanoseconds);
-                Interlocked.Increment(ref _underWay);
+                Interlocked.Increment(ref _inFlight);
                 _ = BeginAsync(number, choice.Next(random), IsWrite(work, random), due, due < warm ? start : steady);
             }
 
@@ -122,7 +122,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         void End()
         {
-            if (Interlocked.Decrement(ref _underWay) == 0)
+            if (Interlocked.Decrement(ref _inFlight) == 0)
                 allEnded.TrySetResult();
         }
     }

@@ -12,7 +12,7 @@ internal sealed class ClientTarget : OfferTarget
 
     private readonly AkkaKvClient[] _clients;
     private readonly LoadRows _rows;
-    private int _underWay;
+    private int _inFlight;
     private uint _next;
 
     private ClientTarget(AkkaKvClient[] clients, LoadRows rows, TimeSpan deadline)
@@ -37,13 +37,13 @@ internal sealed class ClientTarget : OfferTarget
 
     public override void Begin(in Offer offer)
     {
-        if (Volatile.Read(ref _underWay) >= _clients.Length * InFlightOfEach)
+        if (Volatile.Read(ref _inFlight) >= _clients.Length * InFlightOfEach)
         {
             offer.Window.CountUnsent();
             return;
         }
 
-        Interlocked.Increment(ref _underWay);
+        Interlocked.Increment(ref _inFlight);
         offer.Window.CountSent();
         _ = EndAsync(_clients[_next++ % (uint)_clients.Length], offer);
     }
@@ -60,7 +60,7 @@ internal sealed class ClientTarget : OfferTarget
             ? new Put(_rows.Key(offer.Row), _rows.Value(offer.Row)) { W = Consistency.Of(2) }
             : new Get(_rows.Key(offer.Row)) { R = Consistency.Of(2) };
         var reply = await client.SendAsync(request).ConfigureAwait(false);
-        Interlocked.Decrement(ref _underWay);
+        Interlocked.Decrement(ref _inFlight);
         var latency = MonotonicClock.Now - offer.Due;
         switch (reply)
         {

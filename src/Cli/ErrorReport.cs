@@ -1,0 +1,59 @@
+using System.Text;
+using AkkaKv.Node;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Says on standard error what has failed and what to do about it, for people or, with --json, for programs.</summary>
+internal static class ErrorReport
+{
+    /// <summary>Reports a failure, and returns the exit code for it.</summary>
+    public static ExitCode Write(Exception fault, CommandText commands, IReadOnlyList<string> args, bool isJson, Terminal terminal)
+    {
+        if (fault is OutputClosedException) return ExitCode.OutputClosed;
+        if (Explain(fault, terminal) is not { } explained)
+        {
+            terminal.Error.WriteLine(CliApplication.FaultPrefix + "this is a bug in akkakv; please report it with these lines:");
+            terminal.Error.WriteLine(ArgumentSecrets.Mask(fault.ToString(), args));
+            return ExitCode.Failed;
+        }
+
+        var message = ArgumentSecrets.Mask(commands.Complete(explained.Message), args);
+        var nextStep = explained.NextStep is { } step ? ArgumentSecrets.Mask(commands.Complete(step), args) : null;
+        if (isJson)
+            WriteJson(explained, message, nextStep, terminal);
+        else
+            terminal.Warn(message, nextStep);
+        return explained.ExitCode;
+    }
+
+    /// <summary>The failures that a user can do something about; null for anything else, which is a bug and keeps its stack trace.</summary>
+    private static CliException? Explain(Exception fault, Terminal terminal) => fault switch
+    {
+        CliException explained => explained,
+        OperationCanceledException when terminal.Stop.Token.IsCancellationRequested =>
+            new CliException(ExitCode.Interrupted, "Interrupted.", error: "Interrupted"),
+        NodeStartException => new CliException(ExitCode.Failed, fault.Message, error: "NodeStart"),
+        SettingsException => new CliException(ExitCode.Usage, fault.Message, error: "Settings"),
+        FileNotFoundException or DirectoryNotFoundException => new CliException(ExitCode.Usage, fault.Message, error: "NoFile"),
+        StorageException => new CliException(ExitCode.Failed, fault.Message, error: "Storage"),
+        UnauthorizedAccessException or IOException => new CliException(ExitCode.Failed, fault.Message, error: "InputOutput"),
+        _ => null,
+    };
+
+    private static void WriteJson(CliException fault, string message, string? nextStep, Terminal terminal)
+    {
+        using var line = new MemoryStream();
+        KvJson.Write(line, writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteString("error", fault.Error);
+            writer.WriteString("message", message);
+            if (nextStep is not null)
+                writer.WriteString("nextStep", nextStep);
+            writer.WriteNumber("exitCode", (int)fault.ExitCode);
+            writer.WriteEndObject();
+        });
+        terminal.Error.WriteLine(Encoding.UTF8.GetString(line.ToArray()));
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text;
+using System.Text.Unicode;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Finds signs that lines of key, separator and value may have been meant as something else.</summary>
+/// <param name="Fault">What was found, to be put after the name of the file.</param>
+/// <param name="NextStep">The option for each meaning.</param>
+internal sealed record FormatAmbiguity(string Fault, string NextStep)
+{
+    /// <param name="lines">The first lines of the file that are not blank.</param>
+    /// <param name="separator">What stands between key and value.</param>
+    public static FormatAmbiguity? Of(List<HeadLine> lines, byte[] separator)
+    {
+        if (lines.Find(line => !Utf8.IsValid(line.Bytes)) is { Number: > 0 } foreign && lines.TrueForAll(line => IsText(line.Bytes)))
+        {
+            return new FormatAmbiguity(
+                $":{foreign.Number} is not UTF-8.",
+                "Specify an encoding, such as --encoding windows-1252, or use --format tsv to keep the raw bytes.");
+        }
+
+        var cells = lines.ConvertAll(line => Cut(line, separator));
+        if (cells.Find(cell => IsQuoted(cell.Key) || IsQuoted(cell.Value)) is { Number: > 0 } quoted)
+        {
+            return new FormatAmbiguity(
+                $":{quoted.Number} has a key or value in quotes.",
+                "Use --format csv to remove the quotes, or --format tsv to keep them.");
+        }
+
+        var columns = lines.Select(line => line.Bytes.AsSpan().Count(separator) + 1).Distinct().ToList();
+        return lines.Count > 1 && columns is [> 2]
+            ? new FormatAmbiguity(
+                $" has {columns[0]} columns in each line.",
+                "Use --format tsv to store everything after the first column as the value, or --key NAME if there is a header.")
+            : null;
+    }
+
+    /// <summary>True if the lines can only be those of a spreadsheet: all cells are in quotes, or all lines end in an empty third cell.</summary>
+    public static bool IsTable(List<HeadLine> lines, byte[] separator) =>
+        lines.Count > 1 && lines.ConvertAll(line => Cut(line, separator)) is var cells
+        && (cells.TrueForAll(cell => IsQuoted(cell.Key) && IsQuoted(cell.Value))
+            || cells.TrueForAll(cell => cell.Value.Length > 0 && cell.Value.AsSpan().IndexOf(separator) == cell.Value.Length - separator.Length));
+
+    private static (int Number, byte[] Key, byte[] Value) Cut(HeadLine line, byte[] separator)
+    {
+        var text = line.Bytes is [.., (byte)'\r'] ? line.Bytes[..^1] : line.Bytes;
+        var at = text.AsSpan().IndexOf(separator);
+        return at < 0 ? (line.Number, text, []) : (line.Number, text[..at], text[(at + separator.Length)..]);
+    }
+
+    private static bool IsText(ReadOnlySpan<byte> line) =>
+        line.IndexOfAnyInRange<byte>(0x00, 0x08) < 0 && line.IndexOfAnyInRange<byte>(0x0e, 0x1f) < 0;
+
+    /// <summary>True if the text is in quotes as CSV has them: a quote inside is doubled. The closing quote may stand in another line.</summary>
+    private static bool IsQuoted(byte[] cell)
+    {
+        if (cell is not [(byte)'"', ..])
+            return false;
+        var inside = Encoding.Latin1.GetString(cell[1..]).Replace("\"\"", "", StringComparison.Ordinal);
+        return inside.IndexOf('"', StringComparison.Ordinal) is var end && (end < 0 || end == inside.Length - 1);
+    }
+}

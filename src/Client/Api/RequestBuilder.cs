@@ -1,0 +1,81 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv;
+
+/// <summary>Turns the arguments of <see cref="AkkaKvClientExtensions"/> into requests, and failures into exceptions.</summary>
+internal static class RequestBuilder
+{
+    public static Get Get(ReadOnlyMemory<byte> key, AkkaKvReadOptions? options) => options is null ? new Get(key) : new Get(key)
+    {
+        R = options.Consistency,
+        IsStrict = options.IsStrict,
+        Timeout = options.Timeout,
+        Context = options.Context,
+    };
+
+    public static Put Put<T>(IAkkaKvClient client, ReadOnlyMemory<byte> key, T value, AkkaKvWriteOptions? options)
+    {
+        var (bytes, contentType) = ValueCodec.Encode(client.Options.Serializer, value);
+        var put = new Put(key, bytes) { ContentType = contentType };
+        return options is null ? put : put with
+        {
+            TimeToLive = options.TimeToLive,
+            Condition = ConditionOf(options),
+            Context = options.Context,
+            W = options.Consistency,
+            IsStrict = options.IsStrict,
+            Timeout = options.Timeout,
+        };
+    }
+
+    public static Delete Delete(ReadOnlyMemory<byte> key, AkkaKvWriteOptions? options)
+    {
+        if (options?.TimeToLive is not null) throw new ArgumentException("A delete has no time to live. Leave TimeToLive out.", nameof(options));
+        var delete = new Delete(key);
+        return options is null ? delete : delete with
+        {
+            Condition = ConditionOf(options),
+            Context = options.Context,
+            W = options.Consistency,
+            IsStrict = options.IsStrict,
+            Timeout = options.Timeout,
+        };
+    }
+
+    /// <summary>A write that is sent again after this answer. If it may have happened, it is marked, so that it takes effect once.</summary>
+    public static WriteRequest Again(WriteRequest write, ClientReply reply) =>
+        reply is RequestTimeout && write.WriteId is { } id ? write with { WriteId = id.AsRetry() } : write;
+
+    /// <summary>Sends a request for one key.</summary>
+    /// <exception cref="AkkaKvException">The request has failed.</exception>
+    public static async Task<ClientReply> AskAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
+    {
+        ClientReply reply;
+        if (request is WriteRequest write)
+            (reply, request) = await WriteSender.SendAsync(client, write, cancellationToken).ConfigureAwait(false);
+        else reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return reply is RequestFailure failure ? throw ExceptionOf(failure, request) : reply;
+    }
+
+    /// <summary>The exception that tells the caller what can be done.</summary>
+    public static AkkaKvException ExceptionOf(RequestFailure failure, ClientRequest? request)
+    {
+        var key = request is null ? null : KeyText.Of(request.Key);
+        return failure switch
+        {
+            RequestTimeout => new AkkaKvTimeoutException(
+                failure, key, request is WriteRequest write ? Again(write, failure) : null),
+            PreconditionFailed or VersionMismatch => new AkkaKvPreconditionException(failure, key),
+            { IsTransient: true } => new AkkaKvUnavailableException(failure, key),
+            _ => new AkkaKvException(failure, key),
+        };
+    }
+
+    private static WriteCondition ConditionOf(AkkaKvWriteOptions options) => options.IfMatch switch
+    {
+        null => default,
+        "" => new WriteCondition(WriteConditionKind.DoesNotExist),
+        // HTTP's ETags stand in quotes.
+        var etag => new WriteCondition(WriteConditionKind.ETagIs, etag.Trim('"')),
+    };
+}

@@ -1,0 +1,146 @@
+using System.Diagnostics;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>A client's request until it is answered: its bytes, which are encoded once, and its state.</summary>
+/// <remarks>
+/// Created on the caller's thread. Afterwards it belongs to the dispatcher, except for <see cref="IsCompleted"/> and cancellation, which any thread may
+/// use. The body is a copy, so the caller may reuse the memory of its request at once.
+/// </remarks>
+internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
+{
+    /// <summary>The wait after the first refusal; it doubles with each further one.</summary>
+    public const int FirstBackOffMilliseconds = 20;
+
+    private const int LongestBackOffMilliseconds = 500;
+
+    private CancellationTokenRegistration _cancellation;
+    private Action<PendingRequest>? _cancelled;
+
+    public MessageKind Kind { get; } = kind;
+
+    public byte[] Body { get; private set; } = body;
+
+    public Token Token { get; } = token;
+
+    /// <summary>Told which node has answered; null if nobody traces.</summary>
+    public Activity? Span { get; init; }
+
+    /// <summary>The id of a write and the pool that it came from; null for reads and for ids that the caller has set.</summary>
+    public (WriterPool Pool, WriteId Id)? Writer { get; set; }
+
+    /// <summary>Monotonic milliseconds.</summary>
+    public long Deadline { get; } = deadline;
+
+    /// <summary>True once <see cref="ClientDispatcher.Take"/> has taken the request.</summary>
+    public bool IsTaken { get; set; }
+
+    public long TakenAt { get; set; }
+
+    /// <summary>True to fail as soon as the cluster is unreachable, however short the outage has been.</summary>
+    public bool FailsFast { get; init; }
+
+    /// <summary>Why the latest attempt did not reach a node; null if it did, or is still in flight.</summary>
+    public string? TransportError { get; set; }
+
+    /// <summary>The number of the present attempt; 0 before the request is taken and after it has ended.</summary>
+    public ulong Number { get; set; }
+
+    /// <summary>True while the request is with a node.</summary>
+    public bool IsSent { get; set; }
+
+    /// <summary>The node that has the request, or had it last; it is not the first choice for the next attempt.</summary>
+    public NodeLink? Link { get; set; }
+
+    public long SentAt { get; set; }
+
+    public int Attempts { get; set; }
+
+    /// <summary>True for a write that a node may have executed without answering.</summary>
+    public bool IsUncertain { get; private set; }
+
+    public int BackOffMilliseconds { get; private set; } = FirstBackOffMilliseconds;
+
+    /// <summary>True if the caller does not wait any more.</summary>
+    public abstract bool IsCompleted { get; }
+
+    private bool IsWrite =>
+        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
+            or MessageKind.Acquire or MessageKind.Release;
+
+    /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
+    /// <param name="cancelled">Called on cancellation, on any thread.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public void CancelWith(Action<PendingRequest> cancelled, CancellationToken cancellationToken)
+    {
+        if (!cancellationToken.CanBeCanceled) return;
+        _cancelled = cancelled;
+        _cancellation = cancellationToken.UnsafeRegister(
+            static (state, token) =>
+            {
+                var request = (PendingRequest)state!;
+                request.Cancel(token);
+                request._cancelled!(request);
+            },
+            this);
+    }
+
+    /// <summary>
+    /// A node may have executed the request without answering. If it is a write, it is marked as a retry from now on, so that it takes effect once.
+    /// </summary>
+    public void MayHaveTakenEffect()
+    {
+        if (!IsWrite || IsUncertain) return;
+        IsUncertain = true;
+        var write = (WriteRequest)ProtocolCodec.Decode(Kind, Body);
+        Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
+    }
+
+    /// <summary>Gives a rejected write a later id. False if the caller set the id, or an earlier attempt may have taken effect.</summary>
+    public bool TryRestamp(StaleWrite stale)
+    {
+        if (IsUncertain || Writer is not var (pool, rejected)) return false;
+        var id = pool.Restamp(rejected, stale);
+        Writer = (pool, id);
+        Body = ProtocolCodec.Encode((WriteRequest)ProtocolCodec.Decode(Kind, Body) with { WriteId = id });
+        return true;
+    }
+
+    /// <summary>Doubles the next wait.</summary>
+    public void BackOff() => BackOffMilliseconds = Math.Min(2 * BackOffMilliseconds, LongestBackOffMilliseconds);
+
+    /// <summary>Answers the caller; does nothing if the caller does not wait any more.</summary>
+    public void Complete(ClientReply reply)
+    {
+        _cancellation.Dispose();
+        if (Link?.Peer is { } peer) Span?.SetTag("network.peer.address", peer.IdnHost).SetTag("network.peer.port", peer.Port);
+        if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
+        Writer = null;
+        SetResult(reply);
+    }
+
+    protected abstract void SetResult(ClientReply reply);
+
+    protected abstract void Cancel(CancellationToken cancelled);
+}
+
+/// <summary>A request whose caller waits for one kind of reply.</summary>
+/// <typeparam name="T">The kind of reply; any other reply that is not a failure becomes null.</typeparam>
+internal sealed class PendingRequest<T>(MessageKind kind, byte[] body, Token token, long deadline, bool throws)
+    : PendingRequest(kind, body, token, deadline)
+    where T : ClientReply
+{
+    private readonly TaskCompletionSource<T?> _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<T?> Task => _source.Task;
+
+    public override bool IsCompleted => _source.Task.IsCompleted;
+
+    protected override void SetResult(ClientReply reply)
+    {
+        if (throws && reply is RequestFailure failure) _source.TrySetException(new AkkaKvException(failure));
+        else _source.TrySetResult(reply as T);
+    }
+
+    protected override void Cancel(CancellationToken cancelled) => _source.TrySetCanceled(cancelled);
+}

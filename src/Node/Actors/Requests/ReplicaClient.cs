@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Sends requests to replicas from any thread, and returns their answers. The <see cref="ReplicaClientActor"/> does the sending.</summary>
+/// <remarks>Every request gets an answer: from the replica, or a refusal. The work that sends requests bounds their number.</remarks>
+/// <param name="actor">The <see cref="ReplicaClientActor"/>.</param>
+/// <param name="node">This node.</param>
+/// <param name="stores">How many stores this node has.</param>
+/// <param name="limit">How long to wait for an answer.</param>
+internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int stores, TimeSpan limit)
+{
+    /// <summary>The same with another time limit.</summary>
+    public ReplicaClient Within(TimeSpan time) => new(actor, node, stores, time);
+
+    /// <summary>Sends a request to a replica.</summary>
+    public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, CancellationToken cancellation) =>
+        AskAsync(replica, request, long.MaxValue, cancellation);
+
+    /// <summary>Sends a request on behalf of another node, which made it under the ring with this epoch.</summary>
+    public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
+        AskAsync(new ReplicaClientRequest(replica, request, limit) { RingEpoch = ringEpoch }, cancellation);
+
+    /// <summary>Sends a request to all stores of this node.</summary>
+    public async Task<ImmutableArray<ReplicaReply>> AskStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
+        [.. await Task.WhenAll(Enumerable.Range(0, stores).Select(store => AskAsync(
+            new ReplicaClientRequest(node.Self, request, limit) { Store = store }, cancellation))).ConfigureAwait(false)];
+
+    /// <summary>Waits until everything that this node's stores have accepted is durable. Returns <see cref="ReplicaStored"/> or a refusal.</summary>
+    public async Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation)
+    {
+        var replies = await AskStoresAsync(new StoreBarrier(), cancellation).ConfigureAwait(false);
+        return replies.FirstOrDefault(reply => reply is not ReplicaStored) ?? new ReplicaStored();
+    }
+
+    private Task<ReplicaReply> AskAsync(ReplicaClientRequest question, CancellationToken cancellation)
+    {
+        actor.Tell(question, ActorRefs.NoSender);
+        // The actor may have stopped already, and then answers nothing. So the wait is bounded here as well.
+        return question.Reply.Task.WaitAsync(2 * limit, node.Time, cancellation).ContinueWith(
+            asked => asked.IsFaulted ? new ReplicaRefusal(RefusalReason.Expired, "it was not answered in time") : asked.GetAwaiter().GetResult(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+    }
+}

@@ -1,0 +1,106 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>A request for a replica, from work on the thread pool to the actor that sends it.</summary>
+/// <param name="Replica">The replica; this node's own for its stores.</param>
+/// <param name="Request">The request.</param>
+/// <param name="Limit">How long to wait for the answer.</param>
+internal sealed record ReplicaClientRequest(ReplicaId Replica, ReplicaRequest Request, TimeSpan Limit) : INoSerializationVerificationNeeded
+{
+    /// <summary>The store of this node that gets the request; null for the store that holds the request's row.</summary>
+    public int? Store { get; init; }
+
+    /// <summary>
+    /// The epoch of the ring under which the request was made, by this node or another one. The default is for requests that are valid with any ring, as
+    /// are those for all stores.
+    /// </summary>
+    public long RingEpoch { get; init; } = long.MaxValue;
+
+    /// <summary>Completes with the answer.</summary>
+    public TaskCompletionSource<ReplicaReply> Reply { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}
+
+/// <summary>
+/// <c>/user/akkakv/questions</c>: sends requests for work on the thread pool (<see cref="ReplicaClient"/>), because stores and lanes answer the actor
+/// that sent a request. Refuses those that get no answer.
+/// </summary>
+/// <remarks>
+/// <code>
+/// ReplicaClientRequest   -> a store or a lane
+/// Answer            completes the question; one that comes too late is ignored
+/// Batch             of Answer
+/// PeerLost          refuses the questions that the peer has not answered
+/// Sweep             refuses the questions whose time is up; every second while there are any
+/// </code>
+/// </remarks>
+internal sealed class ReplicaClientActor : ReceiveActor
+{
+    private readonly NodeContext _node;
+    private readonly ReplicaSender _replicas;
+    private readonly ulong _mark;
+    private readonly Dictionary<ulong, (ReplicaClientRequest Question, long Deadline)> _asked = [];
+    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromSeconds(1));
+    private ulong _lastNumber;
+
+    /// <summary>Creates the actor.</summary>
+    /// <param name="node">This node.</param>
+    /// <param name="mark">Marks the numbers of its requests (<see cref="SenderMark"/>).</param>
+    /// <param name="path">The node's stores and lanes.</param>
+    public ReplicaClientActor(NodeContext node, ulong mark, RequestPath path)
+    {
+        (_node, _mark) = (node, mark);
+        _replicas = new ReplicaSender(path, node.Self, Self);
+        Receive<ReplicaClientRequest>(question => OnRequest(question, path));
+        Receive<Answer>(OnResponse);
+        Receive<Batch<Answer>>(batch =>
+        {
+            foreach (var answer in batch.Items) OnResponse(answer);
+        });
+        Receive<PeerLost>(lost => RefuseAll(asked => asked.Question.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
+        Receive<RingChanged>(_ => { });
+        Receive<Sweep>(_ => OnSweep());
+    }
+
+    private sealed class Sweep : IDeadLetterSuppression;
+
+    private long Now => Monotonic.Milliseconds(_node.Time);
+
+    public static Props Props(NodeContext node, ulong mark, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, mark, path));
+
+    /// <inheritdoc/>
+    protected override void PostStop() => RefuseAll(_ => true, RefusalReason.Unreachable, "this node is stopping");
+
+    private void OnRequest(ReplicaClientRequest question, RequestPath path)
+    {
+        var number = _mark | ++_lastNumber;
+        var deadline = Now + (long)question.Limit.TotalMilliseconds;
+        _asked.Add(number, (question, deadline));
+        if (question.Store is { } store) path.Stores[store].Tell(new ReplicaWork(number, question.Request, deadline), Self);
+        else _replicas.Enqueue(question.Replica, number, question.Request, deadline, question.RingEpoch);
+        _replicas.Flush();
+        _sweeper.Begin(Context);
+    }
+
+    private void OnResponse(Answer answer)
+    {
+        if (answer.Message is ReplicaReply reply && _asked.Remove(answer.Number, out var asked)) asked.Question.Reply.TrySetResult(reply);
+    }
+
+    private void OnSweep()
+    {
+        _sweeper.End();
+        var now = Now;
+        RefuseAll(asked => asked.Deadline <= now, RefusalReason.Expired, "it was not answered in time");
+        if (_asked.Count > 0) _sweeper.Begin(Context);
+    }
+
+    private void RefuseAll(Func<(ReplicaClientRequest Question, long Deadline), bool> isMeant, RefusalReason reason, string detail)
+    {
+        foreach (var number in _asked.Where(asked => isMeant(asked.Value)).Select(asked => asked.Key).ToList())
+            OnResponse(new Answer(number, new ReplicaRefusal(reason, detail)));
+    }
+}

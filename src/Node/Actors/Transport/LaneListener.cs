@@ -1,0 +1,141 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Event;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Listens for the TCP connections of lanes, from other nodes and from clients. Reads the hello of each connection, then passes it to the lane
+/// that it belongs to.
+/// </summary>
+/// <remarks>Bounds: <see cref="UnknownLimit"/> connections that have not said hello yet, each for at most <see cref="HelloLimit"/>.</remarks>
+internal sealed class LaneListener : IDisposable
+{
+    private const int UnknownLimit = 256;
+
+    private static readonly TimeSpan HelloLimit = TimeSpan.FromSeconds(5);
+
+    private readonly Socket _listener;
+    private readonly PeerTls? _tls;
+    private readonly RequestPath _path;
+    private readonly IActorRef _clients;
+    private readonly ILoggingAdapter _log;
+    private readonly Descriptors _descriptors;
+    private readonly EventLoop? _loop;
+    private readonly CancellationTokenSource _closing = new();
+    private int _unknown;
+
+    /// <summary>Starts to listen.</summary>
+    /// <param name="host">The address to listen on.</param>
+    /// <param name="port">The port; 0 for a free one.</param>
+    /// <param name="self">This node, which determines the free port that is tried first.</param>
+    /// <param name="tls">How both ends identify each other; null for plain text.</param>
+    /// <param name="path">The lanes to other members.</param>
+    /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
+    /// <param name="log">The log.</param>
+    /// <param name="descriptors">Says whether the process has descriptors left for a connection, beside those that its stores need.</param>
+    /// <param name="loop">Reads and writes the connections; null to use the thread pool.</param>
+    /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
+    public LaneListener(
+        string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, ILoggingAdapter log,
+        Descriptors descriptors, EventLoop? loop = null)
+    {
+        (_tls, _path, _clients, _log, _descriptors, _loop) = (tls, path, clients, log, descriptors, loop);
+        var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
+        try
+        {
+            _listener = Listen(address, port != 0 ? port : PreferredPort(self));
+        }
+        catch (SocketException) when (port == 0)
+        {
+            _listener = Listen(address, 0);
+        }
+
+        Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
+        _ = TakeAsync();
+    }
+
+    /// <summary>The port on which it listens.</summary>
+    public int Port { get; }
+
+    /// <summary>Stops listening. Connections that were passed to lanes stay open.</summary>
+    public void Dispose()
+    {
+        _closing.Cancel();
+        _listener.Dispose();
+    }
+
+    /// <summary>
+    /// The same port in the dynamic range after every restart, so that the addresses that clients have learned stay valid.
+    /// </summary>
+    private static int PreferredPort(ReplicaId self) => 49_152 + (int)(self.Value % 11_000);
+
+    private static Socket Listen(IPAddress address, int port)
+    {
+        var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            listener.Bind(new IPEndPoint(address, port));
+            listener.Listen();
+            return listener;
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
+    }
+
+    private async Task TakeAsync()
+    {
+        while (!_closing.IsCancellationRequested)
+        {
+            try
+            {
+                var socket = await _listener.AcceptAsync(_closing.Token).ConfigureAwait(false);
+                if (Interlocked.Increment(ref _unknown) <= UnknownLimit && _descriptors.AllowPeer) _ = OpenAsync(socket);
+                else Reject(socket);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            {
+                return;
+            }
+            catch (SocketException e)
+            {
+                // The other side may have given up before, or the process has no descriptors left. Later connections may succeed.
+                _log.Warning("A connection could not be accepted: {0}", e.Message);
+                await Task.WhenAny(Task.Delay(100), Task.Delay(Timeout.Infinite, _closing.Token)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private void Reject(Socket socket)
+    {
+        Interlocked.Decrement(ref _unknown);
+        socket.Dispose();
+    }
+
+    private async Task OpenAsync(Socket socket)
+    {
+        var from = socket.RemoteEndPoint;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
+        limit.CancelAfter(HelloLimit);
+        try
+        {
+            var (connection, hello) = await LaneConnection.AcceptAsync(socket, _tls?.ToAccept(), _loop, limit.Token).ConfigureAwait(false);
+            var lane = hello.Replica == default ? _clients : _path.LaneOf(hello.Replica);
+            if (lane is null) connection.Dispose();
+            else lane.Tell(new ConnectionAccepted(connection, hello));
+        }
+        catch (IOException e)
+        {
+            _log.Debug("A connection from {0} is closed: {1}", from, e.Message);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _unknown);
+        }
+    }
+}
