@@ -2,17 +2,16 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Opens the context tokens of requests.</summary>
+/// <summary>A context is a signed version vector that a client receives with a read and sends back with its next request.</summary>
 internal static class Contexts
 {
-    /// <summary>Verifies and decodes the context that a client sent with its request.</summary>
-    /// <returns>What to answer if the context cannot be used, else null.</returns>
+    /// <summary>Verifies and decodes a context. Returns null on success, or the failure for the client.</summary>
     public static RequestFailure? Open(Ring ring, Token key, ReadOnlyMemory<byte> token, out CausalContext context) =>
         ring.Seal.Open(token, key, out context) switch
         {
             ContextVerdict.Genuine => null,
-            ContextVerdict.OtherKey => new BadContext("was given for another key"),
+            ContextVerdict.OtherKey => new BadContext("belongs to another key"),
             ContextVerdict.NewerRing => new StaleRing(ring.Document.Epoch),
-            _ => new BadContext("is not one that this cluster gave, or is damaged"),
+            _ => new BadContext("was not issued by this cluster or is corrupt"),
         };
 }

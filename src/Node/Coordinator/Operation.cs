@@ -2,78 +2,70 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>One client request at its coordinator: a small state machine whose handlers stand in protocol order.</summary>
-internal abstract class Operation
+/// <summary>The state machine of one client request. The <see cref="Node.Coordinator"/> delivers its events, one at a time.</summary>
+internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ring, long deadline)
 {
-    protected Operation(Coordinator coordinator, ulong ticket, Ring ring, long deadline)
-    {
-        Coordinator = coordinator;
-        Ticket = ticket;
-        Ring = ring;
-        Deadline = deadline;
-    }
+    /// <summary>Identifies the client's request in the response.</summary>
+    public ulong Ticket { get; } = ticket;
 
-    /// <summary>Identifies the client's request when it is answered.</summary>
-    public ulong Ticket { get; }
-
-    /// <summary>Monotonic milliseconds.</summary>
-    public long Deadline { get; protected set; }
+    /// <summary>When <see cref="OnDeadline"/> is called, in monotonic milliseconds.</summary>
+    public long Deadline { get; protected set; } = deadline;
 
     /// <summary>False once the operation has ended. Set by the coordinator.</summary>
     public bool IsInFlight { get; set; } = true;
 
-    /// <summary>True if the client is answered and the operation goes on. Set by the coordinator.</summary>
-    public bool IsAnswered { get; set; }
+    /// <summary>True if the client has its response and the operation continues in the background. Set by the coordinator.</summary>
+    public bool HasResponded { get; set; }
 
-    /// <summary>Numbers of the open requests to replicas. Kept by the coordinator.</summary>
-    public List<ulong> Asks { get; } = new(4);
+    /// <summary>The numbers of the replica requests in flight. Maintained by the coordinator.</summary>
+    public List<ulong> PendingRequests { get; } = new(4);
 
-    /// <summary>The epoch of the ring that the operation uses.</summary>
+    /// <summary>The version number of <see cref="Ring"/>.</summary>
     public long RingEpoch => Ring.Epoch;
 
-    /// <summary>The ring that the operation uses: the one at its beginning, until a newer ring changes the partition's owners.</summary>
-    protected Ring Ring { get; private set; }
+    /// <summary>The ring under which the operation began, or the latest one that changed the owners of <see cref="Tokens"/>.</summary>
+    protected Ring Ring { get; private set; } = ring;
 
-    /// <summary>The tokens that the operation reads or writes: one, or a range within one partition.</summary>
+    /// <summary>The tokens (key hashes) that the operation reads or writes: one, or a range within one partition.</summary>
     protected abstract TokenRange Tokens { get; }
 
-    protected Coordinator Coordinator { get; }
+    protected Coordinator Coordinator { get; } = coordinator;
 
     public abstract void Begin();
 
-    /// <summary>Takes a replica's answer, or a refusal made by this node, to the request with that number.</summary>
-    public virtual void Answer(ulong number, ReplicaId from, ReplicaReply reply) => Answer(from, reply);
+    /// <summary>Handles a replica's response to the request with that number, or a local failure to deliver the request.</summary>
+    public abstract void OnResponse(ulong number, ReplicaId from, ReplicaReply reply);
 
-    /// <summary>Takes a replica's answer, or a refusal made by this node.</summary>
-    public abstract void Answer(ReplicaId from, ReplicaReply reply);
-
-    /// <summary>Called while answers are late.</summary>
-    public virtual void Late()
+    /// <summary>
+    /// Called every few milliseconds until the client has its response, so that the operation can work around slow replicas.
+    /// </summary>
+    public virtual void OnTick()
     {
     }
 
-    /// <summary>A newer ring is known. If it changes the owners of the operation's tokens, the operation repeats its current step under it.</summary>
-    public void Use(Ring ring)
-    {
-        if (!IsInFlight || RingFence.ChangedIn(ring, Tokens) <= Ring.Epoch) return;
-        Ring = ring;
-        OnRing();
-    }
+    public virtual void OnDeadline() => Finish(TimedOut());
 
-    /// <summary>A replica refused a request because its ring is newer. This node has that ring by now, or will get it soon.</summary>
-    public virtual void Stale()
+    /// <summary>
+    /// A replica rejected a request because it has a newer ring. This node has that ring by now, or will receive it soon.
+    /// </summary>
+    public virtual void OnStaleRing()
     {
     }
 
-    /// <summary>The owners have changed: repeats the current step.</summary>
-    protected abstract void OnRing();
+    /// <summary>Switches to a newer ring if it changes the owners of <see cref="Tokens"/>.</summary>
+    public void UseRing(Ring newer)
+    {
+        if (!IsInFlight || RingFence.ChangedIn(newer, Tokens) <= Ring.Epoch) return;
+        Ring = newer;
+        OnRingChanged();
+    }
 
-    /// <summary>The answer if the deadline passes.</summary>
+    /// <summary>The response to send if the deadline passes.</summary>
     public abstract ClientReply TimedOut();
 
-    /// <summary>The deadline has passed.</summary>
-    public virtual void Expire() => Finish(TimedOut());
+    /// <summary>The owners have changed, so the current step must be repeated.</summary>
+    protected abstract void OnRingChanged();
 
-    /// <summary>Answers the client and ends the operation.</summary>
+    /// <summary>Responds to the client and ends the operation.</summary>
     protected void Finish(ClientReply reply) => Coordinator.Finish(this, reply);
 }

@@ -5,28 +5,26 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Turns records into what clients are shown: values, printed versions, ETags, contexts.</summary>
+/// <summary>Converts records to what clients see: values, version strings, ETags and contexts.</summary>
 internal static class Presenter
 {
     /// <summary>The ETag of a record, 16 hex digits.</summary>
     public static string ETagOf(Record record) => record.VersionsHash().ToString("x16", CultureInfo.InvariantCulture);
 
-    /// <summary>The version of a record, as it is printed.</summary>
+    /// <summary>The record's version vector as text, such as <c>[n1,7]</c>.</summary>
     public static string VersionOf(Ring ring, Record record) => Print(ring, record.Vector);
 
-    /// <summary>The context that a client gets with a record.</summary>
-    /// <param name="ring">The ring.</param>
-    /// <param name="token">The key's token.</param>
-    /// <param name="record">The record that was read or written.</param>
-    /// <param name="purgeNumber">The lowest purge number under which that was done.</param>
+    /// <summary>Encodes the record's version vector as the signed token that a client sends back with its next write.</summary>
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Record record, ulong purgeNumber) =>
         ring.Seal.Seal(new CausalContext(record.Vector, token, purgeNumber));
 
-    /// <summary>The names of the nodes whose answers counted, if the request asks for them.</summary>
+    /// <summary>The names of the nodes that formed the quorum, if the request asks for them.</summary>
     public static ImmutableArray<string> Names(Ring ring, ClientRequest request, IEnumerable<ReplicaId> replicas) =>
-        request.WantsReplicas ? [.. replicas.Select(ring.NameOf).Order(StringComparer.Ordinal)] : [];
+        request.WantsReplicas ? Names(ring, replicas) : [];
 
-    /// <summary>Adds the names of the nodes whose answers counted.</summary>
+    public static ImmutableArray<string> Names(Ring ring, IEnumerable<ReplicaId> replicas) =>
+        [.. replicas.Select(ring.NameOf).Order(StringComparer.Ordinal)];
+
     public static ClientReply WithReplicas(ClientReply reply, ImmutableArray<string> replicas) => (reply, replicas.IsEmpty) switch
     {
         (Protocol.Found found, false) => found with { Replicas = replicas },
@@ -34,7 +32,6 @@ internal static class Presenter
         _ => reply,
     };
 
-    /// <summary>The answer to a read.</summary>
     public static ClientReply Read(Ring ring, Token token, Record? record, ulong purgeNumber, bool isSloppy, DateTimeOffset now)
     {
         if (record is null) return new NotFound(ReadOnlyMemory<byte>.Empty);
@@ -43,7 +40,7 @@ internal static class Presenter
             : Found(ring, token, record, purgeNumber, isSloppy, now);
     }
 
-    /// <summary>The answer for a record with at least one value.</summary>
+    /// <summary>The response for a record with at least one live value.</summary>
     public static Found Found(Ring ring, Token token, Record record, ulong purgeNumber, bool isSloppy, DateTimeOffset now)
     {
         var (versions, whole) = (record.Versions, VersionOf(ring, record));
@@ -54,10 +51,11 @@ internal static class Presenter
             shown[i] = VersionedValue.Of(versions[i], vector.Equals(record.Vector) ? whole : Print(ring, vector), now);
         }
 
-        return new Found(ImmutableCollectionsMarshal.AsImmutableArray(shown), ContextOf(ring, token, record, purgeNumber), ETagOf(record), whole, isSloppy);
+        var context = ContextOf(ring, token, record, purgeNumber);
+        return new Found(ImmutableCollectionsMarshal.AsImmutableArray(shown), context, ETagOf(record), whole, isSloppy);
     }
 
-    /// <summary>Prints a vector with node names, in their order: replica ids are random, so their order would be too.</summary>
+    /// <summary>Formats a vector sorted by node name. Replica IDs are random, so their order would look arbitrary.</summary>
     private static string Print(Ring ring, VersionVector vector)
     {
         if (vector.Entries.Length == 1) return vector.ToString(ring.Names);

@@ -3,13 +3,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One request for a strong key, between its client and the <see cref="RegisterCoordinator"/>, which has a majority of the owners agree on it. W and
-/// R mean nothing here.
+/// Passes one request for a strong (linearizable) key to the <see cref="RegisterCoordinator"/>, which runs CASPaxos among the key's owners.
+/// W and R do not apply.
 /// </summary>
 /// <remarks>
-/// The context of a strong key is its revision, in the place of the purge number, and no vector; until the key's first write as a strong one it is the
-/// vector from before. A write with a context takes effect only if nobody has written since. Otherwise the client is told so, because a strong key has
-/// no siblings to merge.
+/// The context of a strong key has an empty vector and carries the revision in its purge number field. Until the key's first strong write,
+/// it is the vector that the key had as an ordinary key. A strong key has no siblings, so a write with an outdated context fails.
 /// </remarks>
 internal sealed class StrongOperation : Operation
 {
@@ -24,7 +23,6 @@ internal sealed class StrongOperation : Operation
         _token = Token.Of(request.Key.Span);
     }
 
-    /// <summary>The context that a client gets with a register.</summary>
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Register register) => ring.Seal.Seal(register switch
     {
         { IsDeleted: true } => new CausalContext(VersionVector.Empty, token, 0),
@@ -32,18 +30,16 @@ internal sealed class StrongOperation : Operation
         _ => new CausalContext(VersionVector.Empty, token, register.Revision),
     });
 
-    /// <inheritdoc/>
     protected override TokenRange Tokens => new(_token, _token);
 
-    /// <inheritdoc/>
     public override void Begin()
     {
         var (request, seen) = (_request, default(VersionVector));
         if (request is WriteRequest write && !write.Context.IsEmpty)
         {
-            if (Contexts.Open(Ring, _token, write.Context, out var context) is { } fault)
+            if (Contexts.Open(Ring, _token, write.Context, out var context) is { } failure)
             {
-                Finish(fault);
+                Finish(failure);
                 return;
             }
 
@@ -59,33 +55,29 @@ internal sealed class StrongOperation : Operation
         Coordinator.Registers.Start(_call);
     }
 
-    /// <inheritdoc/>
-    public override void Answer(ReplicaId from, ReplicaReply reply)
+    public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        // The owners answer the register's coordinator.
+        // The owners respond to the register coordinator.
     }
 
-    /// <inheritdoc/>
     public override ClientReply TimedOut()
     {
         var requirement = Ring.MajorityOf(Ring.PartitionOf(_token));
         return requirement.TimedOut(requirement.Weakest(_ => 0));
     }
 
-    /// <inheritdoc/>
-    public override void Expire()
+    public override void OnDeadline()
     {
         _call!.IsOver = true;
-        base.Expire();
+        base.OnDeadline();
     }
 
-    /// <inheritdoc/>
-    protected override void OnRing()
+    protected override void OnRingChanged()
     {
-        // The register's coordinator asks the new owners.
+        // The register coordinator switches to the new owners.
     }
 
-    /// <summary>The stricter one of a write's own condition and that of its context.</summary>
+    /// <summary>Combines a write's explicit condition with the one that its context implies.</summary>
     private static WriteCondition With(WriteCondition condition, ulong seen) => condition.Kind switch
     {
         WriteConditionKind.None when seen == 0 => new WriteCondition(WriteConditionKind.DoesNotExist),
@@ -96,7 +88,7 @@ internal sealed class StrongOperation : Operation
     private ClientReply Explained(ClientReply reply) => reply switch
     {
         Found found when _request is Get { IsStrict: true } => found with { IsAgreed = true },
-        NotEnoughReplicas few => few with { Cause = "The key is strong: a majority of its owners decides, whatever w and r are." },
+        NotEnoughReplicas few => few with { Cause = "The key is strong, so it needs a majority of its owners regardless of w and r." },
         _ => reply,
     };
 }

@@ -4,10 +4,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads one key from as many replicas as a consistency level asks for, on behalf of an operation.</summary>
+/// <summary>Reads one key from as many replicas as the consistency level requires.</summary>
 /// <remarks>
-/// The own replica is asked first, then those in its data centre, then the others. All others are told the hash of the own replica's record and send
-/// theirs only if it differs. A replica that answers much more slowly than the rest is asked last, even the own one (<see cref="ReplicaSpeeds"/>).
+/// The local replica is read first, then those in the same data center, then the rest. Remote replicas receive the hash of the local record
+/// and return their own record only if it differs (a digest read). A consistently slow replica is read last, even the local one
+/// (<see cref="ReplicaSpeeds"/>).
 /// </remarks>
 internal sealed class QuorumRead
 {
@@ -16,17 +17,18 @@ internal sealed class QuorumRead
     private readonly ReadOnlyMemory<byte> _key;
     private readonly Token _token;
     private readonly QuorumRequirement _requirement;
-    private readonly ReadTally _quorum;
+    private readonly ReadTally _tally;
     private readonly ImmutableArray<ReplicaId> _owners;
     private readonly ReplicaId? _selfIfFirst;
     private IReadOnlyList<ReplicaId> _waitingForHash = [];
-    private Record? _ownRecord;
-    private ulong _ownHash;
+    private Record? _localRecord;
+    private ulong _localHash;
     private long _beganAt;
-    private long _askedAt;
+    private long _sentAt;
 
     public QuorumRead(
-        Coordinator coordinator, Operation operation, Ring ring, ReadOnlyMemory<byte> key, Consistency level, VersionVector floor, bool isStrict)
+        Coordinator coordinator, Operation operation, Ring ring, ReadOnlyMemory<byte> key, Consistency level, VersionVector floor,
+        bool isStrict)
     {
         _coordinator = coordinator;
         _operation = operation;
@@ -34,10 +36,10 @@ internal sealed class QuorumRead
         _token = Token.Of(key.Span);
         var self = coordinator.Environment.Self;
         var partition = ring.PartitionOf(_token);
-        var near = ring.DataCenterOf(self);
-        _owners = OrderOwners(ring, partition, near, coordinator.Environment, coordinator.Speeds);
-        _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, near);
-        _quorum = new ReadTally(_owners, ring.FallbacksOf(partition, near), _requirement, floor, ring.DataCenterOfMember)
+        var localDataCenter = ring.DataCenterOf(self);
+        _owners = OrderOwners(ring, partition, localDataCenter, coordinator.Environment, coordinator.Speeds);
+        _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, localDataCenter);
+        _tally = new ReadTally(_owners, ring.FallbacksOf(partition, localDataCenter), _requirement, floor, ring.DataCenterOfMember)
         {
             Policy = ring.Conflicts.Of(key.Span),
             IsStrict = isStrict,
@@ -46,41 +48,40 @@ internal sealed class QuorumRead
     }
 
     /// <summary>The merge of all records that were read; null if no replica has one.</summary>
-    public Record? Merged => _quorum.Merged;
+    public Record? Merged => _tally.Merged;
 
     /// <summary>The lowest purge number under which any of the records was read.</summary>
-    public ulong PurgeNumber => _quorum.PurgeNumber;
+    public ulong PurgeNumber => _tally.PurgeNumber;
 
-    /// <summary>True if a fallback node's record is part of the answer.</summary>
-    public bool IsSloppy => _quorum.IsSloppy;
+    /// <summary>True if a fallback node's record is part of the response.</summary>
+    public bool IsSloppy => _tally.IsSloppy;
 
     /// <inheritdoc cref="ReadTally.IsAgreed"/>
-    public bool IsAgreed => _quorum.IsAgreed;
+    public bool IsAgreed => _tally.IsAgreed;
 
-    public IEnumerable<ReplicaId> Counted => _quorum.Counted;
+    public IEnumerable<ReplicaId> Counted => _tally.Counted;
 
-    /// <summary>True once no replica is left to ask or to wait for.</summary>
-    public bool IsExhausted => _quorum.IsExhausted;
+    /// <summary>True once there is no replica left to try or to wait for.</summary>
+    public bool IsExhausted => _tally.IsExhausted;
 
-    /// <summary>True once the read can be answered.</summary>
-    public bool IsEnough(DateTimeOffset now) => _quorum.IsEnough(now);
+    public bool IsEnough(DateTimeOffset now) => _tally.IsEnough(now);
 
-    /// <summary>True if the versions that the reader has seen were purged since, and the answers are all there is.</summary>
-    public bool IsPurgedSince(ulong purgeNumber) => _quorum.IsPurgedSince(purgeNumber);
+    /// <inheritdoc cref="ReadTally.IsPurgedSince"/>
+    public bool IsPurgedSince(ulong purgeNumber) => _tally.IsPurgedSince(purgeNumber);
 
     public void Begin()
     {
         _beganAt = _coordinator.Now;
         if (_selfIfFirst is { } self && _requirement.Groups.Sum(group => group.Required) > 1)
         {
-            // The own replica answers from memory in microseconds. The others are asked only then, with its hash, so that they need not send a
-            // record that is the same. _waitingForHash also has the own replica, which is asked at once.
+            // The local replica usually responds within microseconds, so the remote requests wait for its hash. _waitingForHash includes
+            // the local replica.
             _waitingForHash = Next();
-            AskNow(self);
+            Send(self);
         }
         else
         {
-            AskNext();
+            SendNext();
         }
 
         foreach (var owner in _owners)
@@ -89,82 +90,81 @@ internal sealed class QuorumRead
         }
     }
 
-    /// <summary>Takes a replica's answer, and asks further replicas if they are needed.</summary>
-    public void Answer(ReplicaId from, ReplicaReply reply)
+    /// <summary>Handles a response, and reads further replicas if needed.</summary>
+    public void OnResponse(ReplicaId from, ReplicaReply reply)
     {
-        if (reply is ReplicaRecord answer && TryDecode(answer, out var record))
+        if (reply is ReplicaRecord response && TryDecode(response, out var record))
         {
-            if (from == _selfIfFirst) (_ownRecord, _ownHash) = (record, answer.Hash);
-            _quorum.Answered(from, record, answer.PurgeNumber);
+            if (from == _selfIfFirst) (_localRecord, _localHash) = (record, response.Hash);
+            _tally.Answered(from, record, response.PurgeNumber);
         }
         else
         {
-            _quorum.Failed(from);
+            _tally.Failed(from);
         }
 
-        AskWithHash();
-        if (!_quorum.IsEnough(_coordinator.Environment.Time.GetUtcNow())) AskNext();
+        SendWithHash();
+        if (!_tally.IsEnough(_coordinator.Environment.Time.GetUtcNow())) SendNext();
     }
 
-    /// <summary>Asks one more replica if answers are late.</summary>
-    public void Late()
+    /// <summary>Reads one more replica if the responses are overdue.</summary>
+    public void HedgeIfSlow()
     {
-        var waited = _coordinator.Now - _askedAt;
+        var waited = _coordinator.Now - _sentAt;
         if (waited < _coordinator.Environment.HedgeAfterMilliseconds) return;
-        AskWithHash();
+        SendWithHash();
         if (waited < _coordinator.HedgeAfterMilliseconds) return;
-        _quorum.Hedge();
-        AskNext();
+        _tally.Hedge();
+        SendNext();
     }
 
-    /// <summary>Adds this read's duration to the latest ones, which decide when an answer is late.</summary>
+    /// <summary>Records this read's latency, which feeds the hedging delay.</summary>
     public void NoteLatency() => _coordinator.NoteRead(_coordinator.Now - _beganAt);
 
     /// <summary>
-    /// Read repair: sends the merged record to owners that lack some of it. While a purge is removing deleted records, a deleted one is not sent
-    /// to an owner that has none: it may have removed it already.
+    /// Read repair: sends the merged record to the owners that are missing part of it. During a purge, a tombstone is not sent to an owner
+    /// without a record, because that owner may have just purged it.
     /// </summary>
-    /// <param name="ringEpoch">The ring under which the owners were asked.</param>
     public void RepairStale(long ringEpoch)
     {
-        if (_quorum.Merged is not { } merged) return;
+        if (_tally.Merged is not { } merged) return;
         var environment = _coordinator.Environment;
         var isBeingPurged = environment.PurgeOf(_token).IsOpen && merged.IsGone(environment.Clocks.DropsBefore);
-        var stale = _quorum.StaleOwners(withNone: !isBeingPurged);
+        var stale = _tally.StaleOwners(includeEmpty: !isBeingPurged);
         if (stale.Count == 0) return;
         var store = new ReplicaStore(_key, RecordCodec.Encode(merged)) { PurgeNumber = PurgeNumber };
-        foreach (var replica in stale) _coordinator.Repair(replica, _token, store, ringEpoch);
+        foreach (var replica in stale) _coordinator.SendReadRepair(replica, _token, store, ringEpoch);
     }
 
-    /// <summary>The failure to answer with when no replica is left to ask.</summary>
-    public RequestFailure NotEnough() => _requirement.NotEnough(_quorum.Weakest);
+    /// <summary>The failure for a read that has run out of replicas.</summary>
+    public RequestFailure NotEnough() => _requirement.NotEnough(_tally.Weakest);
 
-    public RequestFailure TimedOut() => _requirement.TimedOut(_quorum.Weakest);
+    public RequestFailure TimedOut() => _requirement.TimedOut(_tally.Weakest);
 
     /// <summary>
-    /// The order in which owners are asked: the own replica, then those in its data centre, then the others; within a data centre those that lack
-    /// writes come last. A slow replica comes after those of other data centres, and an unreachable one after all.
+    /// Orders the owners: the local replica, the local data center, other data centers, slow replicas, unreachable replicas. Within a data
+    /// center, replicas that are catching up come last.
     /// </summary>
     private static ImmutableArray<ReplicaId> OrderOwners(
-        Ring ring, int partition, string near, CoordinatorEnvironment environment, ReplicaSpeeds speeds)
+        Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds)
     {
         var owners = ring.OwnersOf(partition);
         var order = new ReplicaId[owners.Length];
         Span<int> ranks = owners.Length <= 64 ? stackalloc int[owners.Length] : new int[owners.Length];
-        for (var place = 0; place < owners.Length; place++)
+        for (var slot = 0; slot < owners.Length; slot++)
         {
-            // An insertion sort, because there are only a few owners. It is stable, so owners of equal rank stay in the ring's order.
-            var owner = owners[place];
+            // A stable insertion sort: there are only a few owners, and those of equal rank keep the ring's order.
+            var owner = owners[slot];
             var (id, rank) = (owner.ReplicaId, 0);
             if (id != environment.Self)
             {
-                rank = ring.DataCenterOf(owner) == near ? 2 : 4;
+                rank = ring.DataCenterOf(owner) == localDataCenter ? 2 : 4;
                 if (environment.IsBehind(id)) rank++;
                 if (!environment.IsReachable(id)) rank += 16;
             }
 
             if (speeds.IsSlow(id)) rank += 4;
-            var at = place;
+            var at = slot;
             for (; at > 0 && ranks[at - 1] > rank; at--) (order[at], ranks[at]) = (order[at - 1], ranks[at - 1]);
             (order[at], ranks[at]) = (id, rank);
         }
@@ -172,14 +172,14 @@ internal sealed class QuorumRead
         return ImmutableCollectionsMarshal.AsImmutableArray(order);
     }
 
-    /// <summary>Decodes an answer: no record, the same one as the own replica's, or the record that was sent. False if that is no record.</summary>
-    private bool TryDecode(ReplicaRecord answer, out Record? record)
+    /// <summary>Decodes a response: no record, the same record as the local replica's, or another record. False if it is corrupt.</summary>
+    private bool TryDecode(ReplicaRecord response, out Record? record)
     {
-        record = answer.Hash == _ownHash ? _ownRecord : null;
-        if (answer.Hash == 0 || answer.Record.IsEmpty) return answer.Hash == 0 || answer.Hash == _ownHash;
+        record = response.Hash == _localHash ? _localRecord : null;
+        if (response.Hash == 0 || response.Record.IsEmpty) return response.Hash == 0 || response.Hash == _localHash;
         try
         {
-            record = RecordCodec.Decode(answer.Record);
+            record = RecordCodec.Decode(response.Record);
             return true;
         }
         catch (InvalidDataException)
@@ -188,29 +188,30 @@ internal sealed class QuorumRead
         }
     }
 
-    private void AskNext()
+    private void SendNext()
     {
-        foreach (var replica in Next()) AskNow(replica);
+        foreach (var replica in Next()) Send(replica);
     }
 
-    /// <summary>Asks the replicas that wait for the own replica's hash: with the hash, or without it if the own replica is late.</summary>
-    private void AskWithHash()
+    /// <summary>Sends the requests that were waiting for the local hash. They go without it if the local replica is slow.</summary>
+    private void SendWithHash()
     {
         if (_waitingForHash.Count == 0) return;
-        foreach (var held in _waitingForHash)
+        foreach (var replica in _waitingForHash)
         {
-            if (held != _selfIfFirst) AskNow(held);
+            if (replica != _selfIfFirst) Send(replica);
         }
 
         _waitingForHash = [];
     }
 
-    private IReadOnlyList<ReplicaId> Next() => _quorum.Next(_coordinator.Environment.Time.GetUtcNow());
+    private IReadOnlyList<ReplicaId> Next() => _tally.Next(_coordinator.Environment.Time.GetUtcNow());
 
-    private void AskNow(ReplicaId replica)
+    private void Send(ReplicaId replica)
     {
-        _askedAt = _coordinator.Now;
-        var read = new ReplicaRead(_key, replica == _selfIfFirst ? 0 : _ownHash) { PurgeNumber = _coordinator.Environment.PurgeOf(_token).Number };
-        _coordinator.Ask(_operation, replica, read);
+        _sentAt = _coordinator.Now;
+        var purgeNumber = _coordinator.Environment.PurgeOf(_token).Number;
+        var read = new ReplicaRead(_key, replica == _selfIfFirst ? 0 : _localHash) { PurgeNumber = purgeNumber };
+        _coordinator.Send(_operation, replica, read);
     }
 }

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Coordinates one get: read from R replicas, merge their records, answer, then send the merged record to owners that lack some of it (read repair).
+/// Coordinates one get: reads R replicas, merges their records, responds, and sends the result to stale replicas (read repair).
 /// </summary>
 internal sealed class ReadOperation : Operation
 {
@@ -19,18 +19,16 @@ internal sealed class ReadOperation : Operation
         _token = Token.Of(request.Key.Span);
     }
 
-    /// <inheritdoc/>
     protected override TokenRange Tokens => new(_token, _token);
 
-    /// <inheritdoc/>
     public override void Begin()
     {
         var floor = VersionVector.Empty;
         if (!_request.Context.IsEmpty)
         {
-            if (Contexts.Open(Ring, _token, _request.Context, out var context) is { } fault)
+            if (Contexts.Open(Ring, _token, _request.Context, out var context) is { } failure)
             {
-                Finish(fault);
+                Finish(failure);
                 return;
             }
 
@@ -39,40 +37,36 @@ internal sealed class ReadOperation : Operation
 
         _read = new QuorumRead(Coordinator, this, Ring, _request.Key, _request.R, floor, _request.IsStrict);
         _read.Begin();
-        Proceed();
+        TryComplete();
     }
 
-    /// <inheritdoc/>
-    public override void Answer(ReplicaId from, ReplicaReply reply)
+    public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        _read!.Answer(from, reply);
-        Proceed();
+        _read!.OnResponse(from, reply);
+        TryComplete();
     }
 
-    /// <inheritdoc/>
-    public override void Late() => _read?.Late();
+    public override void OnTick() => _read?.HedgeIfSlow();
 
-    /// <inheritdoc/>
     public override ClientReply TimedOut() => _read!.TimedOut();
 
-    /// <inheritdoc/>
-    protected override void OnRing()
+    protected override void OnRingChanged()
     {
-        // Under the new ring a node that has answered may own nothing, and the new owners have not been asked.
-        Coordinator.Disregard(this);
+        // A node that has responded may no longer own the key, and the new owners have not been read.
+        Coordinator.CancelRequests(this);
         if (Ring.Conflicts.IsStrong(_request.Key.Span)) Finish(new StaleRing(RingEpoch));
         else Begin();
     }
 
-    private void Proceed()
+    private void TryComplete()
     {
         var now = Coordinator.Environment.Time.GetUtcNow();
         if (_read!.IsEnough(now) || (!_request.Context.IsEmpty && _read.IsPurgedSince(_floorPurgeNumber)))
         {
             _read.NoteLatency();
-            var shown = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
-            var fault = Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, shown);
-            var reply = (ClientReply?)fault ?? Presenter.Read(Coordinator.Ring!, _token, shown, _read.PurgeNumber, _read.IsSloppy, now);
+            var visible = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
+            var failure = CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, visible);
+            var reply = (ClientReply?)failure ?? Presenter.Read(Coordinator.Ring!, _token, visible, _read.PurgeNumber, _read.IsSloppy, now);
             if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
             Finish(_request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply);
             _read.RepairStale(RingEpoch);

@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads one page of a scan over one partition. R owners in this data centre send their rows from the cursor on. The page ends where the shortest
-/// of their answers ends, and the records of each key are merged as in a read.
+/// Reads one page of a scan within one partition. R owners in the local data center return their rows from the cursor onward. The page ends
+/// with the shortest response, and each key's records are merged as in a get.
 /// </summary>
 internal sealed class ScanOperation : Operation
 {
-    /// <summary>Bytes of rows in one owner's answer: large enough to be worth the message, small enough for memory.</summary>
+    /// <summary>The size limit of one owner's response.</summary>
     private const int PageBytes = 256 * 1024;
 
     private readonly Scan _request;
@@ -20,60 +20,55 @@ internal sealed class ScanOperation : Operation
     private ReadOnlyMemory<byte> _until;
     private int _partition;
     private int _waiting;
-    private int _extra;
-    private long _askedAt;
+    private int _hedges;
+    private long _sentAt;
 
-    /// <summary>
-    /// The lowest row key at which an answer ended early: only up to there are all answers complete. Null if all reached the partition's end.
-    /// </summary>
+    /// <summary>The last row key that all responses cover. Null if they all reached the end of the partition.</summary>
     private ReadOnlyMemory<byte>? _completeTo;
 
     public ScanOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, Scan request)
         : base(coordinator, ticket, ring, deadline) => _request = request;
 
-    private int Required => Math.Min(Ring.Document.ReadQuorum, Ring.OwnersIn(_partition, Near).Length);
+    private int Required => Math.Min(Ring.Document.ReadQuorum, Ring.OwnersIn(_partition, LocalDataCenter).Length);
 
-    /// <inheritdoc/>
     protected override TokenRange Tokens
     {
         get
         {
-            // Up to the end of the partition, which a later ring may have split.
+            // The range ends with the partition, which a later ring may have split.
             var first = TokenOf(_request.Cursor) ?? default;
             return Ring.RangeOf(Ring.PartitionOf(first)) with { First = first };
         }
     }
 
-    private string Near => Ring.DataCenterOf(Coordinator.Environment.Self);
+    private string LocalDataCenter => Ring.DataCenterOf(Coordinator.Environment.Self);
 
-    /// <summary>The token at which a cursor stands; null if the cursor is invalid.</summary>
+    /// <summary>The token that a cursor points to; null if the cursor is invalid.</summary>
     public static Token? TokenOf(ReadOnlyMemory<byte> cursor) =>
         cursor.IsEmpty ? new Token(0)
         : cursor.Length is < RowKey.TokenBytes or > RowKey.TokenBytes + KeyLimits.MaximumBytes + 1 ? null
         : RowKey.TokenOf(cursor.Span);
 
-    /// <inheritdoc/>
     public override void Begin()
     {
         if (TokenOf(_request.Cursor) is not { } token || _request.Limit is < 1 or > 1000)
         {
-            Finish(new BadRequest("The cursor does not come from a scan, or the limit is not from 1 to 1,000."));
+            Finish(new BadRequest("The cursor was not returned by a scan, or the limit is not between 1 and 1,000."));
             return;
         }
 
         _partition = Ring.PartitionOf(token);
         _from = _request.Cursor.IsEmpty ? RowKey.First(token) : _request.Cursor;
         _until = IsLastPartition ? RowKey.End : RowKey.First(Ring.StartOf(_partition + 1));
-        _candidates = new Queue<ReplicaId>(Ring.OwnersIn(_partition, Near).Select(owner => owner.ReplicaId)
+        _candidates = new Queue<ReplicaId>(Ring.OwnersIn(_partition, LocalDataCenter).Select(owner => owner.ReplicaId)
             .OrderByDescending(owner => owner == Coordinator.Environment.Self)
             .ThenByDescending(Coordinator.Environment.IsReachable));
-        AskNext();
+        SendNext();
     }
 
     private bool IsLastPartition => _partition == Ring.Document.Partitions.Length - 1;
 
-    /// <inheritdoc/>
-    public override void Answer(ReplicaId from, ReplicaReply reply)
+    public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
         _waiting--;
         if (reply is ReplicaRows rows)
@@ -88,36 +83,33 @@ internal sealed class ScanOperation : Operation
         }
 
         if (_pages.Count >= Required) Finish(Page(Coordinator.Environment.Time.GetUtcNow()));
-        else AskNext();
+        else SendNext();
     }
 
-    /// <inheritdoc/>
-    protected override void OnRing()
+    protected override void OnRingChanged()
     {
-        Coordinator.Disregard(this);
+        Coordinator.CancelRequests(this);
         _pages.Clear();
-        (_waiting, _extra, _completeTo) = (0, 0, null);
+        (_waiting, _hedges, _completeTo) = (0, 0, null);
         Begin();
     }
 
-    /// <inheritdoc/>
-    public override void Late()
+    public override void OnTick()
     {
-        if (Coordinator.Now - _askedAt < Coordinator.HedgeAfterMilliseconds || _candidates.Count == 0) return;
-        _extra++;
-        AskNext();
+        if (Coordinator.Now - _sentAt < Coordinator.HedgeAfterMilliseconds || _candidates.Count == 0) return;
+        _hedges++;
+        SendNext();
     }
 
-    /// <inheritdoc/>
     public override ClientReply TimedOut() => new RequestTimeout(_pages.Count, Required);
 
-    private void AskNext()
+    private void SendNext()
     {
-        while (_pages.Count + _waiting < Required + _extra && _candidates.TryDequeue(out var candidate))
+        while (_pages.Count + _waiting < Required + _hedges && _candidates.TryDequeue(out var candidate))
         {
             _waiting++;
-            _askedAt = Coordinator.Now;
-            Coordinator.Ask(this, candidate, new ReplicaScan(_from, _until, _request.Limit, PageBytes)
+            _sentAt = Coordinator.Now;
+            Coordinator.Send(this, candidate, new ReplicaScan(_from, _until, _request.Limit, PageBytes)
             {
                 KeyPrefix = _request.Prefix,
                 OmitsValues = _request.OmitsValues,
@@ -138,9 +130,9 @@ internal sealed class ScanOperation : Operation
             taken++;
             var key = RowKey.KeyOf(rowKey);
             if (ReservedKeys.Contains(key.Span)) continue;
-            var shown = Ring.Conflicts.IsStrong(key.Span) ? Newest(rowKey, records, now) : Merged(rowKey, records, now);
-            if (shown is RequestFailure fault) return fault;
-            if (shown is Found found) rows.Add(new ScanRow(key, found));
+            var visible = Ring.Conflicts.IsStrong(key.Span) ? Newest(rowKey, records, now) : Merged(rowKey, records, now);
+            if (visible is RequestFailure failure) return failure;
+            if (visible is Found found) rows.Add(new ScanRow(key, found));
         }
 
         var next = taken < copies.Count ? RowKey.After(copies.Keys.ElementAt(taken - 1))
@@ -150,10 +142,11 @@ internal sealed class ScanOperation : Operation
         return new ScanPage(rows.ToImmutable(), next);
     }
 
-    /// <summary>The encoded records of each key, from all owners that were asked.</summary>
+    /// <summary>The encoded records of each key, from all responses.</summary>
     private SortedDictionary<byte[], List<ReadOnlyMemory<byte>>> Copies()
     {
-        var copies = new SortedDictionary<byte[], List<ReadOnlyMemory<byte>>>(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+        var order = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
+        var copies = new SortedDictionary<byte[], List<ReadOnlyMemory<byte>>>(order);
         foreach (var row in _pages.SelectMany(page => page))
         {
             if (_completeTo is { } least && row.RowKey.Span.SequenceCompareTo(least.Span) > 0) continue;
@@ -167,19 +160,21 @@ internal sealed class ScanOperation : Operation
         return copies;
     }
 
-    /// <summary>What a read of an ordinary key shows; null for none.</summary>
+    /// <summary>The result for an ordinary key; null if it is deleted.</summary>
     private ClientReply? Merged(byte[] rowKey, List<ReadOnlyMemory<byte>> records, DateTimeOffset now)
     {
         var all = records.Select(bytes => RecordCodec.Decode(bytes)).Aggregate(Record.Merge);
         if (_request.OmitsValues) all = all.WithoutValues();
         var record = all.Resolve(Ring.Conflicts.Of(RowKey.KeyOf(rowKey).Span));
-        if (Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, record) is { } fault) return fault;
-        return record.IsDeletedAt(now) ? null : Presenter.Found(Coordinator.Ring!, RowKey.TokenOf(rowKey), record, _purgeNumber, isSloppy: false, now);
+        if (CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, record) is { } failure) return failure;
+        return record.IsDeletedAt(now)
+            ? null
+            : Presenter.Found(Coordinator.Ring!, RowKey.TokenOf(rowKey), record, _purgeNumber, isSloppy: false, now);
     }
 
     /// <summary>
-    /// The latest value of a strong key that the owners hold; null for none. They are not asked to agree on it, so a write under way may show here
-    /// and come to nothing.
+    /// The newest value of a strong key among the responses; null if there is none. A scan runs no consensus round, so it may show a write
+    /// in flight that is never committed.
     /// </summary>
     private Found? Newest(byte[] rowKey, List<ReadOnlyMemory<byte>> records, DateTimeOffset now)
     {
@@ -187,6 +182,8 @@ internal sealed class ScanOperation : Operation
         if (_request.OmitsValues) register = register with { Value = default, Before = register.Before?.WithoutValues() };
         if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
         var time = now.ToUnixTimeMilliseconds();
-        return new RegisterCall(new Get(RowKey.KeyOf(rowKey)), _ => { }, held => StrongOperation.ContextOf(Ring, RowKey.TokenOf(rowKey), held)).Shown(register.At(time), time) as Found;
+        var get = new Get(RowKey.KeyOf(rowKey));
+        var call = new RegisterCall(get, _ => { }, held => StrongOperation.ContextOf(Ring, RowKey.TokenOf(rowKey), held));
+        return call.Shown(register.At(time), time) as Found;
     }
 }

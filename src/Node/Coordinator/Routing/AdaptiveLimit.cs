@@ -1,17 +1,16 @@
 namespace AkkaKv.Node;
 
-/// <summary>A bound on work under way that adapts to how long the work takes.</summary>
+/// <summary>A concurrency limit that adapts to latency. Thread-safe.</summary>
 /// <remarks>
-/// If even the fastest item of an interval took longer than it should, all of them stood in a queue that does not drain (CoDel tells a standing
-/// queue from a burst in this way; Nichols and Jacobson, "Controlling Queue Delay", 2012). Then the bound falls by a fifth, otherwise it rises by
-/// an eighth. Any thread.
+/// If even the fastest item in an interval was slow, there is a standing queue rather than a burst (Nichols and Jacobson, "Controlling
+/// Queue Delay", 2012). The limit then drops by a fifth; otherwise it rises by an eighth.
 /// </remarks>
 internal sealed class AdaptiveLimit
 {
     private const long IntervalMilliseconds = 100;
 
-    private readonly long _least;
-    private readonly long _most;
+    private readonly long _minimum;
+    private readonly long _maximum;
     private readonly double _slowMilliseconds;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
@@ -19,30 +18,30 @@ internal sealed class AdaptiveLimit
     private long _intervalEnd = long.MinValue;
     private long _fastest = long.MaxValue;
 
-    /// <summary>Starts at the highest bound.</summary>
-    /// <param name="least">The lowest bound, or <paramref name="most"/> if that is lower.</param>
-    /// <param name="most">The highest bound.</param>
-    /// <param name="slow">How long the fastest item of an interval may take.</param>
-    /// <param name="time">The clock, monotonic.</param>
-    public AdaptiveLimit(long least, long most, TimeSpan slow, TimeProvider time)
+    /// <summary>Starts at the maximum.</summary>
+    /// <param name="minimum">The lowest limit, unless <paramref name="maximum"/> is lower.</param>
+    /// <param name="maximum">The highest limit.</param>
+    /// <param name="slow">The latency above which the fastest item of an interval indicates a queue.</param>
+    /// <param name="time">The monotonic clock.</param>
+    public AdaptiveLimit(long minimum, long maximum, TimeSpan slow, TimeProvider time)
     {
-        (_least, _most, _slowMilliseconds, _time) = (Math.Min(least, most), most, slow.TotalMilliseconds, time);
-        _limit = most;
+        (_minimum, _maximum, _slowMilliseconds, _time) = (Math.Min(minimum, maximum), maximum, slow.TotalMilliseconds, time);
+        _limit = maximum;
     }
 
     public long Limit => Volatile.Read(ref _limit);
 
-    /// <summary>Notes how long an item took. A sample of the items is enough.</summary>
-    /// <param name="milliseconds">Milliseconds since the item was let in.</param>
-    /// <param name="present">Items under way. A bound far above that would limit nothing, so it falls from there.</param>
-    public void Note(long milliseconds, long present)
+    /// <summary>Records an item's latency. Sampling is sufficient.</summary>
+    /// <param name="milliseconds">The time since the item was admitted.</param>
+    /// <param name="inFlight">The items in flight. A decrease starts from this number, because a higher limit has no effect.</param>
+    public void Note(long milliseconds, long inFlight)
     {
         lock (_lock)
         {
             var now = Monotonic.Milliseconds(_time);
             if (now >= _intervalEnd)
             {
-                if (_fastest != long.MaxValue) Adjust(present);
+                if (_fastest != long.MaxValue) Adjust(inFlight);
                 _fastest = long.MaxValue;
                 _intervalEnd = now + IntervalMilliseconds;
             }
@@ -51,9 +50,9 @@ internal sealed class AdaptiveLimit
         }
     }
 
-    private void Adjust(long present)
+    private void Adjust(long inFlight)
     {
-        var next = _fastest > _slowMilliseconds ? Math.Min(_limit, present) * 4 / 5 : _limit + (_limit / 8) + 1;
-        Volatile.Write(ref _limit, Math.Clamp(next, _least, _most));
+        var next = _fastest > _slowMilliseconds ? Math.Min(_limit, inFlight) * 4 / 5 : _limit + (_limit / 8) + 1;
+        Volatile.Write(ref _limit, Math.Clamp(next, _minimum, _maximum));
     }
 }

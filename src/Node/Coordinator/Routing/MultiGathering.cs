@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Collects the answers to the keys of one <see cref="MultiRequest"/>.</summary>
+/// <summary>Collects the per-key responses of one <see cref="MultiRequest"/>.</summary>
 internal sealed class MultiGathering
 {
     private readonly IReadOnlyList<ClientRequest> _requests;
@@ -16,42 +16,40 @@ internal sealed class MultiGathering
         Missing = _replies.Length;
     }
 
-    /// <summary>Keys that have no answer yet.</summary>
+    /// <summary>The number of keys without a response.</summary>
     public int Missing { get; private set; }
 
-    /// <summary>Takes the answer for a key. Only the first one counts.</summary>
-    public void Answered(int place, ClientReply reply)
+    /// <summary>Records the response for a key. Only the first one counts.</summary>
+    public void Answered(int index, ClientReply reply)
     {
-        if (_replies[place] is not null) return;
-        _replies[place] = reply;
+        if (_replies[index] is not null) return;
+        _replies[index] = reply;
         Missing--;
     }
 
     /// <summary>
-    /// All answers, in the order of the requests. A value that no longer fits is replaced by its size; smaller ones after it may still fit.
+    /// All responses, in request order. A value that does not fit is replaced by its size; smaller ones after it may still fit.
     /// </summary>
     public MultiReply Reply()
     {
-        var room = (long)MultiRequest.MaximumBytes;
+        var remaining = (long)MultiRequest.MaximumBytes;
         var replies = ImmutableArray.CreateBuilder<ClientReply>(_replies.Length);
-        for (var place = 0; place < _replies.Length; place++)
+        for (var index = 0; index < _replies.Length; index++)
         {
-            var reply = _replies[place]!;
-            var bytes = BytesOf(_requests[place], reply);
-            if (bytes > room) reply = new AnswerTooLarge(bytes, MultiRequest.MaximumBytes);
-            else room -= bytes;
+            var reply = _replies[index]!;
+            var bytes = BytesOf(_requests[index], reply);
+            if (bytes > remaining) reply = new AnswerTooLarge(bytes, MultiRequest.MaximumBytes);
+            else remaining -= bytes;
             replies.Add(reply);
         }
 
         return new MultiReply(replies.MoveToImmutable());
     }
 
-    /// <summary>
-    /// The bytes that an answer adds to the reply, with the contexts and versions around the values, so that the reply fits on a client's lane.
-    /// Only answers with values can be large.
-    /// </summary>
+    /// <summary>An upper bound on a response's encoded size, including its context and versions. Only values can be large.</summary>
     private static long BytesOf(ClientRequest request, ClientReply reply) => reply is Found found
         ? MultiRequest.EntryBytes + request.Key.Length + found.Context.Length + 2 * found.Version.Length
-            + found.Versions.Sum(version => (long)MultiRequest.EntryBytes + version.Value.Length + 2 * version.Version.Length + 4 * version.ContentType.Length)
+            + found.Versions.Sum(version =>
+                (long)MultiRequest.EntryBytes + version.Value.Length + 2 * version.Version.Length + 4 * version.ContentType.Length)
         : 0;
 }

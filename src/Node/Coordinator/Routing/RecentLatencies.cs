@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>The 95th percentile of the latest requests' durations. One thread at a time.</summary>
+/// <summary>The 95th percentile of recent latencies. Not thread-safe.</summary>
 internal sealed class RecentLatencies
 {
     private const int Kept = 512;
@@ -10,10 +10,9 @@ internal sealed class RecentLatencies
     private readonly long[] _sorted = new long[Kept];
     private long _count;
 
-    /// <summary>The percentile, in the unit of what was added; 0 until there are enough. Computed anew only now and then.</summary>
+    /// <summary>Recomputed periodically; 0 until there are enough samples.</summary>
     public long P95 { get; private set; }
 
-    /// <summary>Adds a duration; only the latest few hundred are kept.</summary>
     public void Add(long latency)
     {
         _latest[_count++ % Kept] = latency;

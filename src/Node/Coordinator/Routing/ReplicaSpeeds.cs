@@ -3,20 +3,18 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Finds replicas that answer reads so much more slowly than the others that they should be asked last. No failure detector finds a disk that
-/// still works, at a hundredth of its speed.
+/// Detects replicas that are so slow that reads should try them last. A failure detector does not notice a disk that still works at a
+/// hundredth of its speed.
 /// </summary>
 /// <remarks>
-/// A replica is slow if the median of its latest answers is <see cref="Factor"/> times that of the fastest replica. The fastest median counts as
-/// at least one millisecond, so that noise makes no replica slow. A slow replica is still sent a read now and then (<see cref="IsProbeDue"/>),
-/// for which no client waits, to find out when it is fast again. One thread at a time.
+/// A replica is slow if its median latency is <see cref="Factor"/> times that of the fastest replica. The fastest median counts as at least
+/// one millisecond, so that noise marks no replica as slow. Background probes (<see cref="IsProbeDue"/>) detect recovery. Not thread-safe.
 /// </remarks>
 internal sealed class ReplicaSpeeds
 {
-    /// <summary>How many times slower than the fastest replica a slow one is.</summary>
     public const int Factor = 8;
 
-    /// <summary>How often a slow replica is measured again.</summary>
+    /// <summary>The interval between probes of a slow replica.</summary>
     public const long ProbeMilliseconds = 500;
 
     private const int Kept = 9;
@@ -24,12 +22,12 @@ internal sealed class ReplicaSpeeds
     private readonly Dictionary<ReplicaId, Recent> _replicas = [];
     private long _fastest = 1;
 
-    /// <summary>The slow replicas, with the median of their answers in milliseconds.</summary>
+    /// <summary>The slow replicas and their median latencies.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow =>
         _replicas.Where(replica => replica.Value.IsSlow).Select(replica => (replica.Key, replica.Value.Median));
 
-    /// <summary>Notes that a replica has answered a read after so long, or has not answered yet.</summary>
-    /// <returns>True if the replica has become slow, or fast again.</returns>
+    /// <summary>Records the latency of a read, or the age of one that is still pending.</summary>
+    /// <returns>True if the replica has become slow or has recovered.</returns>
     public bool Note(ReplicaId replica, long milliseconds)
     {
         if (!_replicas.TryGetValue(replica, out var recent)) _replicas.Add(replica, recent = new Recent());
@@ -41,10 +39,9 @@ internal sealed class ReplicaSpeeds
         return wasSlow != recent.IsSlow;
     }
 
-    /// <summary>True if the replica should be asked last.</summary>
     public bool IsSlow(ReplicaId replica) => _replicas.TryGetValue(replica, out var recent) && recent.IsSlow;
 
-    /// <summary>True, once, when a slow replica should be measured again.</summary>
+    /// <summary>Returns true at most once per probe interval for a slow replica.</summary>
     public bool IsProbeDue(ReplicaId replica, long now)
     {
         if (!_replicas.TryGetValue(replica, out var recent) || !recent.IsSlow || now - recent.ProbedAt < ProbeMilliseconds) return false;

@@ -2,44 +2,42 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Checks requests against limits, without asking any replica.</summary>
+/// <summary>Validates requests without contacting a replica. Each method returns null, or the failure for the client.</summary>
 internal static class RequestCheck
 {
-    /// <summary>What to answer if the request breaks a limit, else null.</summary>
     public static RequestFailure? Validate(IProtocolMessage request, int valueBytesLimit) => request switch
     {
         ClientRequest { IsOfNode: false } client when ReservedKeys.Contains(client.Key.Span) =>
-            new BadRequest("The key is reserved for the state of the cluster's own repair jobs; choose another."),
-        Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor does not come from a scan."),
+            new BadRequest("The key is reserved for the cluster's repair jobs. Use another key."),
+        Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };
 
-    /// <summary>What to answer if the request asks for more replicas than a key has in this data centre, else null.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="ring">The ring.</param>
-    /// <param name="near">The data centre of the node that took the request.</param>
-    public static RequestFailure? ValidateQuorum(IProtocolMessage request, Ring ring, string near) => request switch
+    /// <summary>Rejects a request that needs more replicas than a key has in the local data center.</summary>
+    public static RequestFailure? ValidateQuorum(IProtocolMessage request, Ring ring, string localDataCenter) => request switch
     {
-        WriteRequest write => ValidateQuorum("w", write.W, ring, near),
-        Get get => ValidateQuorum("r", get.R, ring, near),
+        WriteRequest write => ValidateQuorum("w", write.W, ring, localDataCenter),
+        Get get => ValidateQuorum("r", get.R, ring, localDataCenter),
         _ => null,
     };
 
     /// <summary>
-    /// What to answer if a client repeats a write of a strong key whose id is no stamp, else null. Another node gave the write its id, so this one
-    /// cannot find out whether it took effect.
+    /// Rejects the retry of a strong write whose ID has no timestamp. Another node replaced that ID on the first attempt, so this node
+    /// cannot tell whether the write took effect.
     /// </summary>
     public static RequestFailure? ValidateRetry(IProtocolMessage request, Ring ring)
     {
-        if (request is not WriteRequest { WriteId.IsRetry: true } write || RegisterWriters.IsStamp(write.WriteId) || !ring.Conflicts.IsStrong(write.Key.Span)) return null;
+        if (request is not WriteRequest { WriteId.IsRetry: true } write || RegisterWriters.IsStamp(write.WriteId)) return null;
+        if (!ring.Conflicts.IsStrong(write.Key.Span)) return null;
         var majority = ring.MajorityOf(ring.PartitionOf(Token.Of(write.Key.Span)));
         return majority.TimedOut(majority.Weakest(_ => 0));
     }
 
-    /// <summary>What to answer if the request needs a strong key, and its key is ordinary; else null.</summary>
+    /// <summary>Rejects a counter or lock request for an ordinary key.</summary>
     public static RequestFailure? ValidateRule(IProtocolMessage request, Ring ring)
     {
-        if (request is not (Add or Acquire or Release) || request is not ClientRequest { Key: var key } || ring.Conflicts.IsStrong(key.Span)) return null;
+        if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release))) return null;
+        if (ring.Conflicts.IsStrong(key.Span)) return null;
         return ring.Conflicts.IsBecomingStrong(key.Span)
             ? new NotReady("the keys with this prefix are still becoming strong")
             : new BadRequest(
@@ -48,17 +46,19 @@ internal static class RequestCheck
                 + "`akkakv cluster rule PREFIX strong`, then `akkakv cluster commit`.");
     }
 
-    /// <summary>The response to a request that some member's release cannot coordinate; else null.</summary>
+    /// <summary>Rejects a request that a member running an older release could not coordinate.</summary>
     public static RequestFailure? ValidateFeatures(IProtocolMessage request, Func<NodeFeature, bool> allNodesSupport) =>
         request is Add { TimeToLive: not null } && !allNodesSupport(NodeFeature.CounterExpiry)
             ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
             : null;
 
-    private static BadRequest? ValidateQuorum(string name, Consistency level, Ring ring, string near)
+    private static BadRequest? ValidateQuorum(string name, Consistency level, Ring ring, string localDataCenter)
     {
-        if (!level.IsKnown) return new BadRequest($"{name} is {level}, which this release does not know. Use {Consistency.Choices}.");
-        var replicas = ring.ReplicasIn(near);
-        var where = near.Length == 0 ? "" : $" in data centre {near}";
-        return level.Code > replicas ? new BadRequest($"{name} is {level}, and a key has {replicas} replicas{where}.") : null;
+        if (!level.IsKnown) return new BadRequest($"{name} is {level}, which this release does not support. Use {Consistency.Choices}.");
+        var replicas = ring.ReplicasIn(localDataCenter);
+        var where = localDataCenter.Length == 0 ? "" : $" in data center {localDataCenter}";
+        return level.Code > replicas
+            ? new BadRequest($"{name} is {level}, but each key has only {replicas} replicas{where}. Use a lower value.")
+            : null;
     }
 }

@@ -2,31 +2,30 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>How a <see cref="RequestRouter{TClient}"/> reaches coordinators and clients. Nothing here blocks or throws.</summary>
-/// <typeparam name="TClient">Identifies the client to answer.</typeparam>
+/// <summary>How a <see cref="RequestRouter{TClient}"/> reaches coordinators and clients. Implementations never block or throw.</summary>
+/// <typeparam name="TClient">Identifies the client to respond to.</typeparam>
 internal interface IRequestRouterPort<TClient>
 {
     /// <summary>
-    /// Sends a request to the coordinator at its <see cref="RoutedRequest{TClient}.Target"/>. The answer comes back later through
-    /// <see cref="RequestRouter{TClient}.Answer"/>, under the request's present number. So does a <see cref="ReplicaRefusal"/> made by this node if
-    /// the request does not leave it.
+    /// Sends a request to the coordinator on <see cref="RoutedRequest{TClient}.Target"/>. The response, or a <see cref="ReplicaRefusal"/>
+    /// if the request never left this node, arrives through <see cref="RequestRouter{TClient}.Answer"/>.
     /// </summary>
-    /// <returns>False if no lane to that node is open.</returns>
+    /// <returns>False if there is no open connection to that node.</returns>
     bool TrySend(RoutedRequest<TClient> request);
 
     void Reply(TClient client, ClientReply reply);
 }
 
-/// <summary>What a router knows of the node around it.</summary>
-/// <param name="Self">This node's replica.</param>
-/// <param name="IsReachable">Whether a replica can be asked for writes now.</param>
-/// <param name="IsReadable">Whether a replica can be asked for reads now.</param>
-/// <param name="IsBehind">Whether this node still has hints for a replica.</param>
-/// <param name="WhyNotReady">Why the node takes no requests; null while it takes them. REQUIRES: not null while there is no ring.</param>
-/// <param name="Time">The clock, for deadlines.</param>
-/// <param name="ValueBytesLimit">The most bytes that a value may have.</param>
-/// <param name="Timeout">The time for requests that name none.</param>
-/// <param name="Admission">Bounds the requests under way.</param>
+/// <summary>The settings and node state that a router depends on.</summary>
+/// <param name="Self">The local replica.</param>
+/// <param name="IsReachable">Whether writes can currently be sent to a replica.</param>
+/// <param name="IsReadable">Whether reads can currently be sent to a replica.</param>
+/// <param name="IsBehind">Whether this node still holds hints for a replica.</param>
+/// <param name="WhyNotReady">Why the node cannot serve requests; null if it can. A node without a ring is not ready.</param>
+/// <param name="Time">The clock for deadlines.</param>
+/// <param name="ValueBytesLimit">The maximum size of a value.</param>
+/// <param name="Timeout">The default request timeout.</param>
+/// <param name="Admission">Limits the requests in flight.</param>
 internal sealed record RequestRouterEnvironment(
     ReplicaId Self,
     Func<ReplicaId, bool> IsReachable,
@@ -38,7 +37,7 @@ internal sealed record RequestRouterEnvironment(
     TimeSpan Timeout,
     Admission Admission)
 {
-    /// <summary>Gives an id to writes that come without one.</summary>
+    /// <summary>Assigns IDs to writes that arrive without one.</summary>
     public WriteIdSource WriteIds { get; init; } = new();
 
     /// <summary>Whether every member of the ring supports a feature.</summary>
@@ -48,51 +47,51 @@ internal sealed record RequestRouterEnvironment(
 }
 
 /// <summary>
-/// The way of a client's request through this node: check it, send it to the owner that coordinates it, try the next owner if that one is lost or
-/// cannot serve it, and answer with what is known if no owner is left or the time is up.
+/// Validates a client request, forwards it to the owner that should coordinate it, and fails over to the next owner if that one is
+/// unreachable or cannot serve it.
 /// </summary>
 /// <remarks>
-/// <para>Every write has a write id from here on at the latest. So it can be sent to another owner after the first one was lost, and still takes
-/// effect once. The lost owner may have written it, so a failure at the next owner proves nothing: the client is told success or
-/// <see cref="RequestTimeout"/>. The exception is a refusal that a strong key has recorded, which holds for all attempts.</para>
-/// <para>An owner refuses a request that was routed by an outdated ring. The request then starts again under the newer ring: at once if this node
-/// has it, else when it arrives. If the owner is lost before that, the next owner is tried.</para>
-/// <para>Plain code, one thread at a time: an actor moves its messages in production, the simulation moves them from a seed. Bounds: the node's
-/// <see cref="Admission"/>, beyond which requests are refused at once as <see cref="Overloaded"/>. Each request ends soon after its deadline.</para>
+/// <para>Every write gets an ID here at the latest, so it takes effect once even if it is sent to several owners. An owner that became
+/// unreachable may have applied it, so a failure at the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>.
+/// The exception is a rejection recorded in a strong key, which holds for all attempts.</para>
+/// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
+/// ring. If that owner becomes unreachable first, the next one is tried.</para>
+/// <para>An actor drives the router in production, and the simulation drives it from a seed. It is not thread-safe. <see cref="Admission"/>
+/// limits the requests in flight, and each ends shortly after its deadline at the latest.</para>
 /// </remarks>
-/// <typeparam name="TClient">Identifies the client to answer.</typeparam>
+/// <typeparam name="TClient">Identifies the client to respond to.</typeparam>
 internal sealed class RequestRouter<TClient>
 {
-    /// <summary>A coordinator answers by the deadline itself. The router answers for one that has not after this much more time.</summary>
+    /// <summary>Coordinators enforce the deadline. The router times out a request only after this additional delay.</summary>
     private const long GraceMilliseconds = 100;
 
     private readonly RequestRouterEnvironment _environment;
     private readonly IRequestRouterPort<TClient> _port;
     private readonly Dictionary<ulong, RoutedRequest<TClient>> _inFlight = [];
-    private readonly List<RoutedRequest<TClient>> _late = [];
-    private readonly Func<ReplicaId, bool> _isAble;
+    private readonly List<RoutedRequest<TClient>> _expired = [];
+    private readonly Func<ReplicaId, bool> _isEligible;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
     private ulong _lastNumber;
 
-    /// <summary>The request that <see cref="_isAble"/> judges replicas for.</summary>
-    private RoutedRequest<TClient>? _sought;
+    /// <summary>The request being routed, held in a field so that <see cref="_isEligible"/> needs no closure.</summary>
+    private RoutedRequest<TClient>? _routing;
 
-    /// <summary>A lower bound of the deadlines of all requests under way.</summary>
+    /// <summary>A lower bound on the deadlines of all requests in flight.</summary>
     private long _firstDeadline = long.MaxValue;
 
     public RequestRouter(RequestRouterEnvironment environment, IRequestRouterPort<TClient> port)
     {
         _environment = environment;
         _port = port;
-        _isAble = IsAble;
+        _isEligible = IsEligible;
         _writers = new RegisterWriters(environment.Time);
     }
 
-    /// <summary>Requests under way.</summary>
+    /// <summary>Requests in flight.</summary>
     public int Count => _inFlight.Count;
 
-    /// <summary>The ring for new requests and for those that wait for a newer one; null until one is decided.</summary>
+    /// <summary>The current ring; null until the cluster has formed. Setting it reroutes requests that were waiting for it.</summary>
     public Ring? Ring
     {
         get => _ring;
@@ -100,37 +99,44 @@ internal sealed class RequestRouter<TClient>
         {
             _ring = value;
             if (value is null) return;
-            foreach (var routed in _inFlight.Values.Where(routed => !routed.IsAsked && routed.RingEpoch < value.Epoch).ToList()) StartAgain(routed);
+            foreach (var routed in _inFlight.Values.Where(routed => !routed.IsPending && routed.RingEpoch < value.Epoch).ToList())
+                Restart(routed);
         }
     }
 
     private long Now => Monotonic.Milliseconds(_environment.Time);
 
-    /// <summary>This node's data centre. REQUIRES: a ring.</summary>
-    private string Near => _ring!.DataCenterOf(_environment.Self);
+    private string LocalDataCenter
+    {
+        get
+        {
+            Invariant.Assert(_ring is not null);
+            return _ring.DataCenterOf(_environment.Self);
+        }
+    }
 
-    /// <summary>Takes a client's request.</summary>
+    /// <summary>Accepts a client request.</summary>
     /// <param name="request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
-    /// <param name="client">Identifies the client to answer.</param>
-    /// <param name="remaining">How long the client waits; null for the node's default.</param>
+    /// <param name="client">Identifies the client to respond to.</param>
+    /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Take(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
-        var refusal = RequestCheck.Validate(request, _environment.ValueBytesLimit)
+        var failure = RequestCheck.Validate(request, _environment.ValueBytesLimit)
             ?? _environment.WhyNotReady()
-            ?? RequestCheck.ValidateQuorum(request, _ring!, Near)
+            ?? RequestCheck.ValidateQuorum(request, _ring!, LocalDataCenter)
             ?? RequestCheck.ValidateRule(request, _ring!)
             ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
             ?? RequestCheck.ValidateRetry(request, _ring!)
             ?? _writers.Validate(request, _ring!);
-        if (refusal is null && !_environment.Admission.TryEnter())
+        if (failure is null && !_environment.Admission.TryEnter())
         {
             _environment.Meters.Overloads.Add(1);
-            refusal = new Overloaded(TimeSpan.FromMilliseconds(100));
+            failure = new Overloaded(TimeSpan.FromMilliseconds(100));
         }
 
-        if (refusal is not null)
+        if (failure is not null)
         {
-            _port.Reply(client, refusal);
+            _port.Reply(client, failure);
             return;
         }
 
@@ -140,49 +146,49 @@ internal sealed class RequestRouter<TClient>
             Request = request,
             Client = client,
             Token = Routing.TokenOf(request)!.Value,
-            TakenAt = now,
+            ReceivedAt = now,
             Deadline = now + (long)(remaining ?? _environment.Timeout).TotalMilliseconds,
         };
         _firstDeadline = Math.Min(_firstDeadline, routed.Deadline);
-        SendOn(routed);
+        Route(routed);
     }
 
-    /// <summary>Takes the answer to the request that was sent under a number.</summary>
-    /// <param name="number">The number.</param>
-    /// <param name="answer">A <see cref="ClientReply"/>, or a <see cref="ReplicaRefusal"/> made by this node if the request did not leave it.</param>
-    public void Answer(ulong number, IProtocolMessage answer)
+    /// <summary>
+    /// Handles a coordinator's <see cref="ClientReply"/>, or a <see cref="ReplicaRefusal"/> for a request that was never sent.
+    /// </summary>
+    public void Answer(ulong number, IProtocolMessage response)
     {
         if (!_inFlight.TryGetValue(number, out var routed)) return;
-        routed.IsAsked = false;
-        switch (answer)
+        routed.IsPending = false;
+        switch (response)
         {
             case ReplicaRefusal:
                 TryNext(routed);
                 break;
             case ContendedRead:
                 routed.IsContended = true;
-                SendOn(routed);
+                Route(routed);
                 break;
-            // A newer ring says which node to ask. This node has it by now or will get it soon.
+            // The newer ring determines the coordinator. This node has it by now, or will receive it soon.
             case StaleRing stale when stale.RingEpoch > routed.RingEpoch:
                 routed.Failure = stale;
-                if (_ring!.Epoch > routed.RingEpoch) StartAgain(routed);
+                if (_ring!.Epoch > routed.RingEpoch) Restart(routed);
                 break;
-            // Other writers of a strong key have been faster, or have faster clocks. This write was sent once, so it may have another id. A client that
-            // has given the id itself is told, because it may have sent the write to other nodes.
+            // The strong key has seen write IDs with later timestamps. The router chose this ID and sent it only once, so it may choose a
+            // later one. A client that chose its own ID gets the failure, because it may have sent the write to other nodes.
             case StaleWrite late when routed is { IsUncertain: false, HasWriter: true }:
                 var write = (WriteRequest)routed.Request;
                 routed.Request = write with { WriteId = _writers.Later(write.WriteId!.Value, late.Stamp) };
-                SendOn(routed);
+                Route(routed);
                 break;
-            // This owner has written nothing, and another one may be able to serve the request.
+            // This owner wrote nothing, and another may be able to serve the request.
             case NotReady or StaleRing or Overloaded or NotEnoughReplicas or ClockOff:
-                routed.Failure = (RequestFailure)answer;
+                routed.Failure = (RequestFailure)response;
                 TryNext(routed);
                 break;
-            // This owner has written nothing, but one that was lost before may have.
+            // This owner wrote nothing, but an earlier one may have.
             case RequestFailure { CoversAllAttempts: false } when routed.IsUncertain:
-                Finish(routed, Unknown(routed));
+                Finish(routed, UnknownOutcome(routed));
                 break;
             case ClientReply reply:
                 Finish(routed, reply);
@@ -190,26 +196,24 @@ internal sealed class RequestRouter<TClient>
         }
     }
 
-    /// <summary>The lane to a replica was lost: it will not answer what it was sent.</summary>
+    /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
     public void PeerLost(ReplicaId replica)
     {
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
         {
-            // A write that waits for a newer ring was refused by this replica, so it was not written there.
-            if (routed is { IsAsked: true, Request: WriteRequest write })
+            // A write that is waiting for a newer ring was rejected by this replica, so only pending writes become uncertain.
+            if (routed is { IsPending: true, Request: WriteRequest write })
             {
                 routed.IsUncertain = true;
                 routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
             }
 
-            routed.IsAsked = false;
+            routed.IsPending = false;
             TryNext(routed);
         }
     }
 
-    /// <summary>
-    /// Ends requests that are past their deadline; called every few milliseconds. Goes through the requests only if one of them may be late.
-    /// </summary>
+    /// <summary>Times out overdue requests. Called every few milliseconds; it scans the requests only if one may be overdue.</summary>
     public void Sweep()
     {
         var late = Now - GraceMilliseconds;
@@ -217,19 +221,19 @@ internal sealed class RequestRouter<TClient>
         _firstDeadline = long.MaxValue;
         foreach (var routed in _inFlight.Values)
         {
-            if (routed.Deadline < late) _late.Add(routed);
+            if (routed.Deadline < late) _expired.Add(routed);
             else _firstDeadline = Math.Min(_firstDeadline, routed.Deadline);
         }
 
-        foreach (var routed in _late) Finish(routed, OutOfTime(routed));
-        _late.Clear();
+        foreach (var routed in _expired) Finish(routed, DeadlineExceeded(routed));
+        _expired.Clear();
     }
 
     /// <summary>
-    /// Gives a write the id by which the owners know it: strong keys need another kind than ordinary ones. False if it may have been made under the other
-    /// kind, because its key has become strong or ordinary since.
+    /// Gives a write the kind of ID that its key needs, which differs for strong and ordinary keys. Returns false if the key has changed
+    /// kind since an attempt that may have taken effect.
     /// </summary>
-    private bool TryIdentify(RoutedRequest<TClient> routed, WriteRequest write)
+    private bool TryAssignWriteId(RoutedRequest<TClient> routed, WriteRequest write)
     {
         var isStrong = _ring!.Conflicts.IsStrong(write.Key.Span);
         if (routed.IsForStrongKey == isStrong) return true;
@@ -244,90 +248,91 @@ internal sealed class RequestRouter<TClient>
         return true;
     }
 
-    /// <summary>Sends a request to the next node that may coordinate it, under a new number, so that a late answer of an earlier node is ignored.</summary>
-    private void SendOn(RoutedRequest<TClient> routed)
+    /// <summary>
+    /// Sends a request to the next eligible coordinator. The new number ensures that a late response from an earlier one is ignored.
+    /// </summary>
+    private void Route(RoutedRequest<TClient> routed)
     {
         _inFlight.Remove(routed.Number);
         routed.Number = ++_lastNumber;
         _inFlight.Add(routed.Number, routed);
         routed.RingEpoch = _ring!.Epoch;
-        if (routed.Request is WriteRequest write && !TryIdentify(routed, write))
+        if (routed.Request is WriteRequest write && !TryAssignWriteId(routed, write))
         {
-            Finish(routed, Unknown(routed));
+            Finish(routed, UnknownOutcome(routed));
             return;
         }
 
         while (CoordinatorOf(routed) is { } target)
         {
             routed.Target = TryReadLocally(routed, target) ? _environment.Self : target;
-            routed.IsAsked = _port.TrySend(routed);
-            if (routed.IsAsked) return;
+            routed.IsPending = _port.TrySend(routed);
+            if (routed.IsPending) return;
             (routed.Tried ??= []).Add(routed.Target);
         }
 
-        // If a newer ring is on its way here, it may name a node that can serve the request.
-        if (routed.Failure is not StaleRing stale || stale.RingEpoch <= _ring.Epoch) Finish(routed, NobodyLeft(routed));
+        // If a newer ring is about to arrive, it may name a node that can serve the request.
+        if (routed.Failure is not StaleRing stale || stale.RingEpoch <= _ring.Epoch) Finish(routed, NoCoordinatorLeft(routed));
     }
 
     private ReplicaId? CoordinatorOf(RoutedRequest<TClient> routed)
     {
-        _sought = routed;
+        _routing = routed;
         return Routing.CoordinatorOf(
-            _ring!, routed.Token, routed.Request, _environment.Self, _isAble, _environment.IsBehind,
-            // A write through a node that is no owner would not relieve overloaded owners: it is sent to them as well. And each such node tries
-            // all owners itself, so after a few of them the next one would fail too.
+            _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
+            // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
+            // all owners, so after a few have failed the next would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
     }
 
-    /// <summary>Any owner can serve a strong read that needs no round. That saves a hop, and does not depend on the first owner.</summary>
+    /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
     private bool TryReadLocally(RoutedRequest<TClient> routed, ReplicaId coordinator)
     {
         if (routed.Request is not Get get) return false;
         var self = _environment.Self;
         var isLocal = !routed.IsContended && coordinator != self
-            && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsAble(self);
+            && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsEligible(self);
         if (get.IsForwardable != isLocal) routed.Request = get with { IsForwardable = isLocal };
         return isLocal;
     }
 
-    private bool IsAble(ReplicaId replica) =>
-        (_sought!.Request is WriteRequest ? _environment.IsReachable(replica) : _environment.IsReadable(replica)) && _sought.Tried?.Contains(replica) != true;
+    private bool IsEligible(ReplicaId replica) =>
+        (_routing!.Request is WriteRequest ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
+        && _routing.Tried?.Contains(replica) != true;
 
-    /// <summary>Starts a request again under a newer ring, under which no node has been tried.</summary>
-    private void StartAgain(RoutedRequest<TClient> routed)
+    /// <summary>Routes a request from scratch under a newer ring.</summary>
+    private void Restart(RoutedRequest<TClient> routed)
     {
         routed.Tried?.Clear();
-        SendOn(routed);
+        Route(routed);
     }
 
     private void TryNext(RoutedRequest<TClient> routed)
     {
         (routed.Tried ??= []).Add(routed.Target);
-        if (Now >= routed.Deadline) Finish(routed, OutOfTime(routed));
-        else SendOn(routed);
+        if (Now >= routed.Deadline) Finish(routed, DeadlineExceeded(routed));
+        else Route(routed);
     }
 
-    /// <summary>The answer when every node was lost or could not serve the request.</summary>
-    private RequestFailure NobodyLeft(RoutedRequest<TClient> routed)
+    private RequestFailure NoCoordinatorLeft(RoutedRequest<TClient> routed)
     {
-        if (routed.IsUncertain) return Unknown(routed);
+        if (routed.IsUncertain) return UnknownOutcome(routed);
         if (routed.Failure is { } failure) return failure;
         var requirement = RequirementOf(routed);
         return requirement.NotEnough(requirement.Weakest(group => group.Count(_environment.IsReachable)));
     }
 
-    /// <summary>The answer when the time is up: the last owner's failure, if no node may have served the request or may still do so.</summary>
-    private RequestFailure OutOfTime(RoutedRequest<TClient> routed) =>
-        routed is { IsAsked: false, IsUncertain: false, Failure: { } failure } ? failure : Unknown(routed);
+    /// <summary>The last owner's failure if the request certainly had no effect; otherwise a timeout.</summary>
+    private RequestFailure DeadlineExceeded(RoutedRequest<TClient> routed) =>
+        routed is { IsPending: false, IsUncertain: false, Failure: { } failure } ? failure : UnknownOutcome(routed);
 
-    /// <summary>The answer when a node may have served the request, or may still do so.</summary>
-    private RequestTimeout Unknown(RoutedRequest<TClient> routed)
+    /// <summary>The response when a node may have executed the request, or may still do so.</summary>
+    private RequestTimeout UnknownOutcome(RoutedRequest<TClient> routed)
     {
         var requirement = RequirementOf(routed);
         return requirement.TimedOut(requirement.Weakest(_ => 0));
     }
 
-    /// <summary>How many owners the request's consistency level asks for, as seen from this node.</summary>
     private QuorumRequirement RequirementOf(RoutedRequest<TClient> routed)
     {
         var (level, byDefault) = routed.Request switch
@@ -336,7 +341,7 @@ internal sealed class RequestRouter<TClient>
             Get get => (get.R, _ring!.Document.ReadQuorum),
             _ => (Consistency.Default, _ring!.Document.ReadQuorum),
         };
-        return _ring.RequirementOf(_ring.PartitionOf(routed.Token), level, byDefault, Near);
+        return _ring.RequirementOf(_ring.PartitionOf(routed.Token), level, byDefault, LocalDataCenter);
     }
 
     private void Finish(RoutedRequest<TClient> routed, ClientReply reply)
@@ -344,7 +349,7 @@ internal sealed class RequestRouter<TClient>
         _inFlight.Remove(routed.Number);
         if (routed.HasWriter) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
-        _environment.Admission.Note(Now - routed.TakenAt);
+        _environment.Admission.Note(Now - routed.ReceivedAt);
         _port.Reply(routed.Client, reply);
     }
 }

@@ -3,19 +3,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Brings one write, which has its dot, to all owners of the key. An owner that cannot be reached, refuses or is late is replaced by a stand-in,
-/// the next node of the preference list, which stores the write with a hint for the owner. If no stand-in is left or the time is up, the
-/// coordinator stores the hint.
-/// </summary>
+/// <summary>Sends one write to all owners (the key's N replicas), using a sloppy quorum and hinted handoff.</summary>
 /// <remarks>
-/// <para>The client is answered when W places are filled. Afterwards replication goes on until each owner has the write or a durable hint for it
-/// exists (<see cref="IsSettled"/>). Usually all owners acknowledge, which costs nothing beyond the tally.</para>
-/// <para>An owner known to be unreachable is replaced at once. An owner that is late is replaced only while W is not reached: a slow node that
-/// does get its writes needs no hints (scylladb#4191). If it acknowledges after all, the hint is withdrawn.</para>
-/// <para>If the coordinator does not own the key, it fills the place of one owner itself: the first that must be replaced. Its copy is stored
-/// with hints for all owners from the beginning.</para>
-/// <para>The bit sets below have one bit for each place in <see cref="_owners"/>.</para>
+/// <para>Each owner has a slot, and the write succeeds when W slots are filled. If an owner is unreachable, rejects the write or is slow, a
+/// fallback node (the next node in the preference list) fills its slot and stores a hint, so that the write is replayed to the owner later.
+/// If no fallback node is left or time runs out, the local replica stores the hint, which does not fill the slot.</para>
+/// <para>After the response, replication continues until every owner has the write or a durable hint (<see cref="IsCovered"/>).</para>
+/// <para>An unreachable owner is replaced at once. A slow owner is replaced only while the write is short of W, because a node that is
+/// merely slow needs no hints (scylladb#4191). If it acknowledges later, its hint is withdrawn.</para>
+/// <para>A coordinator that is not an owner acts as the fallback for the first owner that needs one. It stores its copy with hints for all
+/// owners.</para>
+/// <para>The bit masks have one bit per slot, in the order of <see cref="_owners"/>.</para>
 /// </remarks>
 internal sealed class Replication
 {
@@ -25,32 +23,32 @@ internal sealed class Replication
     private readonly int _partition;
     private readonly ReadOnlyMemory<byte> _key;
 
-    /// <summary>The owners before and after a move.</summary>
+    /// <summary>During a partition move, both the old and the new owners.</summary>
     private readonly ImmutableArray<ReplicaId> _owners;
     private readonly QuorumRequirement _requirement;
     private readonly bool _isStrict;
-    private readonly WriteTally _quorum;
+    private readonly WriteTally _tally;
 
-    /// <summary>Owners that could be reached when the write began, as far as this node knew.</summary>
+    /// <summary>Owners that were reachable when replication was planned.</summary>
     private readonly ulong _reachable;
 
-    /// <summary>Owners that were asked and have not answered.</summary>
-    private ulong _awaited;
+    /// <summary>Owners with a request in flight.</summary>
+    private ulong _pending;
 
-    /// <summary>Owners that have the write or for which a durable hint exists.</summary>
-    private ulong _safe;
+    /// <summary>Owners that have the write or a durable hint.</summary>
+    private ulong _covered;
 
     /// <summary>Owners that have acknowledged the write.</summary>
     private ulong _acknowledged;
 
-    /// <summary>Places that are filled: the owner has the write, or a stand-in holds it.</summary>
+    /// <summary>Slots whose owner or fallback node has the write.</summary>
     private ulong _filled;
 
-    /// <summary>Owners for which the own replica stores a hint in the same batch as the write.</summary>
-    private ulong _hintedByMint;
+    /// <summary>Owners whose hint the local replica stores in the same batch as the write.</summary>
+    private ulong _hintedWithWrite;
 
-    /// <summary>Owners for which the own replica was asked to store a hint and has not refused.</summary>
-    private ulong _hintedHere;
+    /// <summary>Owners whose hint the local replica stores in a separate request, unless that request has failed.</summary>
+    private ulong _hintedLater;
 
     private List<Fallback>? _fallbacks;
     private List<(ulong Number, ulong Owners)>? _hintRequests;
@@ -58,73 +56,79 @@ internal sealed class Replication
     private ReplicaStore? _store;
     private ulong? _hash;
     private long _sentAt;
-    private bool _isOwnReplicaLost;
+    private bool _hasLocalWriteFailed;
 
-    /// <summary>The place that this coordinator fills without being an owner, -1 for none; and whether its copy is synced.</summary>
-    private int _ownPlace = -1;
-    private bool _isOwnCopySynced;
+    /// <summary>The slot that this coordinator fills as a fallback node, or -1.</summary>
+    private int _localSlot = -1;
+    private bool _isLocalCopyDurable;
 
-    public Replication(Coordinator coordinator, Operation operation, Ring ring, int partition, ReadOnlyMemory<byte> key, QuorumRequirement requirement, bool isStrict)
+    public Replication(Coordinator coordinator, Operation operation, Ring ring, in WriteIntent write)
     {
         _coordinator = coordinator;
         _operation = operation;
         _ring = ring;
-        _partition = partition;
-        _key = key;
-        _owners = ring.WriterIdsOf(partition);
-        _requirement = requirement;
-        _isStrict = isStrict;
-        _quorum = new WriteTally(_owners, requirement);
-        for (var place = 0; place < _owners.Length; place++)
+        _partition = ring.PartitionOf(write.Token);
+        _key = write.Key;
+        _owners = ring.WriterIdsOf(_partition);
+        Invariant.Assert(_owners.Length <= 64);
+
+        // While a key is becoming strong, every write must reach a majority of its owners, whatever the client requested.
+        var isBecomingStrong = ring.Conflicts.IsBecomingStrong(_key.Span);
+        var level = write.Request.W;
+        if (isBecomingStrong && level != Consistency.All && level != Consistency.EachQuorum) level = Consistency.Quorum;
+        _requirement = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, ring.DataCenterOf(Self), isWrite: true);
+        _isStrict = write.Request.IsStrict || isBecomingStrong;
+        _tally = new WriteTally(_owners, _requirement);
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if (coordinator.Environment.IsReachable(_owners[place])) _reachable |= Bit(place);
+            if (coordinator.Environment.IsReachable(_owners[slot])) _reachable |= Bit(slot);
         }
     }
 
-    /// <summary>True if the nodes that get the write are to report versions that it has not seen.</summary>
-    public bool AsksForUnseen { get; init; }
+    /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
+    public bool CollectsUnseen { get; init; }
 
-    /// <summary>A node that stores the write, with a hint, for the owner at a place.</summary>
-    private sealed class Fallback(ReplicaId node, int place, long askedAt)
+    /// <summary>A node that stores the write, with a hint, on behalf of a slot's owner.</summary>
+    private sealed class Fallback(ReplicaId node, int slot, long sentAt)
     {
         public ReplicaId Node => node;
 
-        public int Place => place;
+        public int Slot => slot;
 
-        public long AskedAt => askedAt;
+        public long SentAt => sentAt;
 
-        public bool IsWaitedFor { get; set; } = true;
+        public bool IsPending { get; set; } = true;
     }
 
-    /// <summary>True once W places are filled.</summary>
-    public bool IsEnough => _quorum.IsEnough;
+    /// <summary>True once W slots are filled.</summary>
+    public bool IsEnough => _tally.IsEnough;
 
     /// <summary>
-    /// True while W is reached only with stand-ins and an owner has still to answer: it may hold versions that the write has not seen, and
-    /// stand-ins know nothing of older writes.
+    /// True while the quorum depends on fallback nodes and an owner's response is pending. Only that owner can report earlier writes,
+    /// because fallback nodes do not hold them.
     /// </summary>
-    /// <param name="milliseconds">How long after the write was sent to wait for such an owner.</param>
-    public bool MayMeetUnseen(long milliseconds) =>
-        AsksForUnseen && _awaited != 0 && _fallbacks is not null && _coordinator.Now - _sentAt < milliseconds
+    /// <param name="milliseconds">How long after sending the write to wait for such an owner.</param>
+    public bool MayReportUnseen(long milliseconds) =>
+        CollectsUnseen && _pending != 0 && _fallbacks is not null && _coordinator.Now - _sentAt < milliseconds
         && !IsMetByOwners;
 
-    /// <summary>True once owners alone, without stand-ins, satisfy the consistency level.</summary>
-    public bool IsMetByOwners => _requirement.Groups.All(group => group.Count(owner => (_acknowledged & Bit(_owners.IndexOf(owner))) != 0) >= group.Required);
+    /// <summary>True once the owners satisfy the consistency level without fallback nodes.</summary>
+    public bool IsMetByOwners =>
+        _requirement.Groups.All(group => group.Count(owner => (_acknowledged & Bit(_owners.IndexOf(owner))) != 0) >= group.Required);
 
-    /// <summary>True once W places can no longer be filled.</summary>
-    public bool IsImpossible => _quorum.IsImpossible;
+    /// <summary>True once W slots can no longer be filled.</summary>
+    public bool IsImpossible => _tally.IsImpossible;
 
-    /// <summary>True once each owner has the write, or a durable hint exists for it, or no node is left to store one.</summary>
-    public bool IsSettled => _safe == All;
+    /// <summary>True once each owner has the write or a durable hint, or no node is left to store its hint.</summary>
+    public bool IsCovered => _covered == All;
 
-    /// <summary>True once the write is settled and no owner has still to answer, whose hint would then be withdrawn.</summary>
-    public bool IsDone => IsSettled && _awaited == 0;
+    /// <summary>True once all owners are covered and none can still acknowledge, which would withdraw its hint.</summary>
+    public bool IsDone => IsCovered && _pending == 0;
 
-    /// <summary>The group of owners that lacks most acknowledgements.</summary>
-    public GroupCount Weakest => _quorum.Weakest;
+    public RequestTimeout TimedOut() => _requirement.TimedOut(_tally.Weakest);
 
-    /// <summary>The nodes that have the write on disk and count towards W.</summary>
-    public IEnumerable<ReplicaId> Durable => _quorum.Durable;
+    /// <summary>The names of the nodes that have synced the write and count toward W.</summary>
+    public ImmutableArray<string> DurableNames() => Presenter.Names(_ring, _tally.Durable);
 
     private ReplicaId Self => _coordinator.Environment.Self;
 
@@ -132,13 +136,13 @@ internal sealed class Replication
 
     private bool IsOwner => _owners.Contains(Self);
 
-    private static ulong Bit(int place) => 1UL << place;
+    private static ulong Bit(int slot) => 1UL << slot;
 
-    /// <summary>What to answer if too few nodes of the preference list can be reached to fill W places; null if there are enough.</summary>
+    /// <summary>The failure for the client if too few nodes are reachable to fill W slots; otherwise null.</summary>
     public NotEnoughReplicas? Shortfall()
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
-        return _requirement.Unreachable(IsReachable) is not { } lacking ? null : _isStrict ? lacking : ShortfallWithFallbacks();
+        return _requirement.Unreachable(IsReachable) is not { } shortfall ? null : _isStrict ? shortfall : ShortfallWithFallbacks();
     }
 
     private NotEnoughReplicas? ShortfallWithFallbacks()
@@ -146,10 +150,11 @@ internal sealed class Replication
         var left = (IsOwner ? 0 : 1) + _ring.FallbacksOf(_partition, DataCenterOf(Self)).Count(member =>
             member.ReplicaId != Self && _coordinator.Environment.IsReachable(member.ReplicaId));
         List<ReplicaId> filled = [];
-        for (var place = 0; place < _owners.Length && filled.Count < left; place++)
+        for (var slot = 0; slot < _owners.Length && filled.Count < left; slot++)
         {
-            var owner = _owners[place];
-            if (!IsReachable(owner) && _requirement.Groups.Any(group => group.Owners.Contains(owner) && group.Count(Counts) < group.Required))
+            var owner = _owners[slot];
+            if (IsReachable(owner)) continue;
+            if (_requirement.Groups.Any(group => group.Owners.Contains(owner) && group.Count(Counts) < group.Required))
                 filled.Add(owner);
         }
 
@@ -159,112 +164,113 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// Owners for which the own replica stores a hint in the same batch as the write: those that are unreachable and that no stand-in can
-    /// replace; all of them if this node is no owner.
+    /// Chooses the owners whose hints the local replica stores in the same batch as the write: unreachable owners without a fallback node,
+    /// or all owners if this node is not one.
     /// </summary>
-    public IReadOnlyList<ReplicaId> HintsWithMint()
+    public IReadOnlyList<ReplicaId> PlanLocalHints()
     {
         if (IsOwner && (_reachable & All) == All) return [];
         List<ReplicaId> targets = [];
-        for (var place = 0; place < _owners.Length; place++)
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if (IsOwner && (IsReachable(_owners[place]) || NextFallback(place) is not null)) continue;
-            if (_owners[place] == Self) continue;
-            _hintedByMint |= Bit(place);
-            targets.Add(_owners[place]);
+            if (IsOwner && (IsReachable(_owners[slot]) || NextFallback(slot) is not null)) continue;
+            if (_owners[slot] == Self) continue;
+            _hintedWithWrite |= Bit(slot);
+            targets.Add(_owners[slot]);
         }
 
         return targets;
     }
 
-    /// <summary>Sends the write, which has its dot, to the other owners. The own replica syncs it meanwhile.</summary>
-    /// <param name="minted">The record with its dot.</param>
-    /// <param name="isAgain">True if the record was sent before, under an older ring: then the own replica is asked as well.</param>
-    public void Begin(Minted minted, bool isAgain)
+    /// <summary>Sends the write to the other owners while the local replica syncs it.</summary>
+    /// <param name="assigned">The record with the write's dot.</param>
+    /// <param name="isResend">True if earlier acknowledgments were discarded. The local replica must then acknowledge again too.</param>
+    public void Begin(Minted assigned, bool isResend)
     {
         _sentAt = _coordinator.Now;
-        _store = new ReplicaStore(_key, minted.Encoded) { PurgeNumber = minted.PurgeNumber, AsksForUnseen = AsksForUnseen };
-        _record = minted.Record;
-        for (var place = 0; place < _owners.Length; place++)
+        _store = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = CollectsUnseen };
+        _record = assigned.Record;
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if (_owners[place] == Self)
+            if (_owners[slot] == Self)
             {
-                _awaited |= Bit(place);
-                if (isAgain) Ask(Self, _store);
+                _pending |= Bit(slot);
+                if (isResend) Send(Self, _store);
             }
-            else if (IsReachable(_owners[place]))
+            else if (IsReachable(_owners[slot]))
             {
-                _awaited |= Bit(place);
-                Ask(_owners[place], _store);
+                _pending |= Bit(slot);
+                Send(_owners[slot], _store);
             }
         }
 
-        for (var place = 0; place < _owners.Length; place++)
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if ((_awaited & Bit(place)) == 0) Replace(place);
+            if ((_pending & Bit(slot)) == 0) Replace(slot);
         }
 
-        // The owners have changed, so the hints beside this node's copy must be for the new ones.
-        if (isAgain && !IsOwner) Ask(Self, new KeepHints(_store, HintsWithMint()));
+        // The owners may have changed, so the local copy needs hints for the current ones.
+        if (isResend && !IsOwner) Send(Self, new KeepHints(_store, PlanLocalHints()));
     }
 
-    /// <summary>Sends a node that refused the write because of a purge the record that this node holds now, and goes on waiting for it.</summary>
-    public void SendAgain(ReplicaId to, ReplicaStore store)
+    /// <summary>Sends a newer record to a node whose response is still counted as pending (<see cref="PurgeResends"/>).</summary>
+    public void Resend(ReplicaId to, ReplicaStore store)
     {
-        var target = _fallbacks?.FindLast(fallback => fallback.Node == to) is { } fallback && !_owners.Contains(to) ? _owners[fallback.Place] : default;
-        Ask(to, store with { HintFor = target, AsksForUnseen = AsksForUnseen });
+        var target = _fallbacks?.FindLast(fallback => fallback.Node == to) is { } fallback && !_owners.Contains(to)
+            ? _owners[fallback.Slot]
+            : default;
+        Send(to, store with { HintFor = target, AsksForUnseen = CollectsUnseen });
     }
 
-    public void Answer(ulong number, ReplicaId from, ReplicaReply reply)
+    public void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
         var isStored = reply is ReplicaStored;
-        if (_hintRequests is not null && HintRequestOf(number) is var asked and >= 0)
+        if (_hintRequests is not null && HintRequestOf(number) is var index and >= 0)
         {
-            if (isStored) _safe |= _hintRequests[asked].Owners;
-            else _hintedHere &= ~_hintRequests[asked].Owners;
-            _hintRequests.RemoveAt(asked);
+            if (isStored) _covered |= _hintRequests[index].Owners;
+            else _hintedLater &= ~_hintRequests[index].Owners;
+            _hintRequests.RemoveAt(index);
         }
-        else if (_owners.IndexOf(from) is var place and >= 0)
+        else if (_owners.IndexOf(from) is var slot and >= 0)
         {
-            if (isStored) Acknowledged(place);
-            else Lost(place);
+            if (isStored) OnOwnerAcknowledged(slot);
+            else OnOwnerFailed(slot);
         }
         else if (from == Self)
         {
-            if (isStored) OwnCopySynced();
-            else OwnCopyLost();
+            if (isStored) OnLocalCopyDurable();
+            else OnLocalWriteFailed();
         }
         else if (FallbackAt(from) is { } fallback)
         {
-            Answered(fallback, isStored);
+            OnFallbackResponse(fallback, isStored);
         }
     }
 
-    /// <summary>While W is not reached, replaces one owner, or one stand-in, whose answer is late.</summary>
-    /// <param name="milliseconds">How long after it was asked an answer is late.</param>
-    public void Late(long milliseconds)
+    /// <summary>Replaces one owner or fallback node that has not responded within <paramref name="milliseconds"/>.</summary>
+    public void ReplaceSlowReplica(long milliseconds)
     {
         var now = _coordinator.Now;
         if (_isStrict || now - _sentAt < milliseconds) return;
-        for (var place = 0; place < _owners.Length; place++)
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if ((_filled & Bit(place)) != 0 || _owners[place] == Self) continue;
-            if (_fallbacks?.FindLast(fallback => fallback.Place == place && fallback.IsWaitedFor) is { } waited)
+            if ((_filled & Bit(slot)) != 0 || _owners[slot] == Self) continue;
+            if (_fallbacks?.FindLast(fallback => fallback.Slot == slot && fallback.IsPending) is { } pending)
             {
-                if (now - waited.AskedAt < milliseconds) continue;
-                waited.IsWaitedFor = false;
+                if (now - pending.SentAt < milliseconds) continue;
+                pending.IsPending = false;
             }
 
-            if (!CanFillItself(place) && NextFallback(place) is null) continue;
-            Replace(place);
+            if (!CanFillLocally(slot) && NextFallback(slot) is null) continue;
+            Replace(slot);
             return;
         }
     }
 
-    /// <summary>The time is up: the own replica stores hints for all owners that have not acknowledged.</summary>
-    public void KeepHints() => KeepHints(All & ~_safe & ~_hintedHere);
+    /// <summary>Makes the local replica store hints for all owners that are not covered.</summary>
+    public void StoreHints() => StoreHints(All & ~_covered & ~_hintedLater);
 
-    private int HintRequestOf(ulong number) => _hintRequests!.FindIndex(ask => ask.Number == number);
+    private int HintRequestOf(ulong number) => _hintRequests!.FindIndex(request => request.Number == number);
 
     private Fallback? FallbackAt(ReplicaId node) => _fallbacks?.Find(fallback => fallback.Node == node);
 
@@ -272,154 +278,154 @@ internal sealed class Replication
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
-    private void Acknowledged(int place)
+    private void OnOwnerAcknowledged(int slot)
     {
-        _awaited &= ~Bit(place);
-        _acknowledged |= Bit(place);
-        _safe |= Bit(place);
-        _filled |= Bit(place);
-        _quorum.Acknowledged(_owners[place]);
-        if (_owners[place] == Self)
+        _pending &= ~Bit(slot);
+        _acknowledged |= Bit(slot);
+        _covered |= Bit(slot);
+        _filled |= Bit(slot);
+        _tally.Acknowledged(_owners[slot]);
+        if (_owners[slot] == Self)
         {
-            _safe |= _hintedByMint;
+            _covered |= _hintedWithWrite;
             return;
         }
 
-        // The owner was slow, and nodes hold hints for it that it does not need.
-        if (((_hintedByMint | _hintedHere) & Bit(place)) != 0) Withdraw(Self, place);
+        // The owner was only slow, so its hints are not needed.
+        if (((_hintedWithWrite | _hintedLater) & Bit(slot)) != 0) WithdrawHint(Self, slot);
         if (_fallbacks is null) return;
         foreach (var fallback in _fallbacks)
         {
-            if (fallback.Place == place) Withdraw(fallback.Node, place);
+            if (fallback.Slot == slot) WithdrawHint(fallback.Node, slot);
         }
     }
 
-    private void Lost(int place)
+    private void OnOwnerFailed(int slot)
     {
-        _awaited &= ~Bit(place);
-        if (_owners[place] == Self) OwnCopyLost();
-        Replace(place);
+        _pending &= ~Bit(slot);
+        if (_owners[slot] == Self) OnLocalWriteFailed();
+        Replace(slot);
     }
 
-    /// <summary>This coordinator does not own the key; its copy is synced, with hints for all owners.</summary>
-    private void OwnCopySynced()
+    /// <summary>This coordinator is not an owner, and has synced its copy with hints for all owners.</summary>
+    private void OnLocalCopyDurable()
     {
-        _safe |= _hintedByMint;
-        _isOwnCopySynced = true;
-        FillOwnPlace();
+        _covered |= _hintedWithWrite;
+        _isLocalCopyDurable = true;
+        FillLocalSlot();
     }
 
-    private void FillOwnPlace()
+    private void FillLocalSlot()
     {
-        if (!_isOwnCopySynced || _ownPlace < 0) return;
-        _filled |= Bit(_ownPlace);
-        _quorum.Acknowledged(Self, _owners[_ownPlace]);
+        if (!_isLocalCopyDurable || _localSlot < 0) return;
+        _filled |= Bit(_localSlot);
+        _tally.Acknowledged(Self, _owners[_localSlot]);
     }
 
-    /// <summary>The own replica stores neither the write nor hints.</summary>
-    private void OwnCopyLost()
+    /// <summary>The local replica can store neither the write nor hints.</summary>
+    private void OnLocalWriteFailed()
     {
-        _isOwnReplicaLost = true;
-        var lost = (_hintedByMint | _hintedHere) & ~_safe;
-        _hintedByMint = 0;
-        for (var place = 0; place < _owners.Length; place++)
+        _hasLocalWriteFailed = true;
+        var lost = (_hintedWithWrite | _hintedLater) & ~_covered;
+        _hintedWithWrite = 0;
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if ((lost & Bit(place)) != 0 && (_awaited & Bit(place)) == 0) Replace(place);
+            if ((lost & Bit(slot)) != 0 && (_pending & Bit(slot)) == 0) Replace(slot);
         }
     }
 
-    private void Answered(Fallback fallback, bool isStored)
+    private void OnFallbackResponse(Fallback fallback, bool isStored)
     {
-        fallback.IsWaitedFor = false;
+        fallback.IsPending = false;
         if (!isStored)
         {
-            if ((_awaited & Bit(fallback.Place)) == 0 || !_operation.IsAnswered) Replace(fallback.Place);
+            if ((_pending & Bit(fallback.Slot)) == 0 || !_operation.HasResponded) Replace(fallback.Slot);
             return;
         }
 
-        _safe |= Bit(fallback.Place);
-        _filled |= Bit(fallback.Place);
-        if (!_isStrict) _quorum.Acknowledged(fallback.Node, _owners[fallback.Place]);
+        _covered |= Bit(fallback.Slot);
+        _filled |= Bit(fallback.Slot);
+        if (!_isStrict) _tally.Acknowledged(fallback.Node, _owners[fallback.Slot]);
     }
 
-    /// <summary>Lets the next node of the preference list hold the write for an owner or, if there is none, lets the own replica store a hint.</summary>
-    private void Replace(int place)
+    /// <summary>Sends the write to a fallback node for the slot or, if there is none, stores a hint locally.</summary>
+    private void Replace(int slot)
     {
-        var bit = Bit(place);
-        if ((_filled & bit) != 0 || (_operation.IsAnswered && (_safe & bit) != 0)) return;
-        if (CanFillItself(place))
+        var bit = Bit(slot);
+        if ((_filled & bit) != 0 || (_operation.HasResponded && (_covered & bit) != 0)) return;
+        if (CanFillLocally(slot))
         {
-            _ownPlace = place;
-            FillOwnPlace();
+            _localSlot = slot;
+            FillLocalSlot();
             return;
         }
 
-        if (_fallbacks?.Exists(fallback => fallback.Place == place && fallback.IsWaitedFor) == true) return;
-        if (NextFallback(place) is { } node)
+        if (_fallbacks?.Exists(fallback => fallback.Slot == slot && fallback.IsPending) == true) return;
+        if (NextFallback(slot) is { } node)
         {
-            (_fallbacks ??= []).Add(new Fallback(node, place, _coordinator.Now));
-            Ask(node, _store! with { HintFor = _owners[place] });
+            (_fallbacks ??= []).Add(new Fallback(node, slot, _coordinator.Now));
+            Send(node, _store! with { HintFor = _owners[slot] });
             return;
         }
 
-        if ((_awaited & bit) != 0) return;
-        _quorum.Failed(_owners[place]);
-        if ((_hintedByMint & bit) == 0) KeepHints(bit & ~_hintedHere);
+        if ((_pending & bit) != 0) return;
+        _tally.Failed(_owners[slot]);
+        if ((_hintedWithWrite & bit) == 0) StoreHints(bit & ~_hintedLater);
     }
 
     /// <summary>
-    /// True if a coordinator that is no owner fills this place, or may fill it because it fills none yet and the consistency level counts it.
+    /// True if this coordinator can be the slot's fallback node. It fills at most one slot, and only one that counts toward W.
     /// </summary>
-    private bool CanFillItself(int place) =>
-        !IsOwner && !_isStrict && !_isOwnReplicaLost && (_ownPlace < 0 || _ownPlace == place)
-        && _requirement.Groups.Any(group => group.Owners.Contains(_owners[place]));
+    private bool CanFillLocally(int slot) =>
+        !IsOwner && !_isStrict && !_hasLocalWriteFailed && (_localSlot < 0 || _localSlot == slot)
+        && _requirement.Groups.Any(group => group.Owners.Contains(_owners[slot]));
 
-    private void KeepHints(ulong owners)
+    private void StoreHints(ulong owners)
     {
         if (owners == 0) return;
-        _hintedHere |= owners;
+        _hintedLater |= owners;
         List<ReplicaId> targets = [];
-        for (var place = 0; place < _owners.Length; place++)
+        for (var slot = 0; slot < _owners.Length; slot++)
         {
-            if ((owners & Bit(place)) != 0 && _owners[place] != Self) targets.Add(_owners[place]);
+            if ((owners & Bit(slot)) != 0 && _owners[slot] != Self) targets.Add(_owners[slot]);
         }
 
-        if (_isOwnReplicaLost || _store is null || targets.Count == 0)
+        if (_hasLocalWriteFailed || _store is null || targets.Count == 0)
         {
-            // No node is left to store hints; anti-entropy will find the owners that lack the write.
+            // No node is left to store hints. Anti-entropy will repair the owners that missed the write.
             _coordinator.Environment.Meters.HintsNotKept.Add(targets.Count);
-            _safe |= owners;
+            _covered |= owners;
             return;
         }
 
-        (_hintRequests ??= []).Add((Ask(Self, new KeepHints(_store, targets)), owners));
+        (_hintRequests ??= []).Add((Send(Self, new KeepHints(_store, targets)), owners));
     }
 
     /// <summary>
-    /// The next node of the preference list that can hold the write for an owner: one in the owner's data centre, or in any while W needs the place.
+    /// The next usable node in the preference list. It must be in the owner's data center, unless the slot is needed for W.
     /// </summary>
-    private ReplicaId? NextFallback(int place)
+    private ReplicaId? NextFallback(int slot)
     {
         if (_isStrict) return null;
-        var near = DataCenterOf(_owners[place]);
-        var isNeeded = !_operation.IsAnswered && _requirement.Groups.Any(group => group.Owners.Contains(_owners[place]));
-        foreach (var member in _ring.FallbacksOf(_partition, near))
+        var localDataCenter = DataCenterOf(_owners[slot]);
+        var isNeeded = !_operation.HasResponded && _requirement.Groups.Any(group => group.Owners.Contains(_owners[slot]));
+        foreach (var member in _ring.FallbacksOf(_partition, localDataCenter))
         {
             var node = member.ReplicaId;
-            if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != near)) continue;
+            if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != localDataCenter)) continue;
             if (_fallbacks?.Exists(fallback => fallback.Node == node) != true && _coordinator.Environment.IsReachable(node)) return node;
         }
 
         return null;
     }
 
-    /// <summary>Asks with a longer deadline than the client's: a copy that arrives late is still wanted.</summary>
-    private ulong Ask(ReplicaId replica, ReplicaRequest request) => _coordinator.Ask(
+    /// <summary>The deadline may exceed the client's, because a late copy is still useful.</summary>
+    private ulong Send(ReplicaId replica, ReplicaRequest request) => _coordinator.Send(
         _operation, replica, request, Math.Max(_operation.Deadline, _coordinator.Now + _coordinator.Environment.HintAfterMilliseconds));
 
-    private void Withdraw(ReplicaId holder, int place)
+    private void WithdrawHint(ReplicaId holder, int slot)
     {
         _hash ??= _record!.Hash(_key.Span);
-        _coordinator.Tell(holder, new HintSettled(_key, _owners[place], _hash.Value), _operation.RingEpoch);
+        _coordinator.SendOneWay(holder, new HintSettled(_key, _owners[slot], _hash.Value), _operation.RingEpoch);
     }
 }

@@ -3,23 +3,21 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Precedes the <see cref="WriteOperation"/> of a retry whose first attempt may have run while the key was strong. The lookup gets at most
-/// half of the time, because an ordinary write must not depend on a majority.
+/// Checks whether a retried write already took effect while its key was strong, and starts a <see cref="WriteOperation"/> if it did not.
+/// The lookup gets at most half of the remaining time, because an ordinary write must not depend on a majority.
 /// </summary>
 internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, WriteRequest write)
     : Operation(coordinator, ticket, ring, deadline)
 {
     private readonly Token _token = Token.Of(write.Key.Span);
 
-    /// <inheritdoc/>
     protected override TokenRange Tokens => new(_token, _token);
 
-    /// <summary>True for a retry with a stamped id, in a cluster that has ever had a strong rule.</summary>
+    /// <summary>True for a retry whose write ID has a timestamp, in a cluster that has ever had strong keys.</summary>
     public static bool IsNeeded(WriteRequest request, Ring current) =>
         request.WriteId is { IsRetry: true } id && RegisterWriters.IsStamp(id)
         && current.Document.Features.Contains(NodeFeature.StrongKeys);
 
-    /// <inheritdoc/>
     public override void Begin()
     {
         var call = new RegisterCall(write, Finish, register => StrongOperation.ContextOf(Ring, _token, register))
@@ -29,17 +27,14 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
         Coordinator.Registers.FindDuplicate(call, otherwise: Write);
     }
 
-    /// <inheritdoc/>
-    public override void Answer(ReplicaId from, ReplicaReply reply)
+    public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
         // The owners respond to the register coordinator.
     }
 
-    /// <inheritdoc/>
     public override ClientReply TimedOut() => new RequestTimeout(0, 0);
 
-    /// <inheritdoc/>
-    protected override void OnRing()
+    protected override void OnRingChanged()
     {
         // The register coordinator ends the lookup.
     }

@@ -4,446 +4,545 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Coordinates one put or delete, at one of the key's owners or, if no owner can be reached, at the first other node of the preference list. In
-/// order: check the request; read from R replicas if this replica may not know enough; let the own replica give the write its dot; send the
-/// record, encoded once, to the other owners while the own replica syncs it (<see cref="Replication"/>); answer the client once W nodes have it
-/// on disk; go on until every owner has the write or a hint for it exists.
+/// Coordinates one put or delete of an ordinary (not strong) key. It runs on a replica of the key or, if none is reachable, on a fallback
+/// node.
 /// </summary>
 /// <remarks>
-/// <para>Which write is the last. A write without a context replaces every write acknowledged before it began. One owner orders such writes for a
-/// key, so the coordinator usually holds the earlier ones. If another owner coordinated one, the owners report with their acknowledgements what this
-/// write has not seen. Where 2W > N any two sets of W owners share a node, so the coordinator learns of the earlier write before it answers, and
-/// gives its own another dot that supersedes it. This needs no clock and no agreement on who is alive, and costs nothing in the usual case.</para>
-/// <para>What a failure means. Before the dot is given: nothing was written. Afterwards the write may take effect whatever the client is told, so
-/// the answer is success or <see cref="RequestTimeout"/>.</para>
-/// <para>Ring changes. While the partition moves, the record goes to the owners before and after the move, and each list must reach the
-/// consistency level. If the owners change during the write, its current step starts again. A record already sent goes to all owners again: an
-/// acknowledgement under the older ring may date from before the new owners read their source.</para>
+/// <code>
+/// Validating -> [Reading] -> AssigningDot -> Replicating -> (respond) -> AwaitingStragglers -> [StoringHints]
+///                   ^           |     ^          |
+///                   +-----------+     +----------+
+///                stale read           unseen versions
+/// </code>
+/// <para>A dot is the (replica, counter) pair that identifies a write in the key's version vector. The local replica assigns it, merges the
+/// write into its record, and syncs that record while the coordinator sends it to the other replicas.</para>
+/// <para>Failures. Until the dot is assigned, a failure means that nothing was written. After that the write may take effect whatever the
+/// client is told, so the response is either success or <see cref="RequestTimeout"/>.</para>
+/// <para>Ring changes. While a partition moves, the write must reach its consistency level on both the old and the new replicas. If the
+/// replicas change during the write, the current state starts over. A record that was already sent is sent to all replicas again, because
+/// an earlier acknowledgment does not prove that the new replicas received it.</para>
+/// <para>The common case allocates nothing for the rare ones: <see cref="UnseenVersions"/> and <see cref="PurgeResends"/> are created on
+/// first use.</para>
 /// </remarks>
-internal sealed partial class WriteOperation : Operation
+internal sealed class WriteOperation : Operation
 {
-    private const int HintAttemptsLimit = 8;
+    private const int MaxHintAttempts = 8;
 
-    private readonly WriteRequest _request;
-    private readonly Token _token;
-    private readonly ConflictPolicy _policy;
+    private readonly WriteIntent _write;
+
+    /// <summary>Whether this node owned the key when the write arrived.</summary>
+    private readonly bool _wasOwner;
+    private State _state;
+
+    // Replaced when the ring changes.
     private ImmutableArray<ReplicaId> _owners;
-    private QuorumRequirement _requirement = null!;
     private Replication _replication = null!;
-    private Phase _phase;
-    private VersionVector? _past;
+
+    /// <summary>The versions that the write supersedes: the client's context, or what the coordinator read. Null until known.</summary>
+    private VersionVector? _supersedes;
     private QuorumRead? _read;
 
-    /// <summary>What was read before the key changed under the check. It is merged into later reads, so nothing that was seen is lost.</summary>
-    private Record? _readBefore;
-    private ulong _readBeforePurgeNumber;
-    private Minted? _minted;
+    /// <summary>What the coordinator learned apart from <see cref="_read"/>: earlier reads, and unseen versions.</summary>
+    private ObservedRecord _observedEarlier = ObservedRecord.None;
 
-    /// <summary>Versions that other owners hold and this write has not seen, and the lowest purge number under which they were read.</summary>
-    private Record? _unseen;
-    private ulong _unseenPurgeNumber = ulong.MaxValue;
+    /// <summary>The ring epoch under which the dot was requested.</summary>
+    private long _dotRingEpoch;
 
-    /// <summary>How often the write may still get another dot to supersede what it had not seen.</summary>
-    private int _reordersLeft = 3;
-    private Dot _firstDot;
-
-    private readonly bool _wasOwner;
-    private string _warning = "";
+    /// <summary>The record with the write's latest dot; null until a dot is assigned.</summary>
+    private Minted? _assigned;
+    private string _siblingWarning = "";
     private long _sentAt;
-
-    /// <summary>How often the own replica was asked to store hints for owners without the write.</summary>
+    private bool _isDurableLocally;
+    private UnseenVersions? _unseen;
+    private PurgeResends? _purgeResends;
     private int _hintAttempts;
-
-    /// <summary>The ring under which the own replica was asked for the dot, and whether the replica refused because its ring is newer.</summary>
-    private long _mintEpoch;
-    private bool _isMintStale;
-
-    /// <summary>Nodes that refused the write because a purge has begun since. They are sent the record as it is here now.</summary>
-    private readonly List<ReplicaId> _behindPurge = [];
-    private bool _isDurableHere;
-
-    /// <summary>The request that reads the record for <see cref="_behindPurge"/>; null if none is open.</summary>
-    private ulong? _purgeReadNumber;
 
     public WriteOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, WriteRequest request)
         : base(coordinator, ticket, ring, deadline)
     {
-        if (request is not (Put or Delete)) throw new NotSupportedException($"A {request.GetType().Name} is no write that a coordinator knows.");
-        _request = request;
-        _token = Token.Of(request.Key.Span);
-        _policy = ring.Conflicts.Of(request.Key.Span);
-        UseOwners();
+        _write = new WriteIntent(request, ring);
+        PlanReplication();
         _wasOwner = _owners.Contains(Self);
     }
 
-    private enum Phase
+    private enum State
     {
-        New,
+        Validating,
+
+        /// <summary>Reading R replicas, to check a condition or to learn which versions the write must supersede.</summary>
         Reading,
-        Minting,
+
+        /// <summary>Waiting for the local replica to assign the dot.</summary>
+        AssigningDot,
+
+        /// <summary>The local replica has a newer ring and rejected the write. Waiting for that ring to reach the coordinator.</summary>
+        AwaitingRing,
+
+        /// <summary>The client was sent a timeout. If the local replica still assigns the dot, the write must be replicated.</summary>
+        AwaitingLateDot,
+
+        /// <summary>Waiting for W acknowledgments.</summary>
         Replicating,
+
+        /// <summary>The client has its response. Waiting for the remaining replicas.</summary>
+        AwaitingStragglers,
+
+        /// <summary>Waiting for the local replica to store hints for the replicas that did not acknowledge.</summary>
+        StoringHints,
     }
 
-    /// <inheritdoc/>
-    protected override TokenRange Tokens => new(_token, _token);
+    protected override TokenRange Tokens => new(_write.Token, _write.Token);
 
-    private ReplicaId Self => Coordinator.Environment.Self;
+    private CoordinatorEnvironment Environment => Coordinator.Environment;
 
-    private Record? Seen => (_readBefore, _read?.Merged) switch
+    private ReplicaId Self => Environment.Self;
+
+    private ObservedRecord Observed => _read is null ? _observedEarlier : _observedEarlier.Merge(new(_read.Merged, _read.PurgeNumber));
+
+    // Events, dispatched by state. The states follow in protocol order.
+
+    public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        ({ } before, { } now) => Record.Merge(before, now),
-        var (before, now) => before ?? now,
-    };
+        switch (_state)
+        {
+            case State.Reading: OnReadResponse(from, reply); break;
+            case State.AssigningDot or State.AwaitingRing: OnDotResponse(reply); break;
+            case State.AwaitingLateDot: OnLateDotResponse(reply); break;
+            case State.Replicating or State.AwaitingStragglers or State.StoringHints: OnReplicaResponse(number, from, reply); break;
+        }
+    }
 
-    /// <summary>The lowest purge number under which <see cref="Seen"/> was read.</summary>
-    private ulong SeenPurgeNumber => Math.Min(_readBefore is null ? ulong.MaxValue : _readBeforePurgeNumber, _read?.PurgeNumber ?? ulong.MaxValue);
-
-    private bool IsConditional => _request.Condition.Kind != WriteConditionKind.None;
-
-    /// <summary>True for a put without context or condition under keep-concurrent: it becomes a sibling of every version that is there.</summary>
-    private bool KeepsOthers => _policy == ConflictPolicy.KeepConcurrent && _request is Put { Context.IsEmpty: true } && !IsConditional;
-
-    /// <summary>True if the write replaces every version acknowledged before it, whether or not its client has read them.</summary>
-    private bool ReplacesAll => !IsConditional && _policy switch
+    public override void OnTick()
     {
-        ConflictPolicy.LastWriteWins => true,
-        ConflictPolicy.KeepConcurrent => false,
-        _ => _request.Context.IsEmpty,
-    };
+        if (_state == State.Reading) _read!.HedgeIfSlow();
+        else if (_state == State.Replicating) ReplaceSlowReplica();
+    }
 
-    /// <summary>Milliseconds after which an owner's answer is late: at most half of the time that the client waits for the replicas.</summary>
-    private long LateMilliseconds => Math.Min(Coordinator.Environment.FallbackAfterMilliseconds, (Deadline - _sentAt) / 2);
+    public override void OnDeadline()
+    {
+        switch (_state)
+        {
+            case State.AssigningDot when _assigned is null && !Coordinator.IsBackgroundFull: AwaitLateDot(); break;
+            case State.Reading or State.AssigningDot or State.AwaitingRing: Fail(TimedOut()); break;
+            case State.AwaitingLateDot: Coordinator.End(this); break;
+            case State.Replicating: Respond(TimedOut()); break;
+            case State.AwaitingStragglers or State.StoringHints: StoreHints(); break;
+        }
+    }
 
-    /// <summary>What to answer if this node's clock is too far off for this write, else null.</summary>
-    private ClockOff? ClockFault => Verdict.Validate(Coordinator.Environment, Ring, _request, _policy);
+    public override void OnStaleRing()
+    {
+        if (_state is State.AssigningDot or State.AwaitingRing) AwaitRing();
+        else if (_state == State.AwaitingLateDot) Coordinator.End(this);
+    }
 
-    /// <summary>
-    /// True for a last-write-wins write that may supersede versions this replica has not seen. Its timestamp must be higher than theirs, which no
-    /// clock can promise, so they are read first. Writes without a context are safe at the first owner, which orders them.
-    /// </summary>
-    private bool IsLateForStamps =>
-        _policy == ConflictPolicy.LastWriteWins && (!_request.Context.IsEmpty || _owners[0] != Self);
+    protected override void OnRingChanged()
+    {
+        if (Ring.Conflicts.IsStrong(_write.Key.Span))
+        {
+            AbandonForStrongKey();
+            return;
+        }
 
-    /// <summary>
-    /// True while the partition's move has just changed which replica orders the key's writes. Writes that the previous one ordered may still be
-    /// on their way here.
-    /// </summary>
-    private bool HasTakenOver =>
-        Ring.PartitionAt(Ring.PartitionOf(_token)) is { Phase: MovePhase.Moved } partition && Ring.Document.Members[partition.Owners[0]].ReplicaId != Self;
+        PlanReplication();
+        switch (_state)
+        {
+            case State.Reading: RestartRead(); break;
+            case State.AwaitingRing: RetryAssignDot(); break;
+            case State.Replicating or State.AwaitingStragglers or State.StoringHints: RestartReplication(); break;
+        }
+    }
 
-    /// <summary>
-    /// True while another owner would order the key's writes if it were not behind. Not every node may be passing that owner over yet, so it may
-    /// have ordered writes that are still on their way here.
-    /// </summary>
-    private bool IsForAnother =>
-        Routing.CoordinatorOf(Ring, _token, _request, Self, Coordinator.Environment.IsReachable, isBehind: _ => false) != Self;
+    public override ClientReply TimedOut() => _replication.TimedOut();
 
-    private bool MayLack => !_owners.Contains(Self) || Coordinator.Environment.IsCatchingUp(_token) || HasTakenOver || IsForAnother;
+    // 1. Validating
 
-    /// <inheritdoc/>
     public override void Begin()
     {
-        if (ClockFault is { } off)
-        {
-            Finish(off);
-            return;
-        }
-
-        if (!_request.Context.IsEmpty)
-        {
-            if (Contexts.Open(Ring, _token, _request.Context, out var context) is { } fault)
-            {
-                Finish(fault);
-                return;
-            }
-
-            _past = context.Vector;
-        }
-        else if (KeepsOthers)
-        {
-            _past = VersionVector.Empty;
-        }
-
-        if (_replication.Shortfall() is { } lacking)
-        {
-            Finish(lacking);
-            return;
-        }
-
-        // A write without a context supersedes what this replica holds. Reading first is needed for a delete, which must also supersede what was
-        // acknowledged elsewhere, and for any write at a replica that may lack earlier ones.
-        var needsRead = IsConditional || IsLateForStamps || (_past is null && (_request is Delete || MayLack));
-        if (needsRead) Read();
-        else Mint();
+        Invariant.Assert(_state == State.Validating);
+        var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? OpenContext() ?? _replication.Shortfall();
+        if (failure is not null) Finish(failure);
+        else if (NeedsRead()) Read();
+        else AssignDot();
     }
 
-    /// <inheritdoc/>
-    public override void Answer(ulong number, ReplicaId from, ReplicaReply reply)
+    private RequestFailure? OpenContext()
     {
-        if (_phase != Phase.Replicating)
+        if (!_write.HasContext)
         {
-            Answer(from, reply);
-            return;
+            if (_write.KeepsSiblings) _supersedes = VersionVector.Empty;
+            return null;
         }
 
-        if (TryHandlePurge(number, from, reply)) return;
-        if (reply is ReplicaStored { Unseen.IsEmpty: false } stored) NoteUnseen(stored.Unseen, stored.PurgeNumber);
-        _replication.Answer(number, from, reply);
-        Proceed();
+        if (Contexts.Open(Ring, _write.Token, _write.Request.Context, out var context) is { } failure) return failure;
+        _supersedes = context.Vector;
+        return null;
     }
 
-    /// <inheritdoc/>
-    public override void Answer(ReplicaId from, ReplicaReply reply)
+    /// <summary>
+    /// A put without a context supersedes what the local replica holds, so it needs no read unless that replica may be missing writes. A
+    /// delete always reads, because it must also supersede what was acknowledged elsewhere.
+    /// </summary>
+    private bool NeedsRead() =>
+        _write.IsConditional
+        || NeedsLatestTimestamp()
+        || (_supersedes is null && (_write.Request is Delete || MayMissWrites()));
+
+    /// <summary>
+    /// Under last-write-wins, the new timestamp must exceed that of every superseded version. No clock can guarantee that, so versions that
+    /// this replica may not hold are read first. The first owner holds all writes without a context, because it coordinates them.
+    /// </summary>
+    private bool NeedsLatestTimestamp() => _write.Policy == ConflictPolicy.LastWriteWins && (_write.HasContext || _owners[0] != Self);
+
+    /// <summary>True if another node may have coordinated writes of this key that have not arrived here yet.</summary>
+    private bool MayMissWrites()
     {
-        switch (_phase, reply)
-        {
-            case (Phase.Reading, _):
-                _read!.Answer(from, reply);
-                ProceedWithRead();
-                return;
-            case (Phase.Minting, Minted minted):
-                Replicate(minted);
-                return;
-            case (Phase.Minting, ReplicaRefusal) when IsAnswered:
-                Coordinator.End(this);
-                return;
-            case (Phase.Minting, ReplicaRefusal { Reason: RefusalReason.Changed }):
-                // Another write changed the key after the check: read and check again. Each round means that another writer has succeeded.
-                if (_request.Context.IsEmpty) _past = null;
-                (_readBeforePurgeNumber, _readBefore) = (SeenPurgeNumber, Seen);
-                Read();
-                return;
-            case (Phase.Minting, ReplicaRefusal { Reason: RefusalReason.StalePurge }):
-                // What was read may have been purged meanwhile: discard it and read again.
-                if (_request.Context.IsEmpty) _past = null;
-                _readBefore = null;
-                if (_minted is not null) MeetUnseenAgain();
-                Read();
-                return;
-            case (Phase.Minting, ReplicaRefusal refusal):
-                Fail(Refused(refusal));
-                return;
-        }
+        if (!_owners.Contains(Self) || Environment.IsCatchingUp(_write.Token)) return true;
+
+        // A partition move has just made this node the key's coordinator.
+        var partition = Ring.PartitionAt(Ring.PartitionOf(_write.Token));
+        if (partition.Phase == MovePhase.Moved && Ring.Document.Members[partition.Owners[0]].ReplicaId != Self) return true;
+
+        // The usual coordinator was skipped because it is catching up, but other routers may still be using it.
+        return Routing.CoordinatorOf(Ring, _write.Token, _write.Request, Self, Environment.IsReachable, isBehind: _ => false) != Self;
     }
 
-    /// <inheritdoc/>
-    public override void Stale()
-    {
-        if (_phase != Phase.Minting) return;
-        _isMintStale = true;
-        if (RingEpoch > _mintEpoch) MintAgain();
-    }
-
-    /// <inheritdoc/>
-    public override void Late()
-    {
-        if (_phase == Phase.Reading) _read!.Late();
-        if (_phase != Phase.Replicating || IsAnswered) return;
-        if (!_replication.IsEnough && !Coordinator.IsBusy) _replication.Late(LateMilliseconds);
-        Proceed();
-    }
-
-    /// <inheritdoc/>
-    public override ClientReply TimedOut() => _requirement.TimedOut(_replication.Weakest);
-
-    /// <inheritdoc/>
-    public override void Expire()
-    {
-        if (_phase == Phase.Minting && _minted is null && !IsAnswered && !Coordinator.IsFullBehind)
-        {
-            // The own replica may just have given the dot. Then the other owners get the write too, though the client no longer waits.
-            Coordinator.Reply(this, TimedOut());
-            Deadline = Coordinator.Now + Coordinator.Environment.HintAfterMilliseconds;
-        }
-        else if (_phase != Phase.Replicating && IsAnswered)
-        {
-            Coordinator.End(this);
-        }
-        else if (_phase != Phase.Replicating)
-        {
-            Fail(TimedOut());
-        }
-        else if (!IsAnswered)
-        {
-            AnswerAndGoOn(TimedOut());
-        }
-        else if (_hintAttempts < HintAttemptsLimit)
-        {
-            KeepHints();
-        }
-        else
-        {
-            // The hints could not be stored either; anti-entropy will find the owners that lack the write.
-            Coordinator.Environment.Meters.HintsNotKept.Add(1);
-            Coordinator.End(this);
-        }
-    }
+    // 2. Reading
 
     private void Read()
     {
-        _phase = Phase.Reading;
-        // The new timestamp must be higher than that of every version the context covers, so all of those must be found.
-        var floor = IsLateForStamps && !IsConditional && _past is not null ? _past : VersionVector.Empty;
-        _read = new QuorumRead(Coordinator, this, Ring, _request.Key, Consistency.Default, floor, isStrict: false);
+        Invariant.Assert(!HasResponded);
+        _state = State.Reading;
+
+        // The new timestamp must exceed that of every version in the context, so the read must find all of them.
+        var mustFind = NeedsLatestTimestamp() && !_write.IsConditional && _supersedes is not null ? _supersedes : VersionVector.Empty;
+        _read = new QuorumRead(Coordinator, this, Ring, _write.Key, Consistency.Default, mustFind, isStrict: false);
         _read.Begin();
-        ProceedWithRead();
+        TryCompleteRead();
     }
 
-    private void ProceedWithRead()
+    private void OnReadResponse(ReplicaId from, ReplicaReply reply)
     {
-        var now = Coordinator.Environment.Time.GetUtcNow();
-        var isEnough = _read!.IsEnough(now);
-        if (!isEnough && !_read.IsExhausted) return;
+        _read!.OnResponse(from, reply);
+        TryCompleteRead();
+    }
 
-        if (IsConditional)
+    private void TryCompleteRead()
+    {
+        var now = Environment.Time.GetUtcNow();
+        var hasQuorum = _read!.IsEnough(now);
+        if (!hasQuorum && !_read.IsExhausted) return;
+
+        var observed = Observed.Record;
+        if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
         {
-            if (!isEnough) Finish(_read.NotEnough());
-            else if (Violated(now) is { } violation) Finish(violation);
-            else MintAfterRead();
+            Finish(failure);
         }
-        else if (_request is Delete && isEnough && Seen is null)
+        else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && observed is null)
         {
-            // R owners hold nothing: a tombstone would supersede nothing and would only have to be purged.
-            Finish(new Deleted(ReadOnlyMemory<byte>.Empty, "", "") { Replicas = Presenter.Names(Ring, _request, _read.Counted) });
+            // R replicas have no record, so a tombstone would supersede nothing.
+            Finish(WriteResponses.NothingToDelete(Ring, _write, _read.Counted));
         }
         else
         {
-            // If fewer than R answered, the write supersedes what those hold and becomes a sibling of the rest.
-            MintAfterRead();
+            // An unconditional write proceeds without a read quorum. It becomes a sibling of any version that the read missed.
+            _supersedes ??= observed?.Vector;
+            AssignDot();
         }
     }
 
-    private void MintAfterRead()
-    {
-        _past ??= Seen?.Vector;
-        Mint();
-    }
-
-    /// <summary>The own replica's ring was newer. Versions that the condition was checked against may have expired since.</summary>
-    private void MintAgain()
-    {
-        if (IsAnswered) Coordinator.End(this);
-        else if (IsConditional && Violated(Coordinator.Environment.Time.GetUtcNow()) is { } violation) Finish(violation);
-        else Mint();
-    }
-
-    /// <summary>What to answer if the write's condition does not hold, or if that cannot be decided; else null.</summary>
-    private RequestFailure? Violated(DateTimeOffset now)
+    private RequestFailure? CheckCondition(DateTimeOffset now)
     {
         // A retry of a write that already took effect must not fail because of its own effect.
-        if (ToMint().IsSeen) return null;
-        var shown = Seen?.Resolve(_policy);
-        if (Verdict.Validate(Coordinator.Environment, Coordinator.Ring!, shown) is { } fault) return fault;
-        var present = shown is not null && !shown.IsDeletedAt(now) ? shown : null;
-        var etag = present is null ? "" : Presenter.ETagOf(present);
-        var version = present is null ? "" : Presenter.VersionOf(Coordinator.Ring!, present);
-        return _request.Condition switch
-        {
-            { Kind: WriteConditionKind.ETagIs } condition when condition.Text != etag || present is null => new PreconditionFailed(etag, version),
-            { Kind: WriteConditionKind.Exists } when present is null => new PreconditionFailed(etag, version),
-            { Kind: WriteConditionKind.DoesNotExist } when present is not null => new PreconditionFailed(etag, version),
-            { Kind: WriteConditionKind.VersionIs } condition when condition.Text != version || present is null => new VersionMismatch(etag, version),
-            _ => null,
-        };
+        if (CreateDotRequest().IsSeen) return null;
+        var current = Observed.Record?.Resolve(_write.Policy);
+        return CoordinatorChecks.ValidateRecord(Environment, Coordinator.Ring!, current)
+            ?? Preconditions.Check(_write.Request.Condition, current, Coordinator.Ring!, now);
     }
 
-    private void Mint()
+    /// <summary>Reads again, and keeps what was observed so far.</summary>
+    private void RestartRead()
+    {
+        Coordinator.CancelRequests(this);
+        _observedEarlier = Observed is { Record: not null } observed ? observed : ObservedRecord.None;
+        Read();
+    }
+
+    // 3. Assigning the dot
+
+    private void AssignDot()
     {
         // The clock may have jumped during the read.
-        if (ClockFault is { } off)
+        if (CoordinatorChecks.ValidateWrite(Environment, Ring, _write) is { } clockFailure)
         {
-            Fail(off);
+            Fail(clockFailure);
             return;
         }
 
-        if (_wasOwner && !_owners.Contains(Self) && _minted is null)
+        // The key has moved away, so the router should retry at a new owner. A write that already has a dot must stay here, because no
+        // other node knows that it needs a second one.
+        if (_wasOwner && !_owners.Contains(Self) && _assigned is null)
         {
-            // This node owned the key when the request came and no longer does. If the write has a dot, it gets the next one here all the same:
-            // no other node knows that it needs one.
             Fail(new StaleRing(RingEpoch));
             return;
         }
 
-        _phase = Phase.Minting;
-        (_mintEpoch, _isMintStale) = (RingEpoch, false);
-        // A replica that refuses the read after enough others have answered has not refused the write.
-        Coordinator.Disregard(this);
-        var mint = ToMint();
-        Coordinator.Ask(this, Self, _replication.HintsWithMint() is { Count: > 0 } hints ? mint with { HintsFor = hints } : mint);
+        _state = State.AssigningDot;
+        _dotRingEpoch = RingEpoch;
+
+        // A late rejection of the read must not be mistaken for a rejection of the write.
+        Coordinator.CancelRequests(this);
+        var request = CreateDotRequest();
+        Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
 
-    private MintRequest ToMint()
+    private MintRequest CreateDotRequest() =>
+        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, Observed, _unseen?.FirstDot ?? default, Environment.Clocks);
+
+    private void OnDotResponse(ReplicaReply reply)
     {
-        var put = _request as Put;
-        return new MintRequest
+        switch (reply)
         {
-            Key = _request.Key,
-            WriteId = _request.WriteId ?? throw new InvalidOperationException("The router gives every write an id."),
-            Past = _past ?? VersionVector.Empty,
-            Seen = Seen,
-            SeenPurgeNumber = SeenPurgeNumber,
-            // Under last-write-wins the new timestamp is higher than any that this replica holds, so all of that is superseded.
-            IsBlind = ReplacesAll || _policy == ConflictPolicy.LastWriteWins,
-            KeepsOthers = KeepsOthers,
-            ExpiredBy = Coordinator.Environment.Clocks.MayJudge ? Coordinator.Environment.Clocks.PhysicalMilliseconds : null,
-            IsChecked = IsConditional,
-            ReplacesAll = ReplacesAll,
-            First = _firstDot,
-            IsTombstone = put is null,
-            Value = put?.Value ?? ReadOnlyMemory<byte>.Empty,
-            ContentType = put?.ContentType ?? "",
-            ExpiresAtUnixMilliseconds = put?.TimeToLive is { } time
-                ? put.ExpiresAtUnixMilliseconds ?? Coordinator.Environment.Clocks.PhysicalMilliseconds + (long)Math.Ceiling(time.TotalMilliseconds)
-                : null,
+            case Minted assigned:
+                _state = State.Replicating;
+                Replicate(assigned);
+                break;
+
+            // Another write changed the key after the condition was checked. Every such retry means that some other writer succeeded.
+            case ReplicaRefusal { Reason: RefusalReason.Changed }:
+                if (!_write.HasContext) _supersedes = null;
+                RestartRead();
+                break;
+
+            // A purge began after the read. Writing back what was read could resurrect deleted versions, so discard it.
+            case ReplicaRefusal { Reason: RefusalReason.StalePurge }:
+                if (!_write.HasContext) _supersedes = null;
+                _observedEarlier = ObservedRecord.None;
+                if (_unseen is not null)
+                {
+                    _unseen.CollectAgain();
+                    PlanReplication();
+                }
+
+                Read();
+                break;
+
+            case ReplicaRefusal refusal:
+                Fail(WriteResponses.Rejected(refusal, Environment.Meters));
+                break;
+        }
+    }
+
+    private void AwaitRing()
+    {
+        _state = State.AwaitingRing;
+        if (RingEpoch > _dotRingEpoch) RetryAssignDot();
+    }
+
+    private void RetryAssignDot()
+    {
+        // The version that satisfied the condition may have expired in the meantime.
+        if (_write.IsConditional && CheckCondition(Environment.Time.GetUtcNow()) is { } failure) Finish(failure);
+        else AssignDot();
+    }
+
+    private void AwaitLateDot()
+    {
+        _state = State.AwaitingLateDot;
+        Coordinator.Respond(this, TimedOut());
+        Deadline = Coordinator.Now + Environment.HintAfterMilliseconds;
+    }
+
+    private void OnLateDotResponse(ReplicaReply reply)
+    {
+        if (reply is Minted assigned)
+        {
+            _state = State.AwaitingStragglers;
+            Deadline = Coordinator.Now + Environment.HintAfterMilliseconds;
+            Replicate(assigned);
+        }
+        else if (reply is ReplicaRefusal)
+        {
+            Coordinator.End(this);
+        }
+    }
+
+    // 4. Replicating
+
+    private void PlanReplication()
+    {
+        _owners = Ring.OwnerIdsOf(Ring.PartitionOf(_write.Token));
+        _replication = new Replication(Coordinator, this, Ring, _write)
+        {
+            CollectsUnseen = _write.ReplacesAll && (_unseen?.HasAttemptsLeft ?? true),
         };
     }
 
-    private void Replicate(Minted minted)
+    private void Replicate(Minted assigned)
     {
-        _phase = Phase.Replicating;
-        _minted = minted;
+        _assigned = assigned;
         _sentAt = Coordinator.Now;
-        if (IsAnswered) Deadline = _sentAt + Coordinator.Environment.HintAfterMilliseconds;
-        _warning = Coordinator.Environment.Siblings.WarningOf(minted.Record);
-        if (_warning.Length > 0) Coordinator.Environment.Meters.SiblingWarnings.Add(1);
-        _replication.Begin(minted, isAgain: false);
-        Proceed();
+        _siblingWarning = Environment.Siblings.WarningOf(assigned.Record);
+        if (_siblingWarning.Length > 0) Environment.Meters.SiblingWarnings.Add(1);
+        _replication.Begin(assigned, isResend: false);
+        Advance();
     }
 
-    private WriteDone Done()
+    private void OnReplicaResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        var shown = _minted!.Record.Resolve(_policy);
-        // Under keep-concurrent a write supersedes only what its client has read. A context that covered the siblings would let the next write
-        // remove them unread.
-        var isOthersUnseen = _policy == ConflictPolicy.KeepConcurrent && shown.Versions.Length > 1;
-        var context = isOthersUnseen ? ReadOnlyMemory<byte>.Empty : Presenter.ContextOf(Coordinator.Ring!, _token, shown, _minted!.PurgeNumber);
-        var etag = Presenter.ETagOf(shown);
-        var version = Presenter.VersionOf(Coordinator.Ring!, shown);
-        var replicas = _request.WantsReplicas ? Presenter.Names(Ring, _request, _replication.Durable) : [];
-        return _request is Put
-            ? new Written(context, etag, version) { Warning = _warning, Replicas = replicas, UnseenReplaced = UnseenReplaced }
-            : new Deleted(context, etag, version) { Warning = _warning, Replicas = replicas, UnseenReplaced = UnseenReplaced };
-    }
-
-    /// <summary>
-    /// Concurrent values that the write has superseded although its client had not read them. None under last-write-wins, where a client reads one value.
-    /// </summary>
-    private int UnseenReplaced =>
-        _minted is { Superseded: > 1 } minted && _policy != ConflictPolicy.LastWriteWins && _request.Context.IsEmpty
-        && _request.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists
-            ? minted.Superseded
-            : 0;
-
-    /// <summary>The answer when the own replica gave no dot: nothing was written anywhere.</summary>
-    private RequestFailure Refused(ReplicaRefusal refusal)
-    {
-        if (refusal.Reason == RefusalReason.TooManySiblings) Coordinator.Environment.Meters.SiblingRefusals.Add(1);
-        if (refusal.Reason == RefusalReason.VectorFull) Coordinator.Environment.Meters.VectorRefusals.Add(1);
-        return refusal.Reason switch
+        if (_purgeResends?.IsLocalRead(number) == true)
         {
-            RefusalReason.Overloaded => new Overloaded(TimeSpan.FromMilliseconds(100)),
-            RefusalReason.TooManySiblings => new TooManySiblings(int.Parse(refusal.Detail, System.Globalization.CultureInfo.InvariantCulture)),
-            _ => new NotReady(refusal.Detail),
-        };
+            ResendLocalRecord(reply);
+        }
+        else if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } refusal)
+        {
+            Environment.AdoptPurge(_write.Token, refusal.PurgeNumber);
+            (_purgeResends ??= new(Coordinator, this, _write.Key)).Add(from);
+            if (_isDurableLocally) _purgeResends.ReadLocalRecord();
+            return;
+        }
+        else
+        {
+            if (reply is ReplicaStored stored) OnStored(from, stored);
+            _replication.OnResponse(number, from, reply);
+        }
+
+        Advance();
+    }
+
+    private void OnStored(ReplicaId from, ReplicaStored stored)
+    {
+        if (from == Self)
+        {
+            _isDurableLocally = true;
+            _purgeResends?.ReadLocalRecord();
+        }
+
+        if (!stored.Unseen.IsEmpty) (_unseen ??= new()).AddReported(stored.Unseen, stored.PurgeNumber);
+    }
+
+    private void ResendLocalRecord(ReplicaReply reply)
+    {
+        // Versions that arrived here after the dot was assigned are unseen too. The other replicas cannot report them, because they
+        // receive them in the same record as the write.
+        if (_write.ReplacesAll && reply is ReplicaRecord { Hash: not 0 } local) (_unseen ??= new()).AddLocal(local, _assigned!.Record);
+        _purgeResends!.Resend(reply, _replication);
+    }
+
+    private void ReplaceSlowReplica()
+    {
+        if (!_replication.IsEnough && !Coordinator.IsBusy) _replication.ReplaceSlowReplica(SlowAfterMilliseconds());
+        Advance();
+    }
+
+    /// <summary>At most half of the time that the client allows for replication, so that a fallback node has the other half.</summary>
+    private long SlowAfterMilliseconds() => Math.Min(Environment.FallbackAfterMilliseconds, (Deadline - _sentAt) / 2);
+
+    private void RestartReplication()
+    {
+        Coordinator.CancelRequests(this);
+        _purgeResends = null;
+        _replication.Begin(_assigned!, isResend: true);
+        Advance();
+    }
+
+    /// <summary>Leaves the current state if the acknowledgments allow it.</summary>
+    private void Advance()
+    {
+        Invariant.Assert(_assigned is not null && HasResponded == (_state != State.Replicating));
+        switch (_state)
+        {
+            case State.Replicating when _replication.IsEnough: OnQuorum(); break;
+            case State.Replicating when _replication.IsImpossible: Respond(TimedOut()); break;
+            case State.AwaitingStragglers when _replication.IsDone: Coordinator.End(this); break;
+            case State.StoringHints when _replication.IsCovered: Coordinator.End(this); break;
+        }
+    }
+
+    private void OnQuorum()
+    {
+        if (_replication.MayReportUnseen(SlowAfterMilliseconds())) return;
+
+        // The record has a dot from a new member. The response's context can only be encoded once this node's ring lists that member.
+        if (!Coordinator.Ring!.Seal.Knows(_assigned!.Record.Vector)) return;
+
+        if (_unseen is not { MustSupersede: true })
+            Respond(WriteResponses.Success(Coordinator.Ring, _write, _assigned, _siblingWarning, _replication));
+        else if (Coordinator.Now < Deadline)
+            SupersedeUnseen(_unseen);
+        else
+            Respond(TimedOut());
+    }
+
+    /// <summary>Returns to step 3 for a new dot that also supersedes the versions that the replicas reported.</summary>
+    private void SupersedeUnseen(UnseenVersions unseen)
+    {
+        Environment.Meters.WritesAgain.Add(1);
+        _observedEarlier = Observed.Merge(unseen.Take(_assigned!.Record, _write.Id, isComplete: _replication.IsMetByOwners));
+        if (!_write.HasContext) _supersedes = _observedEarlier.Record!.Vector;
+        _purgeResends = null;
+        _isDurableLocally = false;
+        PlanReplication();
+        AssignDot();
+    }
+
+    // 5. Responding, then waiting for the remaining replicas
+
+    private void Respond(ClientReply reply)
+    {
+        Invariant.Assert(_state == State.Replicating);
+        Invariant.Assert(reply is RequestTimeout || _replication.IsEnough);
+        _state = State.AwaitingStragglers;
+        Coordinator.Respond(this, reply);
+        Deadline = Math.Max(Deadline, _sentAt + Environment.HintAfterMilliseconds);
+        if (_replication.IsDone) Coordinator.End(this);
+        else if (Coordinator.IsBackgroundFull || Coordinator.Now >= Deadline) StoreHints();
+    }
+
+    // 6. Storing hints
+
+    private void StoreHints()
+    {
+        if (_hintAttempts == MaxHintAttempts)
+        {
+            // The local replica cannot store the hints. Anti-entropy will repair the replicas that missed the write.
+            Environment.Meters.HintsNotKept.Add(1);
+            Coordinator.End(this);
+            return;
+        }
+
+        _state = State.StoringHints;
+        _hintAttempts++;
+        Deadline = Coordinator.Now + Environment.HintAfterMilliseconds;
+        _replication.StoreHints();
+        Advance();
+    }
+
+    // Failures
+
+    /// <summary>Fails a write that is not currently replicating.</summary>
+    private void Fail(ClientReply failure)
+    {
+        if (_assigned is null)
+        {
+            Finish(failure);
+            return;
+        }
+
+        // The write failed to get its second dot, but the first one may take effect, so the outcome is unknown. The acknowledgments of the
+        // first record are gone: send it again, and store hints for every replica that does not acknowledge.
+        Coordinator.CancelRequests(this);
+        PlanReplication();
+        _replication.Begin(_assigned, isResend: true);
+        Coordinator.Respond(this, TimedOut());
+        StoreHints();
+    }
+
+    /// <summary>The key has become strong, so its replicas no longer accept ordinary writes.</summary>
+    private void AbandonForStrongKey()
+    {
+        if (HasResponded) Coordinator.End(this);
+        else if (_assigned is null && _state != State.AssigningDot) Finish(new StaleRing(RingEpoch));
+        else Finish(TimedOut());
     }
 }

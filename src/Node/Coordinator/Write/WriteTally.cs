@@ -3,17 +3,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The tally of one write: which nodes have it on disk, and whether the consistency level can still be reached.</summary>
+/// <summary>The tally of one write: which nodes have synced it, and whether the consistency level can still be reached.</summary>
 /// <remarks>
-/// A stand-in counts in the place of the owner for which it holds the write. Each place counts once, and each node fills one place, for however
-/// many owners it holds the write.
+/// Each owner has a slot, which the owner or a fallback node fills. A node fills at most one slot, even if it holds hints for several
+/// owners. A group is a set of owners with its own quorum: one per data center, and one each for the old and new owners during a move.
 /// </remarks>
 internal sealed class WriteTally
 {
     private readonly ImmutableArray<ReplicaId> _owners;
     private readonly QuorumRequirement _requirement;
 
-    /// <summary>By the owners' places: whether the place may still be filled, and the node that fills it.</summary>
+    /// <summary>Per slot: whether it can still be filled, and the node that filled it.</summary>
     private readonly bool[] _isWaiting;
     private readonly ReplicaId?[] _durable;
 
@@ -26,10 +26,9 @@ internal sealed class WriteTally
         Array.Fill(_isWaiting, true);
     }
 
-    /// <summary>The nodes that have the write on disk and count.</summary>
     public IEnumerable<ReplicaId> Durable => _durable.OfType<ReplicaId>();
 
-    /// <summary>True once every group has enough acknowledgements.</summary>
+    /// <summary>True once every group has its quorum.</summary>
     public bool IsEnough
     {
         get
@@ -43,7 +42,7 @@ internal sealed class WriteTally
         }
     }
 
-    /// <summary>True once a group can no longer get enough acknowledgements.</summary>
+    /// <summary>True once some group can no longer reach its quorum.</summary>
     public bool IsImpossible
     {
         get
@@ -57,29 +56,29 @@ internal sealed class WriteTally
         }
     }
 
-    /// <summary>The group that lacks most acknowledgements.</summary>
+    /// <summary>The group that is furthest from its quorum.</summary>
     public GroupCount Weakest => _requirement.Weakest(group => CountIn(group));
 
     /// <summary>An owner has synced the write.</summary>
     public void Acknowledged(ReplicaId owner) => Fill(owner, owner);
 
-    /// <summary>A stand-in has synced the write with a hint for the owner.</summary>
+    /// <summary>A fallback node has synced the write with a hint for the owner.</summary>
     public void Acknowledged(ReplicaId fallback, ReplicaId owner)
     {
         if (!_durable.AsSpan().Contains(fallback)) Fill(owner, fallback);
     }
 
-    /// <summary>An owner will not acknowledge, and no stand-in will for it.</summary>
+    /// <summary>Neither the owner nor a fallback node will fill the slot.</summary>
     public void Failed(ReplicaId owner)
     {
-        if (_owners.IndexOf(owner) is var place and >= 0) _isWaiting[place] = false;
+        if (_owners.IndexOf(owner) is var slot and >= 0) _isWaiting[slot] = false;
     }
 
     private void Fill(ReplicaId owner, ReplicaId node)
     {
-        if (_owners.IndexOf(owner) is not (var place and >= 0) || !_isWaiting[place]) return;
-        _isWaiting[place] = false;
-        _durable[place] = node;
+        if (_owners.IndexOf(owner) is not (var slot and >= 0) || !_isWaiting[slot]) return;
+        _isWaiting[slot] = false;
+        _durable[slot] = node;
     }
 
     private int CountIn(QuorumGroup group, bool orWaiting = false)
@@ -87,7 +86,7 @@ internal sealed class WriteTally
         var count = 0;
         foreach (var owner in group.Owners)
         {
-            if (_owners.IndexOf(owner) is var place and >= 0 && (_durable[place] is not null || (orWaiting && _isWaiting[place]))) count++;
+            if (_owners.IndexOf(owner) is var slot and >= 0 && (_durable[slot] is not null || (orWaiting && _isWaiting[slot]))) count++;
         }
 
         return count;

@@ -1,0 +1,65 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The settings and node state that a <see cref="Coordinator"/> depends on.</summary>
+/// <param name="Self">The local replica.</param>
+/// <param name="IsReachable">Whether requests can currently be sent to a replica.</param>
+/// <param name="IsCatchingUp">Whether this node may be missing writes to a token from the time when it was down.</param>
+/// <param name="Time">The clock for deadlines and expiration.</param>
+/// <param name="ValueBytesLimit">The maximum size of a value.</param>
+/// <param name="RequestLimit">The maximum number of client requests in flight.</param>
+/// <param name="HedgeAfterMilliseconds">
+/// A read is also sent to another replica when a response takes longer than both this and the p95 of recent reads. At least 1.
+/// </param>
+internal sealed record CoordinatorEnvironment(
+    ReplicaId Self,
+    Func<ReplicaId, bool> IsReachable,
+    Func<Token, bool> IsCatchingUp,
+    TimeProvider Time,
+    int ValueBytesLimit,
+    int RequestLimit,
+    long HedgeAfterMilliseconds)
+{
+    /// <summary>Tracks whether this node's clock is accurate enough for timestamps and expiration.</summary>
+    public ClockWatch Clocks { get; init; } = new(Time);
+
+    public SiblingLimits Siblings { get; init; } = SiblingLimits.Default;
+
+    /// <summary>How long a replica may take to acknowledge a write before a hint is stored for it, unless the deadline is later.</summary>
+    public long HintAfterMilliseconds { get; init; } = 2_000;
+
+    /// <summary>How long a write that is short of W acknowledgments waits for a replica before it uses a fallback node.</summary>
+    public long FallbackAfterMilliseconds { get; init; } = 500;
+
+    /// <summary>Whether this node still holds hints for a replica. Reads prefer other replicas until it has caught up.</summary>
+    public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
+
+    /// <summary>The latest tombstone purge of a token's partition that this node knows of.</summary>
+    public Func<Token, PurgeState> PurgeOf { get; init; } = _ => PurgeState.None;
+
+    /// <summary>Durably records a newer purge number that a replica reported for a token's partition.</summary>
+    public Action<Token, ulong> AdoptPurge { get; init; } = (_, _) => { };
+
+    /// <summary>Called with all slow replicas whenever a replica becomes slow or recovers.</summary>
+    public Action<IEnumerable<(ReplicaId Replica, long Milliseconds)>> SpeedChanged { get; init; } = _ => { };
+
+    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
+
+    /// <summary>The lowest fencing token for a new lease holder.</summary>
+    public ulong MinimumFencingToken { get; init; }
+
+    /// <summary>The subset that the coordinator of strong keys depends on.</summary>
+    public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random)
+    {
+        IsReachable = IsReachable,
+        MinimumFencingToken = MinimumFencingToken,
+        HintAfterMilliseconds = HintAfterMilliseconds,
+    };
+
+    /// <summary>A random, nonzero ID that makes this coordinator's Paxos ballots unique.</summary>
+    public ulong Process { get; init; } = 1;
+
+    /// <summary>The source of backoff jitter when coordinators compete for a strong key.</summary>
+    public Random Random { get; init; } = Random.Shared;
+}

@@ -1,0 +1,18 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// How a <see cref="Coordinator"/> reaches replicas and clients. Implementations never block, throw or call back synchronously.
+/// </summary>
+internal interface ICoordinatorPort
+{
+    /// <summary>
+    /// Sends a request to a local or remote replica. The response, or a <see cref="ReplicaRefusal"/> if the request cannot be delivered,
+    /// arrives through <see cref="Coordinator.Answer"/>; it may also never arrive. A replica rejects the request if the partition's owners
+    /// have changed since <paramref name="ringEpoch"/>.
+    /// </summary>
+    void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
+
+    void Reply(ulong ticket, ClientReply reply);
+}

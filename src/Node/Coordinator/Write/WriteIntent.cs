@@ -1,0 +1,78 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>A put or delete, and what it means under the key's conflict policy. Computed once per request.</summary>
+internal readonly struct WriteIntent
+{
+    public WriteIntent(WriteRequest request, Ring ring)
+    {
+        Invariant.Assert(request is Put or Delete);
+        Invariant.Assert(request.WriteId is not null);
+        Request = request;
+        Token = Token.Of(request.Key.Span);
+        Policy = ring.Conflicts.Of(request.Key.Span);
+    }
+
+    public WriteRequest Request { get; }
+
+    public Token Token { get; }
+
+    public ConflictPolicy Policy { get; }
+
+    public ReadOnlyMemory<byte> Key => Request.Key;
+
+    /// <summary>The ID that makes retries idempotent. The router assigns one if the client did not.</summary>
+    public WriteId Id => Request.WriteId!.Value;
+
+    /// <summary>True if the client sent the version vector of an earlier read. The write supersedes those versions.</summary>
+    public bool HasContext => !Request.Context.IsEmpty;
+
+    public bool IsConditional => Request.Condition.Kind != WriteConditionKind.None;
+
+    /// <summary>True if the write supersedes nothing and becomes a sibling of every existing version.</summary>
+    public bool KeepsSiblings => Policy == ConflictPolicy.KeepConcurrent && Request is Put && !HasContext && !IsConditional;
+
+    /// <summary>
+    /// True if the write must supersede every write acknowledged before it began, even those that its client has not read.
+    /// </summary>
+    public bool ReplacesAll => !IsConditional && Policy switch
+    {
+        ConflictPolicy.LastWriteWins => true,
+        ConflictPolicy.KeepConcurrent => false,
+        _ => !HasContext,
+    };
+
+    /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
+    /// <param name="supersedes">The versions that the write supersedes.</param>
+    /// <param name="observed">What the coordinator has read from other replicas.</param>
+    /// <param name="firstDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
+    /// <param name="clocks">The clock for expiration times.</param>
+    public MintRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot firstDot, ClockWatch clocks)
+    {
+        var put = Request as Put;
+        return new MintRequest
+        {
+            Key = Key,
+            WriteId = Id,
+            Past = supersedes,
+            Seen = observed.Record,
+            SeenPurgeNumber = observed.PurgeNumber,
+
+            // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes
+            // them.
+            IsBlind = ReplacesAll || Policy == ConflictPolicy.LastWriteWins,
+            KeepsOthers = KeepsSiblings,
+            ExpiredBy = clocks.MayJudge ? clocks.PhysicalMilliseconds : null,
+            IsChecked = IsConditional,
+            ReplacesAll = ReplacesAll,
+            First = firstDot,
+            IsTombstone = put is null,
+            Value = put?.Value ?? ReadOnlyMemory<byte>.Empty,
+            ContentType = put?.ContentType ?? "",
+            ExpiresAtUnixMilliseconds = put?.TimeToLive is { } ttl
+                ? put.ExpiresAtUnixMilliseconds ?? clocks.PhysicalMilliseconds + (long)Math.Ceiling(ttl.TotalMilliseconds)
+                : null,
+        };
+    }
+}
