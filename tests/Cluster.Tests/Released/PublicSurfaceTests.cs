@@ -43,7 +43,12 @@ public sealed partial class PublicSurfaceTests
         var before = assemblies.SelectMany(assembly => MembersOf(SurfaceOf(assembly))).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))));
-        Assert.Empty(gone);
+        Assert.Equal("", string.Join('\n', gone));
+
+        // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
+        var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes())
+            .Where(type => Assembly.Load(type.Assembly.GetName().Name!).GetType(type.FullName!) is null);
+        Assert.Empty(unresolved);
     }
 
     private static string SurfaceOf(Assembly package) =>
