@@ -1,21 +1,34 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>The repository as files of text.</summary>
+/// <summary>The repository's files, without build output.</summary>
 internal static class Repository
 {
-    private static readonly string[] Left = ["bin", "obj", ".git", "artifacts", "TestResults", "akkakv-data"];
+    private static readonly string[] IgnoredFolders = ["bin", "obj", ".git", "artifacts", "TestResults", "akkakv-data"];
 
     public static string Root { get; } = FindRoot();
 
-    /// <summary>The files below a folder that a person wrote, by their ending.</summary>
-    public static IEnumerable<string> Files(string folder, params string[] endings) =>
-        Below(new DirectoryInfo(Path.Combine(Root, folder))).Where(path => endings.Any(ending => path.EndsWith(ending, StringComparison.Ordinal)));
+    public static IEnumerable<string> Files(string folder, params string[] extensions) =>
+        Below(new DirectoryInfo(Path.Combine(Root, folder)))
+            .Where(path => extensions.Any(extension => path.EndsWith(extension, StringComparison.Ordinal)));
 
-    public static string Relative(string path) => Path.GetRelativePath(Root, path);
+    /// <summary>The parsed C# files below a folder. Their paths are relative to the root.</summary>
+    public static IEnumerable<SyntaxTree> Sources(string folder) =>
+        Files(folder, ".cs").Select(path => CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: Relative(path)));
+
+    /// <summary>The top-level types that a file declares.</summary>
+    public static IEnumerable<BaseTypeDeclarationSyntax> Types(this SyntaxTree file) =>
+        file.GetRoot().DescendantNodes(node => node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax)
+            .OfType<BaseTypeDeclarationSyntax>();
+
+    public static string Relative(string path) => Path.GetRelativePath(Root, path).Replace('\\', '/');
 
     private static IEnumerable<string> Below(DirectoryInfo folder) =>
         folder.EnumerateFiles().Select(file => file.FullName)
-            .Concat(folder.EnumerateDirectories().Where(child => !Left.Contains(child.Name)).SelectMany(Below));
+            .Concat(folder.EnumerateDirectories().Where(child => !IgnoredFolders.Contains(child.Name)).SelectMany(Below));
 
     private static string FindRoot()
     {
@@ -24,6 +37,6 @@ internal static class Repository
             if (File.Exists(Path.Combine(folder.FullName, "AkkaKv.sln"))) return folder.FullName;
         }
 
-        throw new InvalidOperationException("AkkaKv.sln is in none of the folders above this test.");
+        throw new InvalidOperationException("AkkaKv.sln was not found in any parent folder of the test assembly.");
     }
 }

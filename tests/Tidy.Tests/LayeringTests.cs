@@ -1,0 +1,85 @@
+using System.Xml.Linq;
+using Markdig;
+using Markdig.Syntax;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace AkkaKv.Tidy.Tests;
+
+/// <summary>Dependencies point down: between projects, and between the folders of <c>src/Node</c>.</summary>
+public class LayeringTests
+{
+    [Theory]
+    [InlineData("Storage", "")]
+    [InlineData("Core", "")]
+    [InlineData("Client", "Core")]
+    [InlineData("Protocol", "Client")]
+    [InlineData("Testing", "Client")]
+    [InlineData("DistributedLock", "Client")]
+    [InlineData("Node", "Protocol Storage")]
+    [InlineData("Cli", "Node Protocol Storage")]
+    public void Project_should_reference_only_the_layers_below_it(string project, string allowed)
+    {
+        var references = References(project, "ProjectReference").Select(path => Path.GetFileNameWithoutExtension(path).Split('.')[^1]);
+        Assert.Empty(references.Except(allowed.Split(' ')));
+    }
+
+    [Theory]
+    [InlineData("Storage")]
+    [InlineData("Core")]
+    [InlineData("Client")]
+    [InlineData("Testing")]
+    [InlineData("DistributedLock")]
+    public void Library_should_not_depend_on_Akka(string project) =>
+        Assert.DoesNotContain(References(project, "PackageReference"), package => package.StartsWith("Akka", StringComparison.Ordinal));
+
+    [Fact]
+    public void Node_folder_should_use_only_the_folders_below_it_in_the_architecture_page()
+    {
+        var page = Markdown.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs/design/architecture.md")));
+        var diagram = page.Descendants<FencedCodeBlock>().Single(block => block.Arguments == "layers").Lines.ToString();
+        var layers = diagram.Split('\n').Where(line => !line.StartsWith(' ')).Select(line => line.Split(' ')[0]).ToList();
+        var files = Repository.Sources("src/Node").ToDictionary(file => file, file => file.FilePath.Split('/')[2]);
+
+        Assert.Equal(files.Values.Distinct().Order(), layers.Order());
+        Assert.Empty(UpwardReferences(files, layers));
+    }
+
+    [Fact]
+    public void Upward_reference_should_be_found_but_not_a_comment_or_member_with_the_same_name()
+    {
+        var files = new Dictionary<SyntaxTree, string>
+        {
+            [CSharpSyntaxTree.ParseText("class Router { Ring _ring; } class Gate; class Actor;", path: "top.cs")] = "Top",
+            [CSharpSyntaxTree.ParseText("class Ring { Router _router; int Gate => 1; int Next => Gate; /* Actor */ }", path: "bottom.cs")] =
+                "Bottom",
+        };
+
+        Assert.Equal(["bottom.cs uses Router from Top"], UpwardReferences(files, ["Top", "Bottom"]));
+    }
+
+    private static IEnumerable<string> UpwardReferences(Dictionary<SyntaxTree, string> layerOf, List<string> layers)
+    {
+        var compilation = CSharpCompilation.Create("layers", layerOf.Keys);
+        foreach (var (file, layer) in layerOf)
+        {
+            // Binding is slow, so bind only names that match a type in a higher layer.
+            var candidates = layerOf.Where(other => IsAbove(other.Value, layer))
+                .SelectMany(other => other.Key.Types()).Select(type => type.Identifier.Text).ToHashSet();
+            var model = compilation.GetSemanticModel(file);
+            foreach (var name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>())
+            {
+                if (!candidates.Contains(name.Identifier.Text) || model.GetSymbolInfo(name).Symbol is not INamedTypeSymbol type) continue;
+                var declaredIn = layerOf[type.DeclaringSyntaxReferences[0].SyntaxTree];
+                if (IsAbove(declaredIn, layer)) yield return $"{file.FilePath} uses {type.Name} from {declaredIn}";
+            }
+        }
+
+        bool IsAbove(string upper, string lower) => layers.IndexOf(upper) < layers.IndexOf(lower);
+    }
+
+    private static IEnumerable<string> References(string project, string kind) =>
+        XDocument.Load(Repository.Files($"src/{project}", ".csproj").Single())
+            .Descendants(kind).Select(reference => reference.Attribute("Include")!.Value);
+}
