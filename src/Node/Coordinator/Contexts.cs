@@ -10,8 +10,8 @@ internal static class Contexts
         ring.Seal.Open(token, key, out context) switch
         {
             ContextVerdict.Genuine => null,
-            ContextVerdict.OtherKey => new BadContext("belongs to another key"),
+            ContextVerdict.OtherKey => new BadContext("was issued for another key"),
             ContextVerdict.NewerRing => new StaleRing(ring.Document.Epoch),
-            _ => new BadContext("was not issued by this cluster or is corrupt"),
+            _ => new BadContext("is corrupt or was not issued by this cluster"),
         };
 }

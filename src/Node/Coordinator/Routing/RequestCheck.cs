@@ -58,7 +58,7 @@ internal static class RequestCheck
         var replicas = ring.ReplicasIn(localDataCenter);
         var where = localDataCenter.Length == 0 ? "" : $" in data center {localDataCenter}";
         return level.Code > replicas
-            ? new BadRequest($"{name} is {level}, but each key has only {replicas} replicas{where}. Use a lower value.")
+            ? new BadRequest($"{name} is {level}, but the replication factor{where} is {replicas}. Use a lower value.")
             : null;
     }
 }
