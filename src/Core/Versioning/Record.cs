@@ -19,7 +19,8 @@ namespace AkkaKv.Protocol;
 /// <para>Invariants: there is at least one sibling; siblings have distinct dots, in ascending order; the vector covers the siblings' dots and
 /// pasts.</para>
 /// </remarks>
-public sealed partial class Record : IEquatable<Record>
+[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+public sealed class Record : IEquatable<Record>
 {
     /// <summary>A record with this many siblings refuses writes that would add one.</summary>
     public const int MaximumSiblings = 100;
@@ -93,6 +94,16 @@ public sealed partial class Record : IEquatable<Record>
             return latest;
         }
     }
+
+    /// <summary>
+    /// The hash by which two copies are compared. It covers the key, the vector, the dots, the expiry times and the superseded retries, all
+    /// of which affect what readers see; the vector alone does not identify a record. Values and pasts are excluded because a dot
+    /// identifies them.
+    /// </summary>
+    public ulong Hash(ReadOnlySpan<byte> key) => RecordHasher.Hash(this, key);
+
+    /// <summary>The hash of the dots that readers see. This is the strong <c>ETag</c> used by conditional writes.</summary>
+    public ulong VersionsHash() => RecordHasher.VersionsHash(this);
 
     /// <summary>True if a read at that time finds no value.</summary>
     public bool IsDeletedAt(DateTimeOffset now)

@@ -54,11 +54,11 @@ internal static class RecordHashReader
     private static bool TryHash(ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key, ReadOnlySpan<VectorEntry> entries, int siblings, out ulong hash)
     {
         hash = 0;
-        var length = Record.HashedBytes(key.Length, entries.Length, siblings, copies: 0);
+        var length = RecordHasher.HashedBytes(key.Length, entries.Length, siblings, copies: 0);
         if (length > StackBytes) return false;
         Span<byte> buffer = stackalloc byte[StackBytes];
-        var rest = Record.BeginHashed(buffer, key, entries.Length, siblings);
-        foreach (var (actor, counter) in entries) Record.WriteDot(ref rest, actor, counter);
+        var rest = RecordHasher.BeginHashed(buffer, key, entries.Length, siblings);
+        foreach (var (actor, counter) in entries) RecordHasher.WriteDot(ref rest, actor, counter);
         var last = default(Dot);
         var reader = new WireReader(record);
         while (reader.Next())
@@ -76,7 +76,7 @@ internal static class RecordHashReader
             // Invalid records must be decoded, because the decoder reports what is wrong.
             if (dot <= last || dot.Counter > entry.Counter) return false;
             last = dot;
-            Record.WriteSibling(ref rest, dot.Actor, dot.Counter, sibling.ExpiresAt);
+            RecordHasher.WriteSibling(ref rest, dot.Actor, dot.Counter, sibling.ExpiresAt);
         }
 
         hash = XxHash3.HashToUInt64(buffer[..length]);
