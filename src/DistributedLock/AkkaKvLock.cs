@@ -5,7 +5,7 @@ namespace AkkaKv.DistributedLock;
 /// <summary>A lock on a strong key. The methods without <c>Async</c> block their thread.</summary>
 /// <param name="client">The client. The lock does not dispose it.</param>
 /// <param name="name">The key.</param>
-/// <param name="duration">How long the lock outlives its holder; 30 s by default.</param>
+/// <param name="duration">How long the lock stays held after its holder stops renewing it; 30 s by default.</param>
 public sealed class AkkaKvLock(IAkkaKvClient client, string name, TimeSpan? duration = null) : IDistributedLock
 {
     private readonly TimeSpan _duration = duration ?? TimeSpan.FromSeconds(30);
@@ -24,10 +24,10 @@ public sealed class AkkaKvLock(IAkkaKvClient client, string name, TimeSpan? dura
     }
 
     /// <inheritdoc cref="IDistributedLock.AcquireAsync"/>
-    /// <exception cref="TimeoutException">Somebody else had the lock for that long.</exception>
+    /// <exception cref="TimeoutException">Another caller held the lock for the entire timeout.</exception>
     public async ValueTask<AkkaKvLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"Somebody else has the lock {Name}. Wait longer, or try again later.");
+            ?? throw new TimeoutException($"Timed out waiting for the lock {Name}. Increase the timeout, or try again later.");
 
     /// <inheritdoc/>
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -37,9 +37,11 @@ public sealed class AkkaKvLock(IAkkaKvClient client, string name, TimeSpan? dura
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         AcquireAsync(timeout, cancellationToken).AsTask().GetAwaiter().GetResult();
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
         await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
         await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 }

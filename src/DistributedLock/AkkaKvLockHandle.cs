@@ -13,7 +13,7 @@ public sealed class AkkaKvLockHandle : IDistributedSynchronizationHandle
     /// <summary>Releases the lock of an abandoned handle, as DistributedLock requires.</summary>
     ~AkkaKvLockHandle() => ThreadPool.QueueUserWorkItem(static lease => _ = lease.DisposeAsync().AsTask(), _lease, preferLocal: false);
 
-    /// <summary>Higher than the token of every earlier holder. What the lock protects must refuse lower ones.</summary>
+    /// <summary>Greater than the token of every earlier holder. The protected resource must reject lower tokens.</summary>
     public long FencingToken => _lease.FencingToken;
 
     /// <inheritdoc/>

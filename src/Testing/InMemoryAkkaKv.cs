@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// A cluster in memory, for tests. It keeps versions with the nodes' own code: a write replaces what it has seen, concurrent writes become siblings,
-/// values expire by <see cref="AkkaKvOptions.TimeProvider"/>. Thread-safe.
+/// An in-memory cluster for tests. It uses the same versioning code as real nodes: a write replaces the versions that it has seen,
+/// concurrent writes become siblings, and values expire according to <see cref="AkkaKvOptions.TimeProvider"/>. Thread-safe.
 /// </summary>
 /// <example>
 /// <code>
@@ -19,8 +19,8 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     private readonly Lock _gate = new();
     private readonly Queue<(RequestFailure Failure, bool TakesEffect)> _failures = new();
 
-    /// <summary>An empty cluster of ordinary keys. Unlike a real one, it allows locks and counters on every key.</summary>
-    /// <param name="options">Serializer and clock; null for the defaults. Nothing connects anywhere.</param>
+    /// <summary>Creates an empty cluster of ordinary keys. Unlike a real cluster, it allows locks and counters on every key.</summary>
+    /// <param name="options">The serializer and clock; null for the defaults. Connection options are ignored.</param>
     public InMemoryAkkaKv(AkkaKvOptions? options = null)
         : this(strongPrefixes: default(byte[][]), options)
     {
@@ -37,8 +37,8 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     public AkkaKvOptions Options { get; }
 
     /// <summary>
-    /// An empty cluster that enforces the rules of strong keys: locks and counters need one, a write with a stale context is refused, and
-    /// the other side of a <see cref="Partition"/> cannot use them.
+    /// Creates an empty cluster that enforces the rules of strong keys: locks and counters require a strong key, a write with a stale
+    /// context is rejected, and strong keys are unavailable on the other side of a <see cref="Partition"/>.
     /// </summary>
     /// <param name="prefixes">The prefixes of strong keys, as in <c>akkakv.cluster.consistency.strong</c>.</param>
     /// <param name="options">Serializer and clock; null for the defaults.</param>
@@ -52,22 +52,23 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         (RequestFailure Failure, bool TakesEffect) failure;
         lock (_gate)
         {
-            if (!_failures.TryDequeue(out failure)) return Task.FromResult(_replica.Answer(request));
+            if (!_failures.TryDequeue(out failure)) return Task.FromResult(_replica.Handle(request));
         }
 
-        if (failure.TakesEffect) _replica.Answer(request);
+        if (failure.TakesEffect) _replica.Handle(request);
         return Task.FromResult<ClientReply>(failure.Failure);
     }
 
     /// <summary>
-    /// A second client, behind a cut network: it sees what is there now, and from then on neither sees the other's writes. Disposing it ends the cut, and
-    /// both sides' writes are merged here. It is on the minority side, where strong keys, locks and counters are unavailable.
+    /// Simulates a network partition and returns a client on the minority side, where strong keys, locks and counters are unavailable. It
+    /// starts with the current data, and neither side sees the other's later writes. Disposing it heals the partition and merges its writes
+    /// into this cluster.
     /// </summary>
-    public IAkkaKvClient Partition() => new CutOffClient(Options, _replica, _cluster.AddReplica(_replica));
+    public IAkkaKvClient Partition() => new MinorityClient(Options, _replica, _cluster.AddReplica(_replica));
 
-    /// <summary>Answers the next request with a failure. Several calls are for as many requests.</summary>
-    /// <param name="failure">The answer.</param>
-    /// <param name="takesEffect">True if a write happens all the same, as it may when the answer is a <see cref="RequestTimeout"/>.</param>
+    /// <summary>Makes the next request fail. Each call queues one failure.</summary>
+    /// <param name="failure">The failure to return.</param>
+    /// <param name="takesEffect">True to apply a write anyway, as can happen with a <see cref="RequestTimeout"/>.</param>
     public void FailNext(RequestFailure failure, bool takesEffect = false)
     {
         ArgumentNullException.ThrowIfNull(failure);
@@ -81,13 +82,15 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The client on the other side of the cut.</summary>
-    private sealed class CutOffClient(AkkaKvOptions options, MemoryReplica origin, MemoryReplica replica) : IAkkaKvClient
+    /// <summary>The client on the minority side of a partition.</summary>
+    private sealed class MinorityClient(AkkaKvOptions options, MemoryReplica origin, MemoryReplica replica) : IAkkaKvClient
     {
         public AkkaKvOptions Options => options;
 
         public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
-            cancellationToken.IsCancellationRequested ? Task.FromCanceled<ClientReply>(cancellationToken) : Task.FromResult(replica.Answer(request));
+            cancellationToken.IsCancellationRequested
+                ? Task.FromCanceled<ClientReply>(cancellationToken)
+                : Task.FromResult(replica.Handle(request));
 
         public ValueTask DisposeAsync()
         {

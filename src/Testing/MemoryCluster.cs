@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Testing;
 
-/// <summary>What the replicas of a cluster in memory share: clock, names, and the seal of their contexts.</summary>
+/// <summary>The state shared by an in-memory cluster's replicas: the clock, replica names and the context seal.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="strongPrefixes">The prefixes of strong keys; null to allow locks and counters on ordinary keys.</param>
 internal sealed class MemoryCluster(TimeProvider time, byte[][]? strongPrefixes)
@@ -17,24 +17,27 @@ internal sealed class MemoryCluster(TimeProvider time, byte[][]? strongPrefixes)
 
     public HybridLogicalClock Clock { get; } = new(time);
 
-    /// <summary>Numbers the writes that come without an id.</summary>
+    /// <summary>Assigns IDs to writes that have none.</summary>
     public WriteIdSource WriteIds { get; } = new();
 
-    /// <summary>Knows all replicas that there have been, so that a context stays good after its side was merged.</summary>
+    /// <summary>Includes all past replicas, so that a context stays valid after its partition heals.</summary>
     public ContextSeal Seal { get; private set; } = new([], []);
 
     public bool IsStrong(ReadOnlyMemory<byte> key) => strongPrefixes?.Any(prefix => key.Span.StartsWith(prefix)) == true;
 
-    /// <summary>The refusal of a request that breaks a rule of strong keys; else null.</summary>
+    /// <summary>Returns the failure for a request that violates a rule of strong keys, or null.</summary>
     public RequestFailure? CheckStrongRules(ClientRequest request, bool hasMajority)
     {
         var (isStrong, needsStrong) = (IsStrong(request.Key), request is Add or Acquire or Release);
         if (needsStrong && !isStrong && strongPrefixes is not null)
-            return new BadRequest("Locks and counters need a strong key, but this is an ordinary key. Pass its prefix to WithStrongPrefixes.");
+        {
+            return new BadRequest(
+                "Locks and counters need a strong key, but this is an ordinary key. Pass its prefix to WithStrongPrefixes.");
+        }
         return (isStrong || needsStrong) && !hasMajority ? new NotEnoughReplicas(2, 1) : null;
     }
 
-    /// <summary>Adds a replica with the rows of another one; null for none.</summary>
+    /// <summary>Adds a replica that is either empty or a copy of <paramref name="like"/>.</summary>
     public MemoryReplica AddReplica(MemoryReplica? like = null)
     {
         lock (_contextKey)

@@ -6,7 +6,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// One side of a cluster in memory. It answers as a coordinator does that reaches all owners, under the default conflict policy. Thread-safe.
+/// One side of an in-memory cluster. It behaves like a coordinator that can reach all owners, under the default conflict policy.
+/// Thread-safe.
 /// </summary>
 internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool hasMajority)
 {
@@ -16,19 +17,20 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private bool _isClosed;
     private long _lastToken;
 
-    /// <summary>Answers a request.</summary>
-    public ClientReply Answer(IClientRequest request)
+    /// <summary>Handles a request.</summary>
+    public ClientReply Handle(IClientRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         lock (_gate)
         {
             if (_isClosed) return NotReady.ClientDisposed;
-            if (request is MultiRequest several) return several.Fault() ?? (ClientReply)new MultiReply([.. several.Requests.Select(AnswerOne)]);
-            return AnswerOne(request);
+            if (request is MultiRequest several)
+                return several.Fault() ?? (ClientReply)new MultiReply([.. several.Requests.Select(HandleOne)]);
+            return HandleOne(request);
         }
     }
 
-    /// <summary>Takes over what another side holds.</summary>
+    /// <summary>Merges another side's rows into this one.</summary>
     public void Merge(MemoryReplica other)
     {
         ImmutableArray<MemoryRow> rows;
@@ -43,7 +45,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         }
     }
 
-    /// <summary>Answers every further request with <see cref="NotReady"/>.</summary>
+    /// <summary>Makes all further requests fail with <see cref="NotReady"/>.</summary>
     public void Close()
     {
         lock (_gate) _isClosed = true;
@@ -56,7 +58,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private string VersionOf(MemoryRow row, VersionVector? vector = null) =>
         cluster.IsStrong(row.Key) ? row.Revision.ToString(CultureInfo.InvariantCulture) : Print(vector ?? row.Record!.Vector);
 
-    private ClientReply AnswerOne(IClientRequest request) =>
+    private ClientReply HandleOne(IClientRequest request) =>
         RequestLimits.Validate(request, RequestLimits.DefaultValueBytes)
         ?? (request is ClientRequest keyed ? cluster.CheckStrongRules(keyed, hasMajority) : null)
         ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key))
@@ -67,7 +69,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private RequestFailure? CheckStrongConditions(WriteRequest write)
     {
         if (!cluster.IsStrong(write.Key)) return null;
-        if (Validate(write, out var context) is { } fault) return fault;
+        if (Validate(write, out var context) is { } error) return error;
         _rows.TryGetValue(new MemoryRow(write.Key), out var row);
         var isStale = context is not null && context.PurgeNumber != LiveRevisionOf(row)
             && write.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists;
@@ -87,7 +89,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply Read(Get get)
     {
-        if (Validate(get, out _) is { } fault) return fault;
+        if (Validate(get, out _) is { } error) return error;
         var sought = new MemoryRow(get.Key);
         if (!_rows.TryGetValue(sought, out var row)) return new NotFound(cluster.IsStrong(get.Key) ? ContextOf(sought) : default);
         return row.Record!.IsDeletedAt(cluster.Time.GetUtcNow())
@@ -100,7 +102,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         _rows.TryGetValue(new MemoryRow(acquire.Key), out var row);
         var lease = LeaseOf(row);
         var isOwn = lease?.Holder == acquire.Holder;
-        if (acquire.FencingToken != 0 && (!isOwn || lease!.FencingToken != acquire.FencingToken)) return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
+        if (acquire.FencingToken != 0 && (!isOwn || lease!.FencingToken != acquire.FencingToken))
+            return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
         if (lease is null && row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) == false) return new UnfitValue(UnfitValueReason.NoLease);
         if (lease is not null && !isOwn && lease.Duration - cluster.Time.GetElapsedTime(lease.Since) is var left && left > TimeSpan.Zero)
             return new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left);
@@ -121,7 +124,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             : Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
     }
 
-    /// <summary>The lease that a key holds, perhaps one that has run out; null if it holds none.</summary>
+    /// <summary>The key's lease, which may have expired; null if it has none.</summary>
     private static MemoryLease? LeaseOf(MemoryRow? row) =>
         row?.Lease is { } lease && lease.Record.VersionsHash() == row.Record!.VersionsHash() ? lease : null;
 
@@ -146,7 +149,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply Write(WriteRequest request)
     {
-        if (Validate(request, out var context) is { } fault) return fault;
+        if (Validate(request, out var context) is { } error) return error;
         _rows.TryGetValue(new MemoryRow(request.Key), out var row);
         var (held, put) = (row?.Record, request as Put);
         // The context of a strong key is only a condition, which has been checked.
@@ -159,35 +162,39 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             WriteId = request.WriteId ?? cluster.WriteIds.Next(),
             Timestamp = cluster.Clock.Next(held?.LatestTimestamp ?? default),
             IsTombstone = put is null,
-            // A copy, for the caller may use its memory again.
+            // Copy the value, because the caller may reuse its memory.
             Value = put?.Value.ToArray() ?? default,
             ContentType = put?.ContentType ?? "",
             ExpiresAtUnixMilliseconds = ExpiryOf(put),
         };
 
-        // A write that is repeated must not fail because of its own effect.
+        // A retry must not fail its condition because of its own earlier effect.
         if (held?.Knows(written) != true && Violated(request.Condition, row) is { } violation) return violation;
         var record = Record.Write(held, context?.Vector ?? held?.Vector ?? VersionVector.Empty, written);
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);
         row.Record = record;
-        var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists } ? ValuesEnded(held, record) : 0;
+        var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists }
+            ? CountSuperseded(held, record)
+            : 0;
         return put is null
             ? new Deleted(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen }
             : new Written(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen };
     }
 
     /// <summary>How many concurrent values a write has superseded; a single one does not count.</summary>
-    private int ValuesEnded(Record? held, Record written)
+    private int CountSuperseded(Record? held, Record written)
     {
         var now = cluster.Time.GetUtcNow();
-        var ended = held?.Versions.Count(version => !version.IsDeletedAt(now) && written.Siblings.All(sibling => sibling.Dot != version.Dot)) ?? 0;
+        var ended = held?.Versions
+            .Count(version => !version.IsDeletedAt(now) && written.Siblings.All(sibling => sibling.Dot != version.Dot)) ?? 0;
         return ended > 1 ? ended : 0;
     }
 
     private ClientReply Page(Scan scan)
     {
-        if (MemoryRow.At(scan.Cursor) is not { } from) return new BadRequest("The cursor does not come from a scan.");
+        if (MemoryRow.At(scan.Cursor) is not { } from)
+            return new BadRequest("The cursor is invalid. Use the cursor from the previous page.");
         if (_rows.Max is not { } last || from.CompareTo(last) > 0) return new ScanPage([], default);
         var now = cluster.Time.GetUtcNow();
         var rows = ImmutableArray.CreateBuilder<ScanRow>();
@@ -209,7 +216,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             ContextOf(row), ETagOf(record), VersionOf(row), IsSloppy: false);
     }
 
-    /// <summary>What to answer if the condition does not hold, else null.</summary>
+    /// <summary>Returns the failure if the condition does not hold, or null.</summary>
     private RequestFailure? Violated(WriteCondition condition, MemoryRow? row)
     {
         var present = row?.Record?.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? row.Record : null;
@@ -231,8 +238,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         return cluster.Seal.Open(request.Context, Token.Of(request.Key.Span), out context) switch
         {
             ContextVerdict.Genuine => null,
-            ContextVerdict.OtherKey => new BadContext("was given for another key"),
-            _ => new BadContext("is not one that this cluster gave, or is damaged"),
+            ContextVerdict.OtherKey => new BadContext("was issued for another key"),
+            _ => new BadContext("is corrupt or was not issued by this cluster"),
         };
     }
 
@@ -243,7 +250,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         ? new CausalContext(VersionVector.Empty, row.Token, LiveRevisionOf(row))
         : new CausalContext(row.Record!.Vector, row.Token, 0));
 
-    /// <summary>What the context of a strong key holds: its revision, or 0 if it has no value.</summary>
+    /// <summary>The content of a strong key's context: its revision, or 0 if it has no value.</summary>
     private ulong LiveRevisionOf(MemoryRow? row) => row?.Record?.IsDeletedAt(cluster.Time.GetUtcNow()) == false ? row.Revision : 0;
 
     private MemoryRow RowOf(ReadOnlyMemory<byte> key)

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Testing;
 
-/// <summary>A key with its record, in the order of the nodes' rows: by token, then by key.</summary>
+/// <summary>A key and its record, ordered as on a real node: by token, then by key.</summary>
 internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : IComparable<MemoryRow>
 {
     private const int TokenBytes = sizeof(ulong);
@@ -19,19 +19,19 @@ internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : ICompar
 
     public Record? Record { get; set; }
 
-    /// <summary>The last lease of the key; null for none. It is over if its record is not the row's any more.</summary>
+    /// <summary>The key's latest lease; null for none. It has ended if the row's record has changed since.</summary>
     public MemoryLease? Lease { get; set; }
 
     /// <summary>The revision of a strong key. Only the majority side writes one, so its vector has a single entry.</summary>
     public ulong Revision => Record!.Siblings[0].Dot.Counter;
 
-    /// <summary>The place from which a scan goes on; null for a cursor that is none.</summary>
+    /// <summary>The position at which a scan resumes; null if the cursor is invalid.</summary>
     public static MemoryRow? At(ReadOnlyMemory<byte> cursor) =>
         cursor.IsEmpty ? new MemoryRow(default, cursor)
         : BinaryPrimitives.TryReadUInt64BigEndian(cursor.Span, out var token) ? new MemoryRow(new Token(token), cursor[TokenBytes..])
         : null;
 
-    /// <summary>The cursor of a scan that goes on with this row.</summary>
+    /// <summary>The cursor that resumes a scan at this row.</summary>
     public byte[] ToCursor()
     {
         var cursor = new byte[TokenBytes + Key.Length];

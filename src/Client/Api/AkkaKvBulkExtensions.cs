@@ -3,14 +3,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Requests for many keys.</summary>
+/// <summary>Bulk reads, bulk writes and scans.</summary>
 public static class AkkaKvBulkExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Reads any number of keys. The answer has those that hold a value.</summary>
+        /// <summary>Reads any number of keys. The result contains only the keys that have a value.</summary>
         /// <exception cref="AkkaKvException">One of the keys could not be read.</exception>
-        public Task<IReadOnlyDictionary<string, T>> GetManyAsync<T>(IEnumerable<string> keys, CancellationToken cancellationToken = default) =>
+        public Task<IReadOnlyDictionary<string, T>> GetManyAsync<T>(
+            IEnumerable<string> keys, CancellationToken cancellationToken = default) =>
             client.GetManyAsync<T>(keys, null, cancellationToken);
 
         /// <inheritdoc cref="GetManyAsync{T}(IAkkaKvClient, IEnumerable{string}, CancellationToken)"/>
@@ -20,10 +21,12 @@ public static class AkkaKvBulkExtensions
             BulkRead.GetAsync<T>(client, keys, options, cancellationToken);
 
         /// <summary>
-        /// Stores any number of values, each by itself, and returns how many. It waits out short troubles, and stops at the first value that cannot be
-        /// stored; the exception names its key.
+        /// Stores any number of values, not atomically, and returns the count. Retries through brief outages and stops at the first value
+        /// that cannot be stored; the exception identifies its key.
         /// </summary>
-        /// <exception cref="AkkaKvException">A value was not stored. Those before it are stored, and perhaps some of those after it.</exception>
+        /// <exception cref="AkkaKvException">
+        /// A value was not stored. All earlier values were stored, and some later ones may be.
+        /// </exception>
         public Task<long> PutManyAsync<T>(IEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default) =>
             client.PutManyAsync(values, null, cancellationToken);
 
@@ -34,7 +37,8 @@ public static class AkkaKvBulkExtensions
             client.PutManyAsync(AsAsync(values), options, cancellationToken);
 
         /// <inheritdoc cref="PutManyAsync{T}(IAkkaKvClient, IEnumerable{KeyValuePair{string, T}}, CancellationToken)"/>
-        public Task<long> PutManyAsync<T>(IAsyncEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default) =>
+        public Task<long> PutManyAsync<T>(
+            IAsyncEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default) =>
             client.PutManyAsync(values, null, cancellationToken);
 
         /// <inheritdoc cref="PutManyAsync{T}(IAkkaKvClient, IEnumerable{KeyValuePair{string, T}}, CancellationToken)"/>
@@ -44,19 +48,20 @@ public static class AkkaKvBulkExtensions
             new BulkPut(client).RunAsync(values, options, cancellationToken);
 
         /// <summary>
-        /// Every key that begins with the prefix, once, in no particular order. It reads the keys of the whole cluster: use it in jobs, not to serve
-        /// requests.
+        /// Returns each key with the prefix once, in no particular order. This scans the whole cluster, so use it in background jobs, not
+        /// to serve requests.
         /// </summary>
-        /// <exception cref="AkkaKvException">The keys could not be read, or a value is no <typeparamref name="T"/>.</exception>
+        /// <exception cref="AkkaKvException">The scan failed, or a value is not a valid <typeparamref name="T"/>.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
             client.ScanAsync<T>(prefix, null, cancellationToken);
 
         /// <inheritdoc cref="ScanAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(string prefix, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
+        public IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(
+            string prefix, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
             if (options is { IsStrict: true } or { Context.Length: > 0 } || options?.Consistency.Code is not null and not 0)
-                throw new ArgumentException("A scan always reads as many owners as the cluster's default. Set only the timeout.", nameof(options));
+                throw new ArgumentException("A scan always uses the cluster's default read quorum. Set only Timeout.", nameof(options));
             return BulkRead.ScanAsync<T>(client, prefix, options, cancellationToken);
         }
     }

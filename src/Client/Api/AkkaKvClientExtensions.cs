@@ -3,69 +3,81 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>What applications call. A key is a text of at most 1,024 bytes in UTF-8, a value has at most 1 MiB.</summary>
+/// <summary>Basic key-value operations. A key is a string of at most 1,024 UTF-8 bytes, and a value is at most 1 MiB.</summary>
 /// <remarks>
-/// The client repeats what is safe until the request's timeout, so put no retry policy around it. Cancelling ends the wait, not the request.
+/// The client retries safely until the request times out, so do not add a retry policy. Cancellation stops the wait, not the request.
 /// </remarks>
 public static class AkkaKvClientExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>The value of a key; default if it has none. Concurrent values come merged, see <see cref="AkkaKvEntry{T}.Value"/>.</summary>
+        /// <summary>
+        /// Returns a key's value, or the default if it has none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.
+        /// </summary>
         /// <exception cref="AkkaKvException">The key could not be read.</exception>
-        public Task<T?> GetAsync<T>(string key, CancellationToken cancellationToken = default) => client.GetAsync<T>(key, null, cancellationToken);
+        public Task<T?> GetAsync<T>(string key, CancellationToken cancellationToken = default) =>
+            client.GetAsync<T>(key, null, cancellationToken);
 
         /// <inheritdoc cref="GetAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
         public async Task<T?> GetAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
             var get = RequestBuilder.Get(KeyText.ToBytes(key), options);
-            return await RequestBuilder.AskAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
+            return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
                 ? SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer))
                 : default;
         }
 
-        /// <summary>What a key holds, with siblings, ETag, context and expiry. Never null; see <see cref="AkkaKvEntry{T}.Exists"/>.</summary>
+        /// <summary>
+        /// Returns a key's value with its siblings, ETag, context and expiry. Never null; check <see cref="AkkaKvEntry{T}.Exists"/>.
+        /// </summary>
         /// <exception cref="AkkaKvException">The key could not be read.</exception>
         public Task<AkkaKvEntry<T>> GetEntryAsync<T>(string key, CancellationToken cancellationToken = default) =>
             client.GetEntryAsync<T>(key, null, cancellationToken);
 
         /// <inheritdoc cref="GetEntryAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public async Task<AkkaKvEntry<T>> GetEntryAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
+        public async Task<AkkaKvEntry<T>> GetEntryAsync<T>(
+            string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
             var get = RequestBuilder.Get(KeyText.ToBytes(key), options);
-            return await RequestBuilder.AskAsync(client, get, cancellationToken).ConfigureAwait(false) switch
+            return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) switch
             {
                 Found found => new AkkaKvEntry<T>(get.Key, found, client.Options.Serializer),
                 var none => new AkkaKvEntry<T>(get.Key, ((NotFound)none).Context),
             };
         }
 
-        /// <summary>Stores a value, whatever was there. Sets its expiry, or lifts it.</summary>
+        /// <summary>Stores a value, replacing any existing value and its TTL.</summary>
         /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
         public Task<Written> PutAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
             client.PutAsync(key, value, null, cancellationToken);
 
         /// <inheritdoc cref="PutAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public async Task<Written> PutAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
+        public async Task<Written> PutAsync<T>(
+            string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
         {
             var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options);
-            return (Written)await RequestBuilder.AskAsync(client, put, cancellationToken).ConfigureAwait(false);
+            return (Written)await RequestBuilder.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
         }
 
-        /// <summary>Stores a value if the key has none; false if it has one.</summary>
+        /// <summary>Stores a value only if the key has none. Returns false if it already has one.</summary>
         /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
         public Task<bool> TryAddAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
             client.TryAddAsync(key, value, null, cancellationToken);
 
         /// <inheritdoc cref="TryAddAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public async Task<bool> TryAddAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
+        public async Task<bool> TryAddAsync<T>(
+            string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
         {
-            if (options?.IfMatch is not null) throw new ArgumentException("TryAddAsync has a condition of its own. Leave IfMatch out, or use PutAsync.", nameof(options));
-            var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
+            if (options?.IfMatch is not null)
+                throw new ArgumentException("TryAddAsync sets its own condition. Omit IfMatch, or use PutAsync.", nameof(options));
+            var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with
+            {
+                Condition = new WriteCondition(WriteConditionKind.DoesNotExist),
+            };
             var (reply, retry) = await WriteSender.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
             return reply switch
             {
@@ -75,13 +87,15 @@ public static class AkkaKvClientExtensions
             };
         }
 
-        /// <summary>Removes the value of a key, if it has one.</summary>
+        /// <summary>Deletes a key's value, if it has one.</summary>
         /// <exception cref="AkkaKvException">The value was not removed, or the outcome is unknown.</exception>
-        public Task<Deleted> DeleteAsync(string key, CancellationToken cancellationToken = default) => client.DeleteAsync(key, null, cancellationToken);
+        public Task<Deleted> DeleteAsync(string key, CancellationToken cancellationToken = default) =>
+            client.DeleteAsync(key, null, cancellationToken);
 
         /// <inheritdoc cref="DeleteAsync(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
         public async Task<Deleted> DeleteAsync(string key, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            (Deleted)await RequestBuilder.AskAsync(client, RequestBuilder.Delete(KeyText.ToBytes(key), options), cancellationToken).ConfigureAwait(false);
+            (Deleted)await RequestBuilder.SendAsync(client, RequestBuilder.Delete(KeyText.ToBytes(key), options), cancellationToken)
+                .ConfigureAwait(false);
     }
 }

@@ -12,13 +12,15 @@ namespace AkkaKv;
 /// </example>
 public static class AkkaKvCluster
 {
-    /// <summary>A client of the cluster to which these nodes belong. Returns at once; the first request waits for a node.</summary>
-    /// <param name="endpoints">HTTP addresses of some nodes; the client learns the others from them.</param>
-    /// <exception cref="ArgumentException">An address is missing, or none.</exception>
+    /// <summary>
+    /// Creates a client for the cluster at these endpoints. Returns immediately; the first request waits for a connection.
+    /// </summary>
+    /// <param name="endpoints">The HTTP addresses of one or more nodes. The client discovers the others.</param>
+    /// <exception cref="ArgumentException">No address is given, or an address is invalid.</exception>
     public static IAkkaKvClient Connect(params string[] endpoints) => Connect(new AkkaKvOptions { Endpoints = endpoints });
 
-    /// <summary>A client with these options.</summary>
-    /// <exception cref="ArgumentException">An address is missing or none, or an option is out of its range.</exception>
+    /// <summary>Creates a client with these options.</summary>
+    /// <exception cref="ArgumentException">No address is given, an address is invalid, or an option is out of range.</exception>
     public static IAkkaKvClient Connect(AkkaKvOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

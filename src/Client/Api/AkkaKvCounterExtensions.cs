@@ -2,15 +2,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Numbers that many clients change at once. The nodes count, so no change is lost and none counts twice.</summary>
+/// <summary>Atomic counters. The cluster performs each addition, so concurrent changes are never lost or applied twice.</summary>
 public static class AkkaKvCounterExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Adds to the number of a key, and returns the sum. A key without a value counts as 0.</summary>
+        /// <summary>Adds to a counter and returns the new value. A missing key counts as 0.</summary>
         /// <param name="key">The key. It must be strong: <c>akkakv cluster rule PREFIX strong</c>.</param>
-        /// <param name="by">What is added; may be negative.</param>
-        /// <param name="cancellationToken">Ends the wait, not the request.</param>
+        /// <param name="by">The amount to add; may be negative.</param>
+        /// <param name="cancellationToken">Stops the wait, not the request.</param>
         /// <exception cref="AkkaKvException">
         /// Nothing was added: the key is not strong, its value is not a 64-bit integer, or the sum would overflow. After an
         /// <see cref="AkkaKvTimeoutException"/> the outcome is unknown.
@@ -18,16 +18,18 @@ public static class AkkaKvCounterExtensions
         public async Task<long> AddAsync(string key, long by = 1, CancellationToken cancellationToken = default) =>
             await SumAsync(client, new Add(KeyText.ToBytes(key), by), cancellationToken).ConfigureAwait(false);
 
-        /// <summary>Adds to a counter, and returns the sum. If this creates the counter, it sets its time to live in the same step.</summary>
+        /// <summary>Adds to a counter and returns the new value. If this creates the counter, it atomically sets the TTL.</summary>
         /// <param name="key">The key. It must be strong.</param>
         /// <param name="by">The amount to add; may be negative.</param>
         /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
-        /// <param name="cancellationToken">Ends the wait, not the request.</param>
-        /// <exception cref="AkkaKvException">As without a time to live; also if a node's release does not support one.</exception>
+        /// <param name="cancellationToken">Stops the wait, not the request.</param>
+        /// <exception cref="AkkaKvException">
+        /// As for the other overload, or a node's release does not support counters with a TTL.
+        /// </exception>
         public async Task<long> AddAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
             await SumAsync(client, new Add(KeyText.ToBytes(key), by) { TimeToLive = timeToLive }, cancellationToken).ConfigureAwait(false);
     }
 
     private static async Task<long> SumAsync(IAkkaKvClient client, Add add, CancellationToken cancellationToken) =>
-        ((Added)await RequestBuilder.AskAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
+        ((Added)await RequestBuilder.SendAsync(client, add, cancellationToken).ConfigureAwait(false)).Number;
 }

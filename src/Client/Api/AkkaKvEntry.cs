@@ -2,14 +2,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>What a key holds: its value, and what is needed to write it again.</summary>
+/// <summary>A key's value and the metadata needed to update it.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class AkkaKvEntry<T>
 {
     private static readonly T[] None = [];
 
     /// <summary>An entry without a value.</summary>
-    internal AkkaKvEntry(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> context) => (KeyBytes, Context, Siblings, ETag) = (key, context, None, "");
+    internal AkkaKvEntry(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> context) =>
+        (KeyBytes, Context, Siblings, ETag) = (key, context, None, "");
 
     /// <summary>An entry with a value.</summary>
     internal AkkaKvEntry(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer)
@@ -17,14 +18,15 @@ public sealed class AkkaKvEntry<T>
         var siblings = SiblingOrder.Values<T>(found, key, serializer);
         (KeyBytes, Context, ETag, Siblings) = (key, found.Context, found.ETag, siblings);
         Value = SiblingOrder.Merged(siblings);
-        if (SiblingOrder.LastToExpire(found)?.ExpiresAtUnixMilliseconds is { } end) ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(end);
+        if (SiblingOrder.LastToExpire(found)?.ExpiresAtUnixMilliseconds is { } end)
+            ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(end);
     }
 
     /// <summary>The key.</summary>
-    /// <exception cref="InvalidOperationException">The key is not text; see <see cref="KeyBytes"/>.</exception>
+    /// <exception cref="InvalidOperationException">The key is not valid UTF-8; use <see cref="KeyBytes"/>.</exception>
     public string Key => System.Text.Unicode.Utf8.IsValid(KeyBytes.Span)
         ? System.Text.Encoding.UTF8.GetString(KeyBytes.Span)
-        : throw new InvalidOperationException($"The key is not text. Use {nameof(KeyBytes)}.");
+        : throw new InvalidOperationException($"The key is not valid UTF-8. Use {nameof(KeyBytes)}.");
 
     /// <summary>The key's bytes.</summary>
     public ReadOnlyMemory<byte> KeyBytes { get; }
@@ -32,16 +34,22 @@ public sealed class AkkaKvEntry<T>
     /// <summary>True if the key has a value.</summary>
     public bool Exists => Siblings.Count > 0;
 
-    /// <summary>The value, or default. Concurrent values are merged by <see cref="IMergeable{T}"/>; a type without it gives the last one written.</summary>
+    /// <summary>
+    /// The value, or the default if there is none. Siblings are merged if the type implements <see cref="IMergeable{T}"/>; otherwise the
+    /// last write wins.
+    /// </summary>
     public T? Value { get; }
 
-    /// <summary>The concurrent values, the oldest first; usually one.</summary>
+    /// <summary>The concurrent values, oldest first. Usually there is only one.</summary>
     public IReadOnlyList<T> Siblings { get; }
 
-    /// <summary>Changes with every write; empty without a value. For <see cref="AkkaKvWriteOptions.IfMatch"/>.</summary>
+    /// <summary>Changes with every write; empty if the key has no value. Pass it as <see cref="AkkaKvWriteOptions.IfMatch"/>.</summary>
     public string ETag { get; }
 
-    /// <summary>Stands for what this answer showed. For <see cref="AkkaKvWriteOptions.Context"/> and <see cref="AkkaKvReadOptions.Context"/>.</summary>
+    /// <summary>
+    /// Identifies the versions that this read returned. Pass it as <see cref="AkkaKvWriteOptions.Context"/> or
+    /// <see cref="AkkaKvReadOptions.Context"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> Context { get; }
 
     /// <summary>When the value expires; null if never.</summary>

@@ -2,21 +2,23 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Too few replicas can be reached, or the nodes have too much to do. Nothing was written. Try again after <see cref="RetryAfter"/>.</summary>
+/// <summary>
+/// Too few replicas are reachable, or the cluster is overloaded. Nothing was written. Try again after <see cref="RetryAfter"/>.
+/// </summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>
 public sealed class AkkaKvUnavailableException(RequestFailure failure, string? key = null) : AkkaKvException(failure, key)
 {
-    /// <summary>How long to wait before the next try.</summary>
+    /// <summary>How long to wait before retrying.</summary>
     public TimeSpan RetryAfter => Failure is Overloaded overloaded ? overloaded.RetryAfter : TimeSpan.FromSeconds(1);
 }
 
-/// <summary>The key has changed since it was read. Nothing was written. Read it again, and decide anew.</summary>
+/// <summary>The key has changed since it was read. Nothing was written. Read the key again before retrying.</summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>
 public sealed class AkkaKvPreconditionException(RequestFailure failure, string? key = null) : AkkaKvException(failure, key)
 {
-    /// <summary>The key's present <c>ETag</c>; empty if it has no value.</summary>
+    /// <summary>The key's current <c>ETag</c>; empty if it has no value.</summary>
     public string ETag => Failure switch
     {
         PreconditionFailed failed => failed.ETag,
@@ -25,14 +27,15 @@ public sealed class AkkaKvPreconditionException(RequestFailure failure, string? 
     };
 }
 
-/// <summary>The answer did not come in time. A write may have taken effect, or may do so later.</summary>
+/// <summary>The request timed out. A write may have taken effect, or may do so later.</summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>
-/// <param name="repetition">The write to send again.</param>
-public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key = null, WriteRequest? repetition = null) : AkkaKvException(failure, key)
+/// <param name="repetition">The write to retry.</param>
+public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key = null, WriteRequest? repetition = null)
+    : AkkaKvException(failure, key)
 {
     /// <summary>
-    /// The write, to be sent again with <see cref="IAkkaKvClient.SendAsync"/>: however often, it takes effect once. Null for a read.
+    /// The write to retry with <see cref="IAkkaKvClient.SendAsync"/>; null for a read. Retrying it is idempotent.
     /// </summary>
     public WriteRequest? Repetition { get; } = repetition;
 }

@@ -4,13 +4,13 @@ namespace AkkaKv;
 
 /// <summary>A lease that this process holds. It is renewed until it is disposed or lost. Thread-safe.</summary>
 /// <remarks>
-/// The lease counts from when it was requested, on a monotonic clock, so it expires here before anybody else gets it. But a process that
-/// is paused, by its garbage collector or with its virtual machine, cannot know that its time is up. So what the lease protects should be told the
-/// <see cref="FencingToken"/>, and refuse every one that is lower than the highest it has seen.
+/// The duration is measured on a monotonic clock from when the lease was requested, so the lease expires locally before another caller can
+/// acquire it. However, a process paused by garbage collection or a suspended VM cannot tell that its lease has expired. Pass the
+/// <see cref="FencingToken"/> to the protected resource, which should reject any token lower than the highest it has seen.
 /// </remarks>
 public sealed class AkkaKvLease : IAsyncDisposable
 {
-    /// <summary>The lease is renewed this often within its duration, so that one lost request does not end it.</summary>
+    /// <summary>Renewals per lease duration. One lost request must not end the lease.</summary>
     private const int Renewals = 3;
 
     private readonly IAkkaKvClient _client;
@@ -19,7 +19,7 @@ public sealed class AkkaKvLease : IAsyncDisposable
     private readonly CancellationTokenSource _disposed = new();
     private readonly Task _renewing;
 
-    /// <summary>When the request was sent that the lease counts from.</summary>
+    /// <summary>The send time of the last successful acquire or renewal.</summary>
     private long _since;
     private int _isDisposed;
 
@@ -38,11 +38,11 @@ public sealed class AkkaKvLease : IAsyncDisposable
     public long FencingToken => _request.FencingToken;
 
     /// <summary>
-    /// Cancelled when the lease is lost: its time is up and it could not be renewed, or somebody has deleted the key. Not when it is disposed.
+    /// Canceled when the lease is lost, because it expired before it could be renewed or the key was deleted. Disposing does not cancel it.
     /// </summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>True while this process has the lease, as far as it can know.</summary>
+    /// <summary>True while this process holds the lease, to the best of its knowledge.</summary>
     public bool IsHeld => !_disposed.IsCancellationRequested && !Lost.IsCancellationRequested && Remaining > TimeSpan.Zero;
 
     /// <summary>How long the lease lasts after each renewal.</summary>
@@ -60,7 +60,7 @@ public sealed class AkkaKvLease : IAsyncDisposable
 
     private TimeProvider Time => _client.Options.TimeProvider;
 
-    /// <summary>Ends the lease, so that others get it at once. If the cluster cannot be reached, it runs out by itself.</summary>
+    /// <summary>Releases the lease so that others can acquire it immediately. If the cluster is unreachable, the lease expires.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1) return;
@@ -69,7 +69,7 @@ public sealed class AkkaKvLease : IAsyncDisposable
         // Release a lost lease too, without waiting: the last renewal may have succeeded even though its response was late.
         var released = _client.SendAsync(new Release(_request.Key, _request.Holder), CancellationToken.None);
         if (!Lost.IsCancellationRequested) await released.ConfigureAwait(false);
-        // Disposing would drop the callbacks of a loss that have not run yet.
+        // Disposing would drop cancellation callbacks that have not run yet.
         if (!Lost.IsCancellationRequested) _lost.Dispose();
         _disposed.Dispose();
     }
@@ -107,5 +107,7 @@ public sealed class AkkaKvLease : IAsyncDisposable
     }
 
     private static TimeSpan TimeoutOf(TimeSpan left) =>
-        left < TimeSpan.FromMilliseconds(1) ? TimeSpan.FromMilliseconds(1) : left > RequestLimits.MaximumTimeout ? RequestLimits.MaximumTimeout : left;
+        left < TimeSpan.FromMilliseconds(1) ? TimeSpan.FromMilliseconds(1)
+        : left > RequestLimits.MaximumTimeout ? RequestLimits.MaximumTimeout
+        : left;
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv;
 
-/// <summary>How a client connects, and its bounds.</summary>
+/// <summary>Connection settings and limits for a client.</summary>
 public sealed class AkkaKvOptions
 {
     private bool _isConnected;
@@ -14,16 +14,16 @@ public sealed class AkkaKvOptions
     /// </summary>
     public IList<string> Endpoints { get; set => Set(out field, value); } = new List<string>();
 
-    /// <summary>How long a request may take, repetitions included, unless it has a timeout of its own.</summary>
+    /// <summary>The default request timeout, including retries.</summary>
     public TimeSpan Timeout { get; set => Set(out field, value); } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most requests that nodes have at a time, from 1; further ones wait, within their own timeout.</summary>
+    /// <summary>The maximum number of requests in flight, at least 1. Further requests are queued until they time out.</summary>
     public int RequestsInFlight { get; set => Set(out field, value); } = 10_000;
 
-    /// <summary>Most requests that wait; further ones fail at once.</summary>
+    /// <summary>The maximum number of queued requests. Further requests fail immediately.</summary>
     public int RequestsWaiting { get; set => Set(out field, value); } = 50_000;
 
-    /// <summary>True to leave out the health check that <c>AddAkkaKvClient</c> adds.</summary>
+    /// <summary>True to omit the health check that <c>AddAkkaKvClient</c> registers.</summary>
     public bool DisableHealthChecks { get; set => Set(out field, value); }
 
     /// <summary>
@@ -31,19 +31,19 @@ public sealed class AkkaKvOptions
     /// </summary>
     public bool DisableDirectConnections { get; set => Set(out field, value); }
 
-    /// <summary>How the client authenticates itself and the nodes; null for the system's rules, and no certificate of its own.</summary>
+    /// <summary>The TLS options; null for system certificate validation and no client certificate.</summary>
     public SslClientAuthenticationOptions? Tls { get; set => Set(out field, value); }
 
-    /// <summary>Turns values into bytes, except for strings and bytes, which are stored as they are.</summary>
+    /// <summary>Serializes values other than strings and bytes, which are stored unchanged.</summary>
     public AkkaKvSerializer Serializer { get; set => Set(out field, value); } = AkkaKvSerializer.Default;
 
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; set => Set(out field, value); } = TimeProvider.System;
 
-    /// <summary>Where the client reports nodes that it cannot reach; null for nowhere.</summary>
+    /// <summary>Receives logs about unreachable nodes; null to disable logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set => Set(out field, value); }
 
-    /// <summary>A copy that cannot be changed, for <see cref="IAkkaKvClient.Options"/>.</summary>
+    /// <summary>Returns a read-only copy for <see cref="IAkkaKvClient.Options"/>.</summary>
     internal AkkaKvOptions Connected()
     {
         var copy = (AkkaKvOptions)MemberwiseClone();
@@ -52,10 +52,11 @@ public sealed class AkkaKvOptions
         return copy;
     }
 
-    /// <summary>Throws <see cref="ArgumentException"/> if a value is out of its range.</summary>
+    /// <summary>Throws <see cref="ArgumentException"/> if a value is out of range.</summary>
     internal void Check()
     {
-        if (Timeout <= TimeSpan.Zero || Timeout.TotalMilliseconds > int.MaxValue) throw OutOfRange(nameof(Timeout), Timeout, "longer than 0 and shorter than 24 days");
+        if (Timeout <= TimeSpan.Zero || Timeout.TotalMilliseconds > int.MaxValue)
+            throw OutOfRange(nameof(Timeout), Timeout, "longer than 0 and shorter than 24 days");
         if (RequestsInFlight < 1) throw OutOfRange(nameof(RequestsInFlight), RequestsInFlight, "at least 1");
         if (RequestsWaiting < 0) throw OutOfRange(nameof(RequestsWaiting), RequestsWaiting, "at least 0");
     }
@@ -65,7 +66,8 @@ public sealed class AkkaKvOptions
 
     private void Set<T>(out T field, T value)
     {
-        if (_isConnected) throw new InvalidOperationException("A client is connected with these options. Set them before AkkaKvCluster.Connect.");
+        if (_isConnected)
+            throw new InvalidOperationException("A connected client's options are read-only. Set them before AkkaKvCluster.Connect.");
         field = value;
     }
 }

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Changes that depend on the present value.</summary>
+/// <summary>Read-modify-write operations.</summary>
 public static class AkkaKvUpdateExtensions
 {
     extension(IAkkaKvClient client)
@@ -11,8 +11,10 @@ public static class AkkaKvUpdateExtensions
         /// <summary>Reads a key, changes its value and writes it back, keeping the expiry. Retries conflicts until the timeout.</summary>
         /// <remarks>A client applies its concurrent updates of one key in call order, and may store several in one write.</remarks>
         /// <param name="key">The key.</param>
-        /// <param name="change">Gets the value, or default if there is none, and returns the new one. It may run more than once.</param>
-        /// <param name="cancellationToken">Ends the wait, not a write.</param>
+        /// <param name="change">
+        /// Computes the new value from the current one, or from the default if there is none. May run repeatedly.
+        /// </param>
+        /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The value after this update.</returns>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken = default)
@@ -21,15 +23,18 @@ public static class AkkaKvUpdateExtensions
 
         /// <inheritdoc cref="UpdateAsync{T}(IAkkaKvClient, string, Func{T, T}, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
+        public Task<T> UpdateAsync<T>(
+            string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
             where T : IMergeable<T> =>
             UpdateQueue.Of(client).UpdateAsync(key, change, static (older, newer) => older.Merge(newer), options, cancellationToken);
 
-        /// <summary>The same for a type that does not say how concurrent values become one.</summary>
+        /// <summary>Reads a key, changes its value and writes it back, using the given function to merge siblings.</summary>
         /// <param name="key">The key.</param>
-        /// <param name="change">Gets the value, or default if there is none, and returns the new one. It may run more than once.</param>
-        /// <param name="merge">Makes one of two concurrent values, the older one first. With <c>(_, newer) => newer</c> the last write wins.</param>
-        /// <param name="cancellationToken">Ends the wait, not a write.</param>
+        /// <param name="change">
+        /// Computes the new value from the current one, or from the default if there is none. May run repeatedly.
+        /// </param>
+        /// <param name="merge">Merges two concurrent values, older first. Use <c>(_, newer) => newer</c> for last-write-wins.</param>
+        /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The value after this update.</returns>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, Func<T, T, T> merge, CancellationToken cancellationToken = default) =>
@@ -38,7 +43,8 @@ public static class AkkaKvUpdateExtensions
         /// <inheritdoc cref="UpdateAsync{T}(IAkkaKvClient, string, Func{T, T}, Func{T, T, T}, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
         public Task<T> UpdateAsync<T>(
-            string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
+            string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options,
+            CancellationToken cancellationToken = default) =>
             UpdateQueue.Of(client).UpdateAsync(key, change, merge, options, cancellationToken);
     }
 }

@@ -2,20 +2,21 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Stores a stream of values in batches. While the nodes have one, the next is read from the stream.</summary>
-/// <remarks>Bounds: those of a <see cref="MultiPut"/>, twice. A key that comes again begins a new batch, so its last value stays.</remarks>
+/// <summary>Stores a stream of values in batches, filling the next batch while one is in flight.</summary>
+/// <remarks>Holds at most two <see cref="MultiPut"/> batches. A repeated key starts a new batch, so its last value wins.</remarks>
 internal sealed class BulkPut(IAkkaKvClient client)
 {
     private readonly List<WriteRequest> _batch = [];
     private readonly HashSet<string> _keys = new(StringComparer.Ordinal);
     private long _bytes;
 
-    /// <summary>Stores all values, and returns how many.</summary>
-    /// <exception cref="AkkaKvException">A value was not stored. Those before it are stored, and perhaps some of those after it.</exception>
-    public async Task<long> RunAsync<T>(IAsyncEnumerable<KeyValuePair<string, T>> values, AkkaKvWriteOptions? options, CancellationToken cancellationToken)
+    /// <summary>Stores all values and returns the count.</summary>
+    /// <exception cref="AkkaKvException">A value was not stored. All earlier values were stored, and some later ones may be.</exception>
+    public async Task<long> RunAsync<T>(
+        IAsyncEnumerable<KeyValuePair<string, T>> values, AkkaKvWriteOptions? options, CancellationToken cancellationToken)
     {
         if (options is { IfMatch: not null } or { Context.Length: > 0 })
-            throw new ArgumentException("An ETag and a context belong to one key. Leave IfMatch and Context out.", nameof(options));
+            throw new ArgumentException("An ETag or context applies to a single key. Omit IfMatch and Context.", nameof(options));
         var sending = Task.CompletedTask;
         var stored = 0L;
         try
@@ -41,14 +42,16 @@ internal sealed class BulkPut(IAkkaKvClient client)
         }
         finally
         {
-            // If the stream has failed, a batch is still under way.
+            // If the stream failed, a batch may still be in flight.
             await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private bool HasCapacityFor(string key, Put put) =>
         _batch.Count == 0
-        || (_batch.Count < MultiRequest.MaximumEntries && _bytes + MultiRequest.BytesOf(put) <= MultiRequest.MaximumBytes && !_keys.Contains(key));
+        || (_batch.Count < MultiRequest.MaximumEntries
+            && _bytes + MultiRequest.BytesOf(put) <= MultiRequest.MaximumBytes
+            && !_keys.Contains(key));
 
     private MultiPut TakeBatch()
     {

@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>Reads of many keys.</summary>
+/// <summary>Multi-key reads and scans.</summary>
 internal static class BulkRead
 {
-    /// <summary>The keys that have a value.</summary>
+    /// <summary>Reads the keys and returns those that have a value.</summary>
     /// <exception cref="AkkaKvException">A key could not be read.</exception>
     public static async Task<IReadOnlyDictionary<string, T>> GetAsync<T>(
         IAkkaKvClient client, IEnumerable<string> keys, AkkaKvReadOptions? options, CancellationToken cancellationToken)
@@ -15,21 +15,22 @@ internal static class BulkRead
         foreach (var some in keys.Distinct(StringComparer.Ordinal).Chunk(MultiRequest.MaximumEntries))
         {
             var gets = new MultiGet([.. some.Select(key => RequestBuilder.Get(KeyText.ToBytes(key), options))]);
-            var answer = await client.SendAsync(gets, cancellationToken).ConfigureAwait(false);
-            if (answer is not MultiReply replies) throw RequestBuilder.ExceptionOf((RequestFailure)answer, null);
+            var response = await client.SendAsync(gets, cancellationToken).ConfigureAwait(false);
+            if (response is not MultiReply replies) throw RequestBuilder.ExceptionOf((RequestFailure)response, null);
             foreach (var (key, get, reply) in some.Zip(gets.Gets, replies.Replies))
             {
-                // A node that answers for all keys at once has room for some of the values only.
+                // A multi-key response has a size limit. Read any value that did not fit separately.
                 var alone = reply is AnswerTooLarge ? await client.SendAsync(get, cancellationToken).ConfigureAwait(false) : reply;
                 if (alone is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, get);
-                if (alone is Found found) values.Add(key, SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer)));
+                if (alone is Found found)
+                    values.Add(key, SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer)));
             }
         }
 
         return values;
     }
 
-    /// <summary>The pages of a scan, one after the other.</summary>
+    /// <summary>Streams the entries of a scan, page by page.</summary>
     /// <exception cref="AkkaKvException">A page could not be read.</exception>
     public static async IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(
         IAkkaKvClient client, string prefix, AkkaKvReadOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -37,11 +38,11 @@ internal static class BulkRead
         var scan = new Scan { Prefix = KeyText.ToBytes(prefix), Timeout = options?.Timeout };
         do
         {
-            var reply = await RetryingRequest.AskAsync(client, scan, cancellationToken).ConfigureAwait(false);
+            var reply = await RetryingRequest.ReadAsync(client, scan, cancellationToken).ConfigureAwait(false);
             if (reply is not ScanPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows)
             {
-                // Nodes of earlier releases answer with every key.
+                // Nodes of earlier releases ignore the prefix.
                 if (row.Key.Span.StartsWith(scan.Prefix.Span)) yield return new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer);
             }
 

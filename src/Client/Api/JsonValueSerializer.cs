@@ -34,7 +34,8 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaK
         catch (NotSupportedException e)
         {
             throw new NotSupportedException(
-                $"There is no generated JSON for {typeof(T)}. Add [JsonSerializable(typeof({typeof(T).Name}))] to a JsonSerializerContext, and set AkkaKvOptions.Serializer = AkkaKvSerializer.Json(ThatContext.Default.Options).",
+                $"No JSON metadata was generated for {typeof(T)}. Add [JsonSerializable(typeof({typeof(T).Name}))] to a "
+                + "JsonSerializerContext, and set AkkaKvOptions.Serializer = AkkaKvSerializer.Json(ThatContext.Default.Options).",
                 e);
         }
     }

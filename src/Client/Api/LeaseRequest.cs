@@ -5,11 +5,11 @@ namespace AkkaKv;
 /// <summary>Acquires a lease for this process, and releases it if the caller will never learn that it was granted.</summary>
 internal static class LeaseRequest
 {
-    /// <summary>Identifies the holder to people who read the key.</summary>
+    /// <summary>The holder's display name, shown when the key is read.</summary>
     private static readonly string Name = FormattableString.Invariant($"{Environment.MachineName}/{Environment.ProcessId}");
 
-    /// <summary>Returns the lease, or the refusal if it is still held after the wait.</summary>
-    public static async Task<(AkkaKvLease? Lease, LeaseHeld? Refusal)> AcquireAsync(
+    /// <summary>Returns the lease, or the rejection if another caller still holds it after the wait.</summary>
+    public static async Task<(AkkaKvLease? Lease, LeaseHeld? Rejection)> AcquireAsync(
         IAkkaKvClient client, string key, TimeSpan duration, TimeSpan wait, CancellationToken cancellationToken)
     {
         var time = client.Options.TimeProvider;
@@ -34,7 +34,7 @@ internal static class LeaseRequest
                 }
             }
         }
-        catch (Exception fault) when (fault is OperationCanceledException or AkkaKvTimeoutException)
+        catch (Exception error) when (error is OperationCanceledException or AkkaKvTimeoutException)
         {
             // Leave the queue, or release a lease that may have been granted. If this fails, both expire.
             _ = client.SendAsync(new Release(request.Key, request.Holder), CancellationToken.None);

@@ -30,7 +30,8 @@ internal static class RequestBuilder
 
     public static Delete Delete(ReadOnlyMemory<byte> key, AkkaKvWriteOptions? options)
     {
-        if (options?.TimeToLive is not null) throw new ArgumentException("A delete has no time to live. Leave TimeToLive out.", nameof(options));
+        if (options?.TimeToLive is not null)
+            throw new ArgumentException("A delete cannot have a time to live. Omit TimeToLive.", nameof(options));
         var delete = new Delete(key);
         return options is null ? delete : delete with
         {
@@ -42,13 +43,13 @@ internal static class RequestBuilder
         };
     }
 
-    /// <summary>A write that is sent again after this answer. If it may have happened, it is marked, so that it takes effect once.</summary>
+    /// <summary>The write to send after this reply. If it may have taken effect, it is marked as a retry so that it applies once.</summary>
     public static WriteRequest Again(WriteRequest write, ClientReply reply) =>
         reply is RequestTimeout && write.WriteId is { } id ? write with { WriteId = id.AsRetry() } : write;
 
     /// <summary>Sends a request for one key.</summary>
     /// <exception cref="AkkaKvException">The request has failed.</exception>
-    public static async Task<ClientReply> AskAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
+    public static async Task<ClientReply> SendAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
     {
         ClientReply reply;
         if (request is WriteRequest write)
@@ -57,7 +58,7 @@ internal static class RequestBuilder
         return reply is RequestFailure failure ? throw ExceptionOf(failure, request) : reply;
     }
 
-    /// <summary>The exception that tells the caller what can be done.</summary>
+    /// <summary>Maps a failure to the exception type that tells the caller how to recover.</summary>
     public static AkkaKvException ExceptionOf(RequestFailure failure, ClientRequest? request)
     {
         var key = request is null ? null : KeyText.Of(request.Key);
@@ -75,7 +76,7 @@ internal static class RequestBuilder
     {
         null => default,
         "" => new WriteCondition(WriteConditionKind.DoesNotExist),
-        // HTTP's ETags stand in quotes.
+        // ETags from HTTP headers are quoted.
         var etag => new WriteCondition(WriteConditionKind.ETagIs, etag.Trim('"')),
     };
 }

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>How the concurrent versions of a key become one value. A delete beside a value is left out: the value wins.</summary>
+/// <summary>Resolves a key's siblings to one value. A value wins over a concurrent delete.</summary>
 internal static class SiblingOrder
 {
     /// <summary>The values, the oldest first.</summary>
@@ -12,7 +12,7 @@ internal static class SiblingOrder
             : [.. found.Versions.Where(version => !version.IsDeleted).OrderBy(version => version.WrittenAt)
                 .Select(version => ValueCodec.Decode<T>(serializer, key, version.Value))];
 
-    /// <summary>The values as one: merged where the type can, else the last.</summary>
+    /// <summary>Merges the values if the type is mergeable; otherwise returns the last one.</summary>
     public static T Merged<T>(IReadOnlyList<T> values)
     {
         var merged = values[0];

@@ -5,13 +5,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
-/// <summary>The bytes of a value: strings and bytes as they are, everything else by the client's serializer.</summary>
+/// <summary>Encodes values. Strings and bytes are stored unchanged; other types use the client's serializer.</summary>
 internal static class ValueCodec
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Encodes a value, with its media type.</summary>
-    /// <exception cref="ArgumentException">The value is null, a task that nobody awaited, or a text that is no Unicode.</exception>
+    /// <exception cref="ArgumentException">The value is null, an unawaited task, or a string that is not valid Unicode.</exception>
     public static (ReadOnlyMemory<byte> Bytes, string ContentType) Encode<T>(AkkaKvSerializer serializer, T value)
     {
         switch (value)
@@ -34,7 +34,7 @@ internal static class ValueCodec
     }
 
     /// <summary>Decodes a value.</summary>
-    /// <exception cref="AkkaKvException">The bytes are no <typeparamref name="T"/>.</exception>
+    /// <exception cref="AkkaKvException">The bytes are not a valid <typeparamref name="T"/>.</exception>
     public static T Decode<T>(AkkaKvSerializer serializer, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> bytes)
     {
         try
@@ -47,7 +47,9 @@ internal static class ValueCodec
         catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)
         {
             throw new AkkaKvException(
-                new BadRequest($"The value cannot be read as {typeof(T)}: {e.Message} Read it as the type that was stored, or as byte[]."), KeyText.Of(key), e);
+                new BadRequest($"The value cannot be read as {typeof(T)}: {e.Message} Read it as the type that was stored, or as byte[]."),
+                KeyText.Of(key),
+                e);
         }
     }
 }

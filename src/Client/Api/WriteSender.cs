@@ -4,13 +4,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>
-/// Assigns write ids before a write reaches the <see cref="IAkkaKvClient"/>, so that a timeout exception can carry the write to retry.
+/// Assigns write IDs before a write reaches the <see cref="IAkkaKvClient"/>, so that a timeout exception can carry the write to retry.
 /// </summary>
 internal static class WriteSender
 {
     private static readonly ConditionalWeakTable<IAkkaKvClient, WriterPool> Pools = [];
 
-    /// <summary>Sends a write. One without an id gets a new id, and a later one if a strong key rejects that as stale.</summary>
+    /// <summary>Sends a write. One without an ID gets a new ID, and a later one if a strong key rejects that as stale.</summary>
     /// <returns>The response, and the write to send if the caller tries again.</returns>
     public static async Task<(ClientReply Reply, WriteRequest Retry)> SendAsync(
         IAkkaKvClient client, WriteRequest write, CancellationToken cancellationToken)
@@ -32,7 +32,7 @@ internal static class WriteSender
         }
     }
 
-    /// <summary>Sends a batch of writes without ids, once.</summary>
+    /// <summary>Sends a batch of writes without IDs, once.</summary>
     /// <returns>For each write the response, and the write to send if the caller tries again.</returns>
     public static async Task<(ClientReply Reply, WriteRequest Retry)[]> SendAllAsync(
         IAkkaKvClient client, MultiPut batch, CancellationToken cancellationToken)

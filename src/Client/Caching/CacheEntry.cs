@@ -4,8 +4,8 @@ namespace AkkaKv.Protocol;
 
 /// <summary>A stored value of <see cref="ClusterCache"/> with its times, all in milliseconds since 1970 (UTC).</summary>
 /// <remarks>
-/// Layout, little-endian: version (1 byte, 1), <see cref="SetAt"/> (8), <see cref="Until"/> (8), <see cref="Latest"/> (8), <see cref="Window"/> (8),
-/// then the value. <see cref="Never"/> means no expiration, and a window of 0 means no sliding expiration.
+/// Layout, little-endian: version (1 byte, 1), <see cref="SetAt"/> (8), <see cref="Until"/> (8), <see cref="Latest"/> (8),
+/// <see cref="Window"/> (8), then the value. <see cref="Never"/> means no expiration, and a window of 0 means no sliding expiration.
 /// </remarks>
 /// <param name="SetAt">When the value was set; a refresh does not change it.</param>
 /// <param name="Until">When the entry expires, unless it is refreshed.</param>
@@ -20,8 +20,8 @@ internal readonly record struct CacheEntry(long SetAt, long Until, long Latest, 
     private const byte FormatVersion = 1;
     private const int HeaderBytes = 1 + 4 * sizeof(long);
 
-    /// <summary>An entry that is set now.</summary>
-    /// <param name="now">The present time.</param>
+    /// <summary>Creates a newly written entry.</summary>
+    /// <param name="now">The current time.</param>
     /// <param name="latest">The absolute expiration, or <see cref="Never"/>.</param>
     /// <param name="window">The sliding expiration, or 0.</param>
     /// <param name="value">The value.</param>
@@ -29,11 +29,13 @@ internal readonly record struct CacheEntry(long SetAt, long Until, long Latest, 
         new CacheEntry(now, latest, latest, window, value).Touched(now);
 
     /// <summary>
-    /// The entry after a read now. It expires an eighth of the window later than asked for. So reads within that time need not rewrite it
-    /// (<see cref="NeedsTouch"/>), and yet it never expires early.
+    /// Returns the entry refreshed by a read. It expires an eighth of the window later than requested, so reads within that time need not
+    /// rewrite it (<see cref="NeedsTouch"/>) and it still never expires early.
     /// </summary>
     public CacheEntry Touched(long now) =>
-        Window == 0 ? this : this with { Until = Window >= Never - now - Window / 8 ? Latest : Math.Min(Latest, now + Window + Window / 8) };
+        Window == 0
+            ? this
+            : this with { Until = Window >= Never - now - Window / 8 ? Latest : Math.Min(Latest, now + Window + Window / 8) };
 
     /// <summary>True while the entry has not expired.</summary>
     public bool IsThere(long now) => now < Until;

@@ -2,22 +2,24 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The <see cref="IDistributedCache"/> of <c>AddAkkaKvDistributedCache</c>, and of the released class for Akka applications.</summary>
+/// <summary>The <see cref="IDistributedCache"/> behind <c>AddAkkaKvDistributedCache</c> and <c>AkkaKvDistributedCache</c>.</summary>
 /// <remarks>
-/// <para>The expiration times of an entry are stored with its value, and compared with this process's clock. The value also has a slightly longer
-/// time to live, so that the cluster drops entries that nobody reads again.</para>
-/// <para>Reading an entry with a sliding expiration rewrites it, except during the first eighth of its window. So it expires between one and one and
-/// an eighth windows after its last read. The rewrite is conditional on the entry being unchanged. If it coincides with a new value, the new value
-/// wins; if it coincides with a removal, the entry is gone. The reader gets its value without waiting for a slow rewrite, so entries can be read
-/// while the cluster takes no writes. They then expire as if they had not been read.</para>
+/// <para>An entry's expiration times are stored with its value and compared with this process's clock. The value also has a slightly longer
+/// TTL, so that the cluster drops entries that are never read again.</para>
+/// <para>Reading an entry with a sliding expiration rewrites it, except during the first eighth of its window. The entry therefore expires
+/// 1 to 1.125 windows after its last read. The rewrite is conditional, and a concurrent set or removal wins over it. Readers do not wait
+/// for a slow rewrite, so entries stay readable while the cluster cannot accept writes. They then expire as if they had not been
+/// read.</para>
 /// </remarks>
 internal sealed class ClusterCache : IDistributedCache
 {
-    /// <summary>How many rewrites may be under way. While the cluster takes no writes, each lasts until its timeout, and reads need room too.</summary>
+    /// <summary>
+    /// The limit on rewrites in flight. During a write outage each lasts until its timeout, and they must not starve reads.
+    /// </summary>
     private const int RewriteLimit = 256;
 
     /// <summary>
-    /// How much longer the value lives than its entry, so that a node with a fast clock does not drop an entry that is valid by this process's clock.
+    /// Extra TTL, so that a node with a fast clock does not drop an entry that is still valid by this process's clock.
     /// </summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
 
@@ -25,14 +27,14 @@ internal sealed class ClusterCache : IDistributedCache
     private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(36_500);
 
     /// <summary>How long a reader waits for the rewrite of its entry. A healthy cluster needs a few milliseconds.</summary>
-    private static readonly TimeSpan RewritePatience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RewriteWait = TimeSpan.FromMilliseconds(20);
 
     private readonly IAkkaKvClient _client;
     private readonly string _prefix;
     private readonly TimeProvider _time;
     private int _rewrites;
 
-    /// <summary>A cache in a cluster.</summary>
+    /// <summary>Creates a cache.</summary>
     /// <param name="client">The client; not disposed with the cache.</param>
     /// <param name="prefix">Prepended to every key. A key that then exceeds 1,024 bytes of UTF-8 is shortened with a hash.</param>
     /// <param name="time">The clock for expirations; null for the system's.</param>
@@ -54,13 +56,13 @@ internal sealed class ClusterCache : IDistributedCache
     {
         ArgumentNullException.ThrowIfNull(key);
         var id = Id(key);
-        if (await RequestBuilder.AskAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
+        if (await RequestBuilder.SendAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
         var now = Now;
         if (Present(found) is not { } entry || !entry.IsThere(now)) return null;
         if (entry.NeedsTouch(now))
         {
             // The caller has its value. If the expiration cannot be extended now, a later read does it.
-            await TouchAsync(id, found, entry.Touched(now), now).WaitAsync(RewritePatience, _time, CancellationToken.None)
+            await TouchAsync(id, found, entry.Touched(now), now).WaitAsync(RewriteWait, _time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -68,7 +70,8 @@ internal sealed class ClusterCache : IDistributedCache
     }
 
     /// <inheritdoc/>
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => SetAsync(key, value, options).GetAwaiter().GetResult();
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        SetAsync(key, value, options).GetAwaiter().GetResult();
 
     /// <inheritdoc/>
     /// <exception cref="AkkaKvException">The entry was not stored, or the outcome is unknown.</exception>
@@ -80,9 +83,9 @@ internal sealed class ClusterCache : IDistributedCache
         var now = Now;
         var latest = options.AbsoluteExpirationRelativeToNow is { } span ? After(now, span)
             : options.AbsoluteExpiration?.ToUnixTimeMilliseconds() ?? CacheEntry.Never;
-        if (latest <= now) throw new ArgumentOutOfRangeException(nameof(options), "The absolute expiration must lie in the future.");
+        if (latest <= now) throw new ArgumentOutOfRangeException(nameof(options), "The absolute expiration must be in the future.");
         var window = options.SlidingExpiration is { } sliding ? Math.Max(1, (long)sliding.TotalMilliseconds) : 0;
-        return RequestBuilder.AskAsync(_client, PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
+        return RequestBuilder.SendAsync(_client, PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
     }
 
     /// <inheritdoc/>
@@ -100,10 +103,10 @@ internal sealed class ClusterCache : IDistributedCache
     public Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return RequestBuilder.AskAsync(_client, new Delete(Id(key)), token);
+        return RequestBuilder.SendAsync(_client, new Delete(Id(key)), token);
     }
 
-    /// <summary>The valid entry among concurrent versions: the one set last, with the latest end. Null if one of them is a removal.</summary>
+    /// <summary>Picks the sibling that was set last, breaking ties by latest expiration. Null if any sibling is a delete.</summary>
     internal static CacheEntry? Present(Found found)
     {
         CacheEntry? present = null;
@@ -126,7 +129,8 @@ internal sealed class ClusterCache : IDistributedCache
         };
         try
         {
-            if (Interlocked.Increment(ref _rewrites) <= RewriteLimit) await _client.SendAsync(put, CancellationToken.None).ConfigureAwait(false);
+            if (Interlocked.Increment(ref _rewrites) <= RewriteLimit)
+                await _client.SendAsync(put, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {

@@ -5,59 +5,68 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>AkkaKv in the services of an application.</summary>
+/// <summary>Registers AkkaKv services for dependency injection.</summary>
 public static class AkkaKvServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds an <see cref="IAkkaKvClient"/>, and a health check. The nodes' addresses come from <c>ConnectionStrings:{connectionName}</c>, such as
-    /// <c>http://n1:8080,http://n2:8080</c>, and the other options from the section <c>AkkaKv:Client</c>.
+    /// Adds an <see cref="IAkkaKvClient"/>, and a health check. The nodes' addresses come from <c>ConnectionStrings:{connectionName}</c>,
+    /// such as <c>http://n1:8080,http://n2:8080</c>, and the other options from the section <c>AkkaKv:Client</c>.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="connectionName">The name of the connection string.</param>
     /// <param name="configure">Changes the options after the configuration was read.</param>
-    public static IServiceCollection AddAkkaKvClient(this IServiceCollection services, string connectionName = "akkakv", Action<AkkaKvOptions>? configure = null)
+    public static IServiceCollection AddAkkaKvClient(
+        this IServiceCollection services, string connectionName = "akkakv", Action<AkkaKvOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.AddSingleton(provider => AkkaKvCluster.Connect(ClientConfiguration.Read(provider, connectionName, ClientConfiguration.Section, configure)));
+        services.AddSingleton(provider =>
+            AkkaKvCluster.Connect(ClientConfiguration.Read(provider, connectionName, ClientConfiguration.Section, configure)));
         return services.AddCheck("akkakv", provider => provider.GetRequiredService<IAkkaKvClient>());
     }
 
     /// <summary>
-    /// The same for one of several clusters: the client has the key <paramref name="connectionName"/>, and its options come from the section
-    /// <c>AkkaKv:Client:{connectionName}</c>.
+    /// Adds a keyed <see cref="IAkkaKvClient"/> and a health check, for applications that use several clusters. The service key is
+    /// <paramref name="connectionName"/>, and the options come from the section <c>AkkaKv:Client:{connectionName}</c>.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="connectionName">The name of the connection string, and the client's key.</param>
     /// <param name="configure">Changes the options after the configuration was read.</param>
-    public static IServiceCollection AddKeyedAkkaKvClient(this IServiceCollection services, string connectionName, Action<AkkaKvOptions>? configure = null)
+    public static IServiceCollection AddKeyedAkkaKvClient(
+        this IServiceCollection services, string connectionName, Action<AkkaKvOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
-        services.AddKeyedSingleton(connectionName, (provider, _) =>
-            AkkaKvCluster.Connect(ClientConfiguration.Read(provider, connectionName, $"{ClientConfiguration.Section}:{connectionName}", configure)));
+        services.AddKeyedSingleton(connectionName, (provider, _) => AkkaKvCluster.Connect(
+            ClientConfiguration.Read(provider, connectionName, $"{ClientConfiguration.Section}:{connectionName}", configure)));
         return services.AddCheck($"akkakv-{connectionName}", provider => provider.GetRequiredKeyedService<IAkkaKvClient>(connectionName));
     }
 
-    /// <summary>Adds an <see cref="IDistributedCache"/> over the client of <see cref="AddAkkaKvClient"/>: for sessions and <c>HybridCache</c>.</summary>
+    /// <summary>
+    /// Adds an <see cref="IDistributedCache"/>, for sessions and <c>HybridCache</c>, that uses the client from
+    /// <see cref="AddAkkaKvClient"/>.
+    /// </summary>
     /// <param name="services">The services.</param>
-    /// <param name="keyPrefix">What every key of the cache begins with.</param>
+    /// <param name="keyPrefix">The prefix for all cache keys.</param>
     public static IServiceCollection AddAkkaKvDistributedCache(this IServiceCollection services, string keyPrefix = "cache/")
     {
         ArgumentNullException.ThrowIfNull(services);
         return services.AddSingleton<IDistributedCache>(provider => new ClusterCache(
-            provider.GetService<IAkkaKvClient>() ?? throw new InvalidOperationException("The cache needs a client. Call services.AddAkkaKvClient() too."),
+            provider.GetService<IAkkaKvClient>()
+                ?? throw new InvalidOperationException("The cache needs a client. Call services.AddAkkaKvClient() too."),
             keyPrefix,
             provider.GetService<TimeProvider>()));
     }
 
-    /// <summary>Adds a health check, which the client's options can leave out once they are read.</summary>
+    /// <summary>Adds a health check, unless the client's options disable it. The options are read lazily.</summary>
     private static IServiceCollection AddCheck(this IServiceCollection services, string name, Func<IServiceProvider, IAkkaKvClient> client)
     {
         services.AddHealthChecks();
         services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>((options, provider) =>
         {
-            if (options.Registrations.Any(check => check.Name == name) || client(provider) is not { Options.DisableHealthChecks: false } kv) return;
-            options.Registrations.Add(new HealthCheckRegistration(name, _ => new ClusterHealthCheck(kv), HealthStatus.Degraded, tags: null));
+            if (options.Registrations.Any(check => check.Name == name)) return;
+            if (client(provider) is not { Options.DisableHealthChecks: false } kv) return;
+            options.Registrations.Add(
+                new HealthCheckRegistration(name, _ => new ClusterHealthCheck(kv), HealthStatus.Degraded, tags: null));
         });
         return services;
     }

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The options of a client as an application's configuration has them. What is absent keeps its default.</summary>
+/// <summary>Client options bound from application configuration. Missing settings keep their defaults.</summary>
 internal sealed class ClientConfiguration
 {
-    /// <summary>The section of a client without a key.</summary>
+    /// <summary>The configuration section of the non-keyed client.</summary>
     public const string Section = "AkkaKv:Client";
 
     public string[]? Endpoints { get; set; }
@@ -22,12 +22,12 @@ internal sealed class ClientConfiguration
 
     public bool? DisableDirectConnections { get; set; }
 
-    /// <summary>The options from the configuration, the container and the application, the last of which wins.</summary>
+    /// <summary>Builds options from the container, the configuration and the application's callback. The callback wins.</summary>
     /// <param name="services">The container.</param>
     /// <param name="connectionName">The name of the connection string.</param>
     /// <param name="section">The configuration's section.</param>
     /// <param name="configure">The application's own changes.</param>
-    /// <exception cref="InvalidOperationException">No node is named, or a setting has no valid value.</exception>
+    /// <exception cref="InvalidOperationException">No endpoint is configured, or a setting is invalid.</exception>
     public static AkkaKvOptions Read(IServiceProvider services, string connectionName, string section, Action<AkkaKvOptions>? configure)
     {
         var options = new AkkaKvOptions { LoggerFactory = services.GetService<ILoggerFactory>() };
@@ -42,7 +42,7 @@ internal sealed class ClientConfiguration
 
         configure?.Invoke(options);
         return options.Endpoints.Count > 0 ? options : throw new InvalidOperationException(
-            $"No node of AkkaKv is named. Set ConnectionStrings:{connectionName} in the configuration, for example to \"http://127.0.0.1:8080\".");
+            $"No AkkaKv endpoint is configured. Set ConnectionStrings:{connectionName}, for example to \"http://127.0.0.1:8080\".");
     }
 
     private void ApplyTo(AkkaKvOptions options)

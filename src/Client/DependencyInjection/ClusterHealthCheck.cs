@@ -3,14 +3,14 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Reads a key. The check is <i>degraded</i> where that fails, not <i>unhealthy</i>: a liveness probe would restart the application, which brings no
-/// store back.
+/// Reads a key. A failure reports <i>degraded</i>, not <i>unhealthy</i>: a liveness probe would restart the application, which would not
+/// bring the cluster back.
 /// </summary>
 internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
 
-    /// <summary>It need not exist.</summary>
+    /// <summary>The key does not need to exist.</summary>
     private static readonly ReadOnlyMemory<byte> Key = "akkakv/health"u8.ToArray();
 
     /// <inheritdoc/>

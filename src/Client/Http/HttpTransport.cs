@@ -45,7 +45,7 @@ internal sealed class HttpTransport : IDisposable
     /// <summary>Whether lanes require TLS, according to the latest probe.</summary>
     public bool LanesUseTls => _lanesUseTls;
 
-    /// <summary>Checks that an endpoint leads to a node, and asks for its cluster.</summary>
+    /// <summary>Checks that an endpoint leads to a node, and requests its cluster ID.</summary>
     /// <exception cref="IOException">It does not; the message is a clause for users.</exception>
     public async Task<EndpointInfo> ProbeAsync(string address)
     {
@@ -124,7 +124,7 @@ internal sealed class HttpTransport : IDisposable
         string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.First() : null;
     }
 
-    /// <summary>An HTTPS endpoint is never bypassed in plain text, and encrypted lanes require a client certificate.</summary>
+    /// <summary>An HTTPS endpoint is never bypassed in plaintext, and encrypted lanes require a client certificate.</summary>
     private bool AllowsDirectConnections(HttpEndpoint endpoint, EndpointInfo info) => !_options.DisableDirectConnections
         && (info.LanesUseTls ? ClientTls.HasCertificate(_options.Tls) : endpoint.BatchUri.Scheme == Uri.UriSchemeHttp);
 

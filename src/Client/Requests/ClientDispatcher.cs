@@ -2,14 +2,14 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// Tracks a client's pending requests: sends each over the link that <see cref="ClusterLinks"/> chooses, and decides what to do when a
-/// node refuses it, is lost, or does not respond.
+/// node rejects it, is lost, or does not respond.
 /// </summary>
 /// <remarks>
-/// <para>A node that is lost, or does not answer in time, may have executed its requests. The client sends such a write to the next node as a retry
-/// with the same write id, so that it takes effect once. If the retry fails, the outcome of the first attempt is still unknown, and the caller gets a
-/// <see cref="RequestTimeout"/>, unless a strong key has recorded the failure.</para>
-/// <para>A refusal that says that nothing was done is retried with back-off until the deadline, on another node if there is one. Refusals for
-/// overload are retried only as often as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late answer to an earlier
+/// <para>A node that disconnects or does not respond in time may have executed its requests. The client sends such a write to the next node
+/// as a retry with the same write ID, so that it takes effect once. If the retry fails, the outcome of the first attempt is still unknown,
+/// and the caller gets a <see cref="RequestTimeout"/>, unless a strong key has recorded the failure.</para>
+/// <para>A transient failure that had no effect is retried with backoff until the deadline, on another node if possible. Overload
+/// rejections are retried only as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late response to an earlier
 /// attempt is ignored.</para>
 /// <para>Only the loss of a link or an outage iterates over all requests. If regular work did, a client that falls behind
 /// would never catch up.</para>
@@ -26,19 +26,19 @@ internal sealed class ClientDispatcher
     private readonly Random _random;
     private readonly Dictionary<ulong, PendingRequest> _pending = [];
 
-    /// <summary>Requests to be sent; some may have ended meanwhile.</summary>
+    /// <summary>Requests waiting to be sent. Some may already have completed.</summary>
     private readonly Queue<PendingRequest> _waiting = new();
 
-    /// <summary>Requests that back off, by the time when they are sent again.</summary>
+    /// <summary>Requests in backoff, ordered by retry time.</summary>
     private readonly PriorityQueue<PendingRequest, long> _delayed = new();
 
-    /// <summary>When to check which request for its deadline. Holds numbers, not requests, so that answered requests can be collected.</summary>
+    /// <summary>Scheduled deadline checks. Holds numbers, not requests, so that completed requests can be garbage-collected.</summary>
     private readonly PriorityQueue<ulong, long> _checks = new();
     private readonly RetryBudget _retries = new();
     private int _inFlight;
     private ulong _lastNumber;
 
-    /// <summary>A client with these contact nodes, not connected to any yet.</summary>
+    /// <summary>Creates a dispatcher that is not yet connected to any contact node.</summary>
     public ClientDispatcher(IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random)
     {
         (_settings, _port, _random) = (settings, port, random);
@@ -50,7 +50,9 @@ internal sealed class ClientDispatcher
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => (long)(_settings.Time.GetTimestamp() * (1000.0 / _settings.Time.TimestampFrequency));
 
-    /// <summary>Queues a request for the next <see cref="Pump"/>. A request that is passed a second time has been cancelled, and is removed.</summary>
+    /// <summary>
+    /// Queues a request for the next <see cref="Pump"/>. A request that is passed a second time has been canceled, and is removed.
+    /// </summary>
     public void Take(PendingRequest request)
     {
         if (request.IsTaken)
@@ -205,7 +207,7 @@ internal sealed class ClientDispatcher
             return;
         }
 
-        // The node has not executed the request, so the next attempt is no retry in the sense of write ids.
+        // The node did not execute the request, so the next attempt does not need the retry flag.
         if (reply is NotReady) link.AvoidUntil = now + AvoidMilliseconds;
         if (reply is Overloaded overloaded) link.AvoidUntil = now + (long)Math.Clamp(overloaded.RetryAfter.TotalMilliseconds, 1, 1000);
         if (reply is StaleRing) Links.QueryRing(link, now);
@@ -237,7 +239,8 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>
-    /// Ends a request whose deadline has passed, and sends it again if its node has not answered in time. Otherwise schedules the next check.
+    /// Ends a request whose deadline has passed, and sends it again if its node has not responded in time. Otherwise schedules the next
+    /// check.
     /// </summary>
     private void CheckDeadline(PendingRequest request, long now)
     {
@@ -261,7 +264,7 @@ internal sealed class ClientDispatcher
         _waiting.Enqueue(request);
     }
 
-    /// <summary>Finds the next request that may be sent. False if the queue is empty, or the limit of requests in flight is reached.</summary>
+    /// <summary>Finds the next request to send. Returns false if the queue is empty or the in-flight limit is reached.</summary>
     private bool HasCapacity(Queue<PendingRequest> queue, out PendingRequest request)
     {
         while (queue.TryPeek(out request!))
@@ -284,7 +287,7 @@ internal sealed class ClientDispatcher
         return true;
     }
 
-    /// <summary>Gives a request a new number, so that answers to its last attempt are ignored.</summary>
+    /// <summary>Gives a request a new number, so that responses to its last attempt are ignored.</summary>
     private void BeginNextAttempt(PendingRequest request)
     {
         Remove(request);

@@ -3,17 +3,17 @@ using System.Diagnostics;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// A client without Akka: one thread that owns all sockets. Any number of threads hand it requests. It sends those of one turn packed together, and
-/// completes them on the thread pool.
+/// The client's I/O thread, which owns all sockets and does not use Akka. Any thread can submit requests. Requests from one event loop
+/// iteration are sent together, and they complete on the thread pool.
 /// </summary>
 /// <remarks>
 /// <code>
-/// SendAsync     any thread    encoded request -> loop
-/// end of turn   loop          gathered requests -> one frame a node, one send a socket
-/// answers       loop          frames -> completed requests, handed to the pool together
+/// SendAsync          any thread    encoded request -> loop
+/// end of iteration   loop          queued requests -> one frame per node, one send per socket
+/// responses          loop          frames -> completed requests, passed to the thread pool together
 /// </code>
-/// Bounds: <see cref="ClientSettings.RequestsInFlight"/> and <see cref="ClientSettings.RequestsWaiting"/>. The loop's thread owns all state except the
-/// count of requests.
+/// Bounded by <see cref="ClientSettings.RequestsInFlight"/> and <see cref="ClientSettings.RequestsWaiting"/>. The loop's thread owns all
+/// state except the request count.
 /// </remarks>
 internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(2);
     private static readonly Action<object> _tick = static client => ((ClientLoop)client).Tick();
     private static readonly Action<object> _pump = static client => ((ClientLoop)client).Pump();
-    private static readonly Action<object> _answer = static client => ((ClientLoop)client).Answer();
+    private static readonly Action<object> _completeFinished = static client => ((ClientLoop)client).CompleteFinished();
 
     private readonly EventLoop _loop = new("akkakv-client");
     private readonly Action<object> _take;
@@ -32,8 +32,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private readonly ClientSettings _settings;
     private readonly ClientDispatcher _dispatcher;
 
-    /// <summary>Connections whose hello the node has not answered yet.</summary>
-    private readonly HashSet<LaneConnection> _unwelcomed = [];
+    /// <summary>Connections that are waiting for a response to their hello.</summary>
+    private readonly HashSet<LaneConnection> _awaitingWelcome = [];
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private List<FinishedRequest> _finished = [];
     private int _requests;
@@ -42,7 +42,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     /// <summary>Starts a client, which begins to connect to its nodes.</summary>
     /// <param name="contacts">Addresses for <paramref name="dialer"/> or <paramref name="http"/>.</param>
-    /// <param name="settings">Timeouts and bounds.</param>
+    /// <param name="settings">Timeouts and limits.</param>
     /// <param name="dialer">Connects to nodes.</param>
     /// <param name="http">Required if a contact is an HTTP address.</param>
     public ClientLoop(IReadOnlyList<string> contacts, ClientSettings settings, INodeDialer dialer, HttpTransport? http = null)
@@ -60,8 +60,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="token">The token of the request's key.</param>
     /// <param name="timeout">How long the request may take; null for <see cref="ClientSettings.Timeout"/>.</param>
     /// <param name="throws">True to throw failures, false to return them.</param>
-    /// <param name="cancellationToken">Ends the wait, not the request.</param>
-    /// <param name="span">Told which node has answered; null if nobody traces.</param>
+    /// <param name="cancellationToken">Stops the wait, not the request.</param>
+    /// <param name="span">Tagged with the responding node; null if tracing is off.</param>
     /// <param name="writer">See <see cref="PendingRequest.Writer"/>.</param>
     /// <param name="failsFast">See <see cref="PendingRequest.FailsFast"/>.</param>
     public Task<T?> SendAsync<T>(
@@ -71,14 +71,16 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     {
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T?>(cancellationToken);
         if (_isClosed) return Failed<T>(NotReady.ClientDisposed, throws);
-        if (body.Length > LaneInbox.MaximumMessageBytes) return Failed<T>(new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes), throws);
+        if (body.Length > LaneInbox.MaximumMessageBytes)
+            return Failed<T>(new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes), throws);
         if (Interlocked.Increment(ref _requests) > _settings.RequestsInFlight + _settings.RequestsWaiting)
         {
             Interlocked.Decrement(ref _requests);
             return Failed<T>(new Overloaded(TimeSpan.FromMilliseconds(100)), throws);
         }
 
-        var request = new PendingRequest<T>(kind, body, token, _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds, throws)
+        var deadline = _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds;
+        var request = new PendingRequest<T>(kind, body, token, deadline, throws)
         {
             Span = span,
             FailsFast = failsFast,
@@ -94,7 +96,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         where T : ClientReply =>
         throws ? Task.FromException<T?>(new AkkaKvException(failure)) : Task.FromResult(failure as T);
 
-    /// <summary>Starts closing the client; requests under way are answered <see cref="NotReady"/>.</summary>
+    /// <summary>Starts closing the client. Pending requests fail with <see cref="NotReady"/>.</summary>
     public void Close()
     {
         if (!_isClosed) _loop.Post(static client => ((ClientLoop)client).End(), this);
@@ -126,11 +128,11 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
         Interlocked.Decrement(ref _requests);
-        if (_finished.Count == 0) _loop.Post(TurnEnd.Send, _answer, this);
+        if (_finished.Count == 0) _loop.Post(TurnEnd.Send, _completeFinished, this);
         _finished.Add(new FinishedRequest(request, reply));
     }
 
-    /// <summary>Hands a request to the loop. Cancellation hands it over a second time.</summary>
+    /// <summary>Submits a request to the loop. Cancellation submits it a second time.</summary>
     private void Add(PendingRequest request)
     {
         _loop.Post(_take, request);
@@ -158,7 +160,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _loop.PostAfter(TickMilliseconds, _tick, this);
     }
 
-    /// <summary>Pumps once at the end of the turn, so that requests of one turn leave together.</summary>
+    /// <summary>Pumps once at the end of the iteration, so that its requests are sent together.</summary>
     private void PumpSoon()
     {
         if (_isPumpDue) return;
@@ -173,10 +175,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes the requests of a turn. Waking a pool thread is the expensive part, so one work item completes all; the callers continue on as many
-    /// threads as the pool has.
+    /// Completes the iteration's finished requests. Waking a pool thread is the expensive part, so one work item completes them all; the
+    /// callers' continuations still run in parallel.
     /// </summary>
-    private void Answer()
+    private void CompleteFinished()
     {
         if (_finished is [var (request, reply)])
         {
@@ -185,7 +187,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             return;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(static all => all.ForEach(one => one.Request.Complete(one.Reply)), _finished, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(
+            static all => all.ForEach(one => one.Request.Complete(one.Reply)), _finished, preferLocal: false);
         _finished = [];
     }
 
@@ -230,7 +233,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             },
             _ => Do(() => Ended(connection)),
             readsPreface: true);
-        _unwelcomed.Add(connection);
+        _awaitingWelcome.Add(connection);
         if (welcome is not null) Received(connection, welcome);
         else _loop.PostAfter((int)DialLimit.TotalMilliseconds, _ => GiveUp(connection), this);
     }
@@ -246,7 +249,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             case LaneAck ack:
                 _dispatcher.Acknowledged(ack);
                 break;
-            case LaneWelcome welcome when _unwelcomed.Remove(connection):
+            case LaneWelcome welcome when _awaitingWelcome.Remove(connection):
                 _dispatcher.Links.Welcomed(welcome, connection, _dispatcher.Now);
                 break;
             case LaneRefused refused:
@@ -260,14 +263,14 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     private void Ended(LaneConnection connection)
     {
-        _unwelcomed.Remove(connection);
+        _awaitingWelcome.Remove(connection);
         _dispatcher.Links.Disconnected(connection, _dispatcher.Now);
         PumpSoon();
     }
 
     private void GiveUp(LaneConnection connection)
     {
-        if (_unwelcomed.Remove(connection)) connection.Dispose();
+        if (_awaitingWelcome.Remove(connection)) connection.Dispose();
     }
 
     private void End()
@@ -275,7 +278,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         if (_isClosed) return;
         _isClosed = true;
         _dispatcher.Close();
-        foreach (var connection in _unwelcomed) connection.Dispose();
+        foreach (var connection in _awaitingWelcome) connection.Dispose();
         _loop.Dispose();
         _closed.SetResult();
     }
@@ -291,5 +294,5 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private void Do(Action step) => _loop.Post(static step => ((Action)step)(), step);
 }
 
-/// <summary>A request and its answer.</summary>
+/// <summary>A request and its response.</summary>
 internal readonly record struct FinishedRequest(PendingRequest Request, ClientReply Reply);

@@ -12,20 +12,21 @@ internal sealed class ClientOwners
 
     /// <summary>Throws <see cref="ArgumentException"/> if the ring is inconsistent.</summary>
     /// <param name="ring">The ring.</param>
-    /// <param name="linkTo">Returns the link to a member, or null while its address is unknown; the client asks other owners then.</param>
+    /// <param name="linkTo">Returns the link to a member, or null if its address is unknown and other owners must be used.</param>
     public ClientOwners(ClientRing ring, Func<ClientRingMember, LaneLink?> linkTo)
     {
-        if (!BitOperations.IsPow2(ring.Partitions.Length)) throw new ArgumentException("The number of partitions is not a power of two.", nameof(ring));
-        if (ring.Partitions.Any(partition => partition.Owners.Any(place => (uint)place >= (uint)ring.Members.Length)))
+        if (!BitOperations.IsPow2(ring.Partitions.Length))
+            throw new ArgumentException("The number of partitions is not a power of two.", nameof(ring));
+        if (ring.Partitions.Any(partition => partition.Owners.Any(index => (uint)index >= (uint)ring.Members.Length)))
             throw new ArgumentException("A partition has an owner that is not a member.", nameof(ring));
         Epoch = ring.Epoch;
         _shift = 64 - BitOperations.Log2((uint)ring.Partitions.Length);
         var links = new LaneLink?[ring.Members.Length];
         _owners = [.. ring.Partitions.Select(partition => partition.Owners.Select(LinkOf).OfType<LaneLink>().ToArray())];
-        IsPartial = ring.Partitions.Where((partition, place) => partition.Owners.Length > _owners[place].Length).Any();
+        IsPartial = ring.Partitions.Where((partition, index) => partition.Owners.Length > _owners[index].Length).Any();
 
         // Only owners get a link. Members that own nothing, such as those that have left, do not.
-        LaneLink? LinkOf(int place) => links[place] ??= linkTo(ring.Members[place]);
+        LaneLink? LinkOf(int index) => links[index] ??= linkTo(ring.Members[index]);
     }
 
     /// <summary>True if some owners are missing because their address is unknown.</summary>

@@ -3,19 +3,19 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Timeouts and bounds of a <see cref="ClientLoop"/>.</summary>
+/// <summary>Timeouts and limits of a <see cref="ClientLoop"/>.</summary>
 internal sealed record ClientSettings
 {
     /// <summary>How long a request may take, retries included, unless it has a timeout of its own.</summary>
     public required TimeSpan Timeout { get; init; }
 
-    /// <summary>Most requests that are sent and unanswered; further ones wait.</summary>
+    /// <summary>The maximum number of requests in flight. Further requests are queued.</summary>
     public required int RequestsInFlight { get; init; }
 
-    /// <summary>Most requests that wait; further ones fail.</summary>
+    /// <summary>The maximum number of queued requests. Further requests fail.</summary>
     public required int RequestsWaiting { get; init; }
 
-    /// <summary>How long a node has to answer a request before the client sends it to the next node. Doubles with each attempt.</summary>
+    /// <summary>How long to wait for a node's response before retrying on the next node. Doubles with each attempt.</summary>
     public required TimeSpan AnswerLimit { get; init; }
 
     /// <summary>How long a node may be silent before its lane is closed.</summary>

@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol;
 /// <summary>A client's links to the cluster: opens and closes them, keeps the ring current, and chooses the link for a request.</summary>
 /// <remarks>
 /// <para>The configured HTTP endpoints define which cluster the client uses, and can carry every request. Lanes to the owners are an
-/// optimization. They connect in the background, and carry requests only after the node has named the same cluster id: behind a port
+/// optimization. They connect in the background, and carry requests only after the node has named the same cluster ID: behind a port
 /// forward, an advertised address such as 127.0.0.1 may belong to another cluster.</para>
 /// <para>A client that connects through Akka has no endpoints; its contacts are lanes.</para>
 /// <para>Single-threaded, without I/O. All times are monotonic milliseconds.</para>
@@ -36,7 +36,7 @@ internal sealed class ClusterLinks
     /// <param name="contacts">HTTP URLs, or host:port for <see cref="IClientPort.Hello"/>.</param>
     /// <param name="settings">Timeouts and limits.</param>
     /// <param name="port">Performs the I/O.</param>
-    /// <param name="random">Draws session numbers.</param>
+    /// <param name="random">Generates session numbers.</param>
     /// <param name="closed">Called when a link has closed, with the numbers of the requests that it has dropped unsent.</param>
     public ClusterLinks(
         IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random,

@@ -24,7 +24,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     /// <summary>Starts well below the default body limit of nginx. A larger request travels alone.</summary>
     private int _batchLimitBytes = 256 * 1024;
 
-    /// <summary>The limit of requests in flight. A lane gets this backpressure from its acknowledgements; HTTP has none.</summary>
+    /// <summary>The limit of requests in flight. A lane gets this backpressure from its acknowledgments; HTTP has none.</summary>
     private double _window = 2 * SmallestWindow;
     private int _batchBytes;
     private int _batchesInFlight;

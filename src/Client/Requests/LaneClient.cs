@@ -8,7 +8,7 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     private readonly RequestSender _requests;
 
     /// <summary>Starts a client.</summary>
-    /// <param name="options">Options that do not change any more.</param>
+    /// <param name="options">Read-only options.</param>
     public LaneClient(AkkaKvOptions options)
     {
         Options = options;
@@ -22,7 +22,8 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     public AkkaKvOptions Options { get; }
 
     /// <inheritdoc/>
-    public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) => _requests.SendAsync(request, cancellationToken);
+    public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
+        _requests.SendAsync(request, cancellationToken);
 
     /// <summary>Sends the read of a health check, which does not wait for an unreachable cluster to come back.</summary>
     public Task<ClientReply> CheckAsync(Get get, CancellationToken cancellationToken) => _loop.SendAsync<ClientReply>(

@@ -4,7 +4,7 @@ using System.Net.Security;
 namespace AkkaKv.Protocol;
 
 /// <summary>Sends the hello over the lane connection itself. A client with this dialer needs a node's lane address, and no Akka.</summary>
-/// <param name="tls">The TLS options for a host; null for plain text.</param>
+/// <param name="tls">The TLS options for a host; null for plaintext.</param>
 internal sealed class LaneDialer(Func<string, SslClientAuthenticationOptions?>? tls = null) : INodeDialer
 {
     /// <inheritdoc/>
@@ -17,6 +17,8 @@ internal sealed class LaneDialer(Func<string, SslClientAuthenticationOptions?>? 
     {
         var colon = address.LastIndexOf(':');
         var (host, port) = (address[..colon].Trim('[', ']'), int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture));
-        return (await LaneConnection.ConnectAsync(host, port, tls?.Invoke(host), hello, loop, cancellationToken).ConfigureAwait(false), null);
+        var connection = await LaneConnection.ConnectAsync(host, port, tls?.Invoke(host), hello, loop, cancellationToken)
+            .ConfigureAwait(false);
+        return (connection, null);
     }
 }

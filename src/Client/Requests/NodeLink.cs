@@ -16,7 +16,7 @@ internal abstract class NodeLink(string address)
 
     public long LastHeard { get; set; }
 
-    /// <summary>After a refusal or failure, other links are preferred until this time.</summary>
+    /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
 
     /// <summary>The latest failure, as a clause for error messages.</summary>

@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>A client's request until it is answered: its bytes, which are encoded once, and its state.</summary>
+/// <summary>A request that has not completed: its encoded bytes and its retry state.</summary>
 /// <remarks>
-/// Created on the caller's thread. Afterwards it belongs to the dispatcher, except for <see cref="IsCompleted"/> and cancellation, which any thread may
-/// use. The body is a copy, so the caller may reuse the memory of its request at once.
+/// Created on the caller's thread and then owned by the dispatcher. Only <see cref="IsCompleted"/> and cancellation are thread-safe. The
+/// body is a copy, so the caller may reuse its memory immediately.
 /// </remarks>
 internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
 {
-    /// <summary>The wait after the first refusal; it doubles with each further one.</summary>
+    /// <summary>The initial backoff, which doubles with each retry.</summary>
     public const int FirstBackOffMilliseconds = 20;
 
     private const int LongestBackOffMilliseconds = 500;
@@ -23,10 +23,10 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public Token Token { get; } = token;
 
-    /// <summary>Told which node has answered; null if nobody traces.</summary>
+    /// <summary>Tagged with the responding node; null if tracing is off.</summary>
     public Activity? Span { get; init; }
 
-    /// <summary>The id of a write and the pool that it came from; null for reads and for ids that the caller has set.</summary>
+    /// <summary>The ID of a write and the pool that it came from; null for reads and for IDs that the caller has set.</summary>
     public (WriterPool Pool, WriteId Id)? Writer { get; set; }
 
     /// <summary>Monotonic milliseconds.</summary>
@@ -43,10 +43,10 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Why the latest attempt did not reach a node; null if it did, or is still in flight.</summary>
     public string? TransportError { get; set; }
 
-    /// <summary>The number of the present attempt; 0 before the request is taken and after it has ended.</summary>
+    /// <summary>The number of the current attempt; 0 before the request is taken and after it has ended.</summary>
     public ulong Number { get; set; }
 
-    /// <summary>True while the request is with a node.</summary>
+    /// <summary>True while the request is in flight.</summary>
     public bool IsSent { get; set; }
 
     /// <summary>The node that has the request, or had it last; it is not the first choice for the next attempt.</summary>
@@ -56,12 +56,12 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public int Attempts { get; set; }
 
-    /// <summary>True for a write that a node may have executed without answering.</summary>
+    /// <summary>True for a write that a node may have executed without responding.</summary>
     public bool IsUncertain { get; private set; }
 
     public int BackOffMilliseconds { get; private set; } = FirstBackOffMilliseconds;
 
-    /// <summary>True if the caller does not wait any more.</summary>
+    /// <summary>True if the caller is no longer waiting.</summary>
     public abstract bool IsCompleted { get; }
 
     private bool IsWrite =>
@@ -86,7 +86,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     }
 
     /// <summary>
-    /// A node may have executed the request without answering. If it is a write, it is marked as a retry from now on, so that it takes effect once.
+    /// Records that a node may have executed the request without responding. A write is marked as a retry so that it takes effect once.
     /// </summary>
     public void MayHaveTakenEffect()
     {
@@ -96,7 +96,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 
-    /// <summary>Gives a rejected write a later id. False if the caller set the id, or an earlier attempt may have taken effect.</summary>
+    /// <summary>Gives a rejected write a later ID. False if the caller set the ID, or an earlier attempt may have taken effect.</summary>
     public bool TryRestamp(StaleWrite stale)
     {
         if (IsUncertain || Writer is not var (pool, rejected)) return false;
@@ -109,7 +109,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Doubles the next wait.</summary>
     public void BackOff() => BackOffMilliseconds = Math.Min(2 * BackOffMilliseconds, LongestBackOffMilliseconds);
 
-    /// <summary>Answers the caller; does nothing if the caller does not wait any more.</summary>
+    /// <summary>Completes the caller's task, unless the caller is no longer waiting.</summary>
     public void Complete(ClientReply reply)
     {
         _cancellation.Dispose();

@@ -4,26 +4,27 @@ using System.Diagnostics;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Hands the requests of a client to its <see cref="ClientLoop"/>, encoded and each under the token of its key.</summary>
+/// <summary>Encodes a client's requests and submits them to its <see cref="ClientLoop"/>, each with its key's token.</summary>
 /// <remarks>
-/// A request for several keys is split: each key goes to its own owner, and is repeated by itself. The lanes pack what goes to the same node into one
-/// frame, and no node forwards anything.
+/// A multi-key request is split: each key is sent to its own owner and retried independently. Lanes pack requests for the same node into
+/// one frame, so no node has to forward anything.
 /// </remarks>
 internal sealed class RequestSender(ClientLoop loop)
 {
     private readonly WriterPool _writers = new(new WriteIdSource());
 
-    /// <summary>Sends any request, and measures it if somebody collects that. A failure is a reply.</summary>
-    public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken) => ClientTelemetry.IsListening && request is not null
-        ? ClientTelemetry.MeasureAsync(request, span => SendAsync(request, span, cancellationToken))
-        : SendAsync(request, null, cancellationToken);
+    /// <summary>Sends any request, and records telemetry if there is a listener. Failures are returned as replies.</summary>
+    public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken) =>
+        ClientTelemetry.IsListening && request is not null
+            ? ClientTelemetry.MeasureAsync(request, span => SendAsync(request, span, cancellationToken))
+            : SendAsync(request, null, cancellationToken);
 
     private Task<ClientReply> SendAsync(IClientRequest? request, Activity? span, CancellationToken cancellationToken) => request switch
     {
         ClientRequest one => BeginAsync<ClientReply>(one, throws: false, cancellationToken, span)!,
         MultiRequest several => SendAllAsync(several, cancellationToken),
         Scan scan => loop.SendAsync<ClientReply>(
-            MessageKind.Scan, ProtocolCodec.Encode(scan), PlaceOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
+            MessageKind.Scan, ProtocolCodec.Encode(scan), StartTokenOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
         null => throw new ArgumentNullException(nameof(request)),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
@@ -32,8 +33,8 @@ internal sealed class RequestSender(ClientLoop loop)
     /// <typeparam name="T">The reply that the caller expects; any other reply that is not a failure becomes null.</typeparam>
     /// <param name="request">The request.</param>
     /// <param name="throws">True to throw failures, false to return them.</param>
-    /// <param name="cancellationToken">Ends the wait, not the request.</param>
-    /// <param name="span">Told which node has answered; null if nobody traces.</param>
+    /// <param name="cancellationToken">Stops the wait, not the request.</param>
+    /// <param name="span">Tagged with the responding node; null if tracing is off.</param>
     public Task<T?> BeginAsync<T>(ClientRequest request, bool throws, CancellationToken cancellationToken, Activity? span = null)
         where T : ClientReply
     {
@@ -51,24 +52,27 @@ internal sealed class RequestSender(ClientLoop loop)
             ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), token, request.Timeout, throws, cancellationToken, span, writer);
     }
 
-    /// <summary>The fast path for a put without options. Throws failures. REQUIRES: the key has a valid length.</summary>
+    /// <summary>The fast path for a put without options. Throws on failure.</summary>
     public Task<Written> PutAsync(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, CancellationToken cancellationToken)
     {
+        Invariant.Assert(key.Length is > 0 and <= KeyLimits.MaximumBytes);
         var token = Token.Of(key);
         var id = _writers.Take(token);
         return loop.SendAsync<Written>(
             MessageKind.Put, RequestEncoder.Put(key, value, id), token, null, throws: true, cancellationToken, writer: (_writers, id))!;
     }
 
-    /// <summary>Where the page begins: cursors are row keys, which begin with a token.</summary>
-    private static Token PlaceOf(Scan scan) =>
+    /// <summary>The token at which the page starts. A cursor is a row key, which begins with a token.</summary>
+    private static Token StartTokenOf(Scan scan) =>
         BinaryPrimitives.TryReadUInt64BigEndian(scan.Cursor.Span, out var token) ? new Token(token) : default;
 
     private async Task<ClientReply> SendAllAsync(MultiRequest several, CancellationToken cancellationToken)
     {
-        if (several.Fault() is { } fault) return fault;
+        if (several.Fault() is { } error) return error;
         var replies = several.Requests.Select(request => BeginAsync<ClientReply>(
-            request.Timeout is null && several.Timeout is not null ? request with { Timeout = several.Timeout } : request, throws: false, cancellationToken));
+            request.Timeout is null && several.Timeout is not null ? request with { Timeout = several.Timeout } : request,
+            throws: false,
+            cancellationToken));
         return new MultiReply(ImmutableArray.Create(await Task.WhenAll(replies).ConfigureAwait(false))!);
     }
 }

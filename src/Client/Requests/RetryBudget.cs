@@ -1,19 +1,19 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Limits how often refusals for overload are retried: one retry for every ten requests that succeed, and a few a second besides. Once the budget is
-/// spent, the caller gets the refusal at once. Otherwise an overloaded cluster would get every refused request several times more.
+/// Limits retries of overload rejections to one per ten successful requests, plus a few per second. Once the budget is spent, the caller
+/// gets the rejection immediately. Without it, retries would multiply the load on an overloaded cluster.
 /// </summary>
-/// <remarks>Unspent retries are kept, up to <see cref="Limit"/>, so callers do not notice a short overload.</remarks>
+/// <remarks>Unused retries accumulate up to <see cref="Limit"/>, so callers do not notice a brief overload.</remarks>
 internal sealed class RetryBudget
 {
-    /// <summary>Most retries that are kept; the budget starts with as many.</summary>
+    /// <summary>The maximum and initial size of the budget.</summary>
     public const int Limit = 1_000;
 
     /// <summary>Retries earned by each request that succeeds.</summary>
     public const double PerSuccess = 0.1;
 
-    /// <summary>Retries earned by each second, even if no request succeeds.</summary>
+    /// <summary>Retries earned per second, even if no request succeeds.</summary>
     public const double PerSecond = 10;
 
     private double _left = Limit;

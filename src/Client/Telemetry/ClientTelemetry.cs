@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Traces and metrics of clients, both named <c>AkkaKv.Client</c>, with the names that OpenTelemetry gives to databases. They never hold a key.
+/// Client traces and metrics, both named <c>AkkaKv.Client</c>. They follow the OpenTelemetry database conventions and never contain keys.
 /// </summary>
 internal static class ClientTelemetry
 {
@@ -13,15 +13,15 @@ internal static class ClientTelemetry
     private static readonly ActivitySource Source = new(Name);
     private static readonly Meter Meter = new(Name);
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
-        "db.client.operation.duration", "s", "Duration of requests, repetitions included.", tags: null,
+        "db.client.operation.duration", "s", "Request duration, including retries.", tags: null,
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
-    /// <summary>False while nobody collects, so that requests cost nothing more.</summary>
+    /// <summary>False if there is no listener, in which case requests skip telemetry.</summary>
     public static bool IsListening => Source.HasListeners() || Duration.Enabled;
 
-    /// <summary>Measures a request, from its first attempt to the answer.</summary>
+    /// <summary>Measures a request, from its first attempt to the response.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="send">Sends it; tells the span which node has answered.</param>
+    /// <param name="send">Sends the request and tags the span with the responding node.</param>
     public static async Task<ClientReply> MeasureAsync(IClientRequest request, Func<Activity?, Task<ClientReply>> send)
     {
         var (operation, keys) = request switch

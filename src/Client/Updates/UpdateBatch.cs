@@ -13,13 +13,13 @@ internal static class UpdateBatch
         try
         {
             var get = new Get(KeyText.ToBytes(key)) { Timeout = updates[0].Options.Timeout, IsStrict = updates[0].Options.IsStrict };
-            var read = await RequestBuilder.AskAsync(client, get, CancellationToken.None).ConfigureAwait(false);
+            var read = await RequestBuilder.SendAsync(client, get, CancellationToken.None).ConfigureAwait(false);
             var (put, applied) = Apply(updates, read);
             var (reply, retry) = put is null
                 ? default
                 : await WriteSender.SendAsync(client, Superseding(put, read), CancellationToken.None).ConfigureAwait(false);
             var failure = reply as RequestFailure;
-            // An invalid write may be the fault of a single update, which smaller batches isolate.
+            // A single update may have made the write invalid. Smaller batches isolate it.
             if (failure is PreconditionFailed || (failure is ValueTooLarge or RequestTooLarge or BadRequest && applied.Count > 1))
                 return failure;
 

@@ -1,34 +1,34 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// What newer nodes can do and the first release cannot. A node lists the features that it knows in its <see cref="LaneHello"/>. A ring lists those
-/// that all its nodes must know (<see cref="RingDocument.Features"/>). The numbers are on disk and on the wire.
+/// A capability added after the first release. A node lists the features that it supports in its <see cref="LaneHello"/>, and a ring lists
+/// those that it requires (<see cref="RingDocument.Features"/>). The numeric values are part of the disk and wire formats.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public enum NodeFeature
 {
     /// <summary>
-    /// The ring's number of replicas is the one that was asked for, and can change. Partitions have fewer or more owners while there are too few
-    /// nodes, or while copies are being made.
+    /// The ring's replica count is a target that can change. A partition may have fewer or more owners while there are too few nodes or
+    /// while data is being copied.
     /// </summary>
     WantedReplicas = 1,
 
-    /// <summary>A ring document may take a message of more than 128,000 bytes, as one with many partitions does.</summary>
+    /// <summary>A ring document may exceed 128,000 bytes, which happens with many partitions.</summary>
     LargeRings = 2,
 
     /// <summary>The policy <see cref="ConflictPolicy.KeepConcurrent"/>.</summary>
     KeepConcurrent = 3,
 
     /// <summary>
-    /// Lanes carry messages up to <see cref="LaneInbox.MaximumMergedBytes"/>. Records that replicas have filled independently can exceed the size
-    /// limit when they are merged. No ring requires this feature.
+    /// Lanes carry messages up to <see cref="LaneInbox.MaximumMergedBytes"/>. Records that replicas have filled independently can exceed
+    /// the size limit when they are merged. No ring requires this feature.
     /// </summary>
     MergedRecords = 4,
 
-    /// <summary>A node tells others what it says of itself in its status (<c>NodeReportQuery</c>). No ring requires this feature.</summary>
+    /// <summary>A node reports its own status to other nodes (<c>NodeReportQuery</c>). No ring requires this feature.</summary>
     NodeReports = 5,
 
-    /// <summary>The policy <see cref="ConflictPolicy.Strong"/>, and those on the way there.</summary>
+    /// <summary>The policy <see cref="ConflictPolicy.Strong"/> and its transitional policies.</summary>
     StrongKeys = 6,
 
     /// <summary>Counters with a time to live (<see cref="MessageKind.AddWithExpiry"/>). No ring requires this feature.</summary>

@@ -12,7 +12,8 @@ internal static class AntiEntropyCodec
         return wire;
     }
 
-    public static TreeQuery FromWire(Wire.TreeQuery wire) => new(RangeOf(wire.Range), wire.Level, [.. wire.Nodes], wire.Depth, wire.IsUpperHalf);
+    public static TreeQuery FromWire(Wire.TreeQuery wire) =>
+        new(RangeOf(wire.Range), wire.Level, [.. wire.Nodes], wire.Depth, wire.IsUpperHalf);
 
     public static Wire.LeafQuery ToWire(LeafQuery query)
     {
@@ -25,7 +26,13 @@ internal static class AntiEntropyCodec
 
     public static Wire.RecordQuery ToWire(RecordQuery query)
     {
-        var wire = new Wire.RecordQuery { Range = RangeOf(query), After = Wrap(query.After), LimitBytes = query.LimitBytes, PurgeNumber = query.PurgeNumber };
+        var wire = new Wire.RecordQuery
+        {
+            Range = RangeOf(query),
+            After = Wrap(query.After),
+            LimitBytes = query.LimitBytes,
+            PurgeNumber = query.PurgeNumber,
+        };
         wire.Tokens.AddRange(query.Tokens);
         return wire;
     }
@@ -41,7 +48,10 @@ internal static class AntiEntropyCodec
     }
 
     public static RecordPush FromWire(Wire.RecordPush wire) =>
-        new(RangeOf(wire.Range), [.. wire.Rows.Select(row => new ReplicaRow(row.RowKey.Memory, row.Record.Memory))]) { PurgeNumber = wire.PurgeNumber };
+        new(RangeOf(wire.Range), [.. wire.Rows.Select(row => new ReplicaRow(row.RowKey.Memory, row.Record.Memory))])
+        {
+            PurgeNumber = wire.PurgeNumber,
+        };
 
     public static Wire.EntryOffer ToWire(EntryOffer offer)
     {
@@ -96,7 +106,8 @@ internal static class AntiEntropyCodec
     private static Wire.LeafRange RangeOf(RepairRequest request) =>
         new() { From = request.Range.FromLeaf, Until = request.Range.UntilLeaf, LeafBits = request.Range.LeafBits };
 
-    private static RepairRange RangeOf(Wire.LeafRange? range) => range is null ? default : new RepairRange(range.From, range.Until, range.LeafBits);
+    private static RepairRange RangeOf(Wire.LeafRange? range) =>
+        range is null ? default : new RepairRange(range.From, range.Until, range.LeafBits);
 
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 }

@@ -55,9 +55,11 @@ internal static class ClientCodec
             IsWaiting = wire.IsWaiting,
         });
 
-    public static Wire.Release ToWire(Release release) => new() { Head = Head(release), Write = WriteHead(release), Holder = ToWire(release.Holder) };
+    public static Wire.Release ToWire(Release release) =>
+        new() { Head = Head(release), Write = WriteHead(release), Holder = ToWire(release.Holder) };
 
-    public static Release FromWire(Wire.Release wire) => WithHeads(wire.Head, wire.Write, key => new Release(key, new Guid(wire.Holder.Span)));
+    public static Release FromWire(Wire.Release wire) =>
+        WithHeads(wire.Head, wire.Write, key => new Release(key, new Guid(wire.Holder.Span)));
 
     public static Wire.Get ToWire(Get get) => new() { Head = Head(get), R = get.R.Code, IsStrict = get.IsStrict };
 
@@ -115,11 +117,13 @@ internal static class ClientCodec
 
     public static Deleted DeletedFromWire(Wire.WriteDone wire) => WithRest(new Deleted(wire.Context.Memory, wire.Etag, wire.Version), wire);
 
-    public static Added AddedFromWire(Wire.WriteDone wire) => WithRest(new Added(wire.Number, wire.Context.Memory, wire.Etag, wire.Version), wire);
+    public static Added AddedFromWire(Wire.WriteDone wire) =>
+        WithRest(new Added(wire.Number, wire.Context.Memory, wire.Etag, wire.Version), wire);
 
-    public static Acquired AcquiredFromWire(Wire.WriteDone wire) => WithRest(new Acquired(wire.Number, wire.Context.Memory, wire.Etag, wire.Version), wire);
+    public static Acquired AcquiredFromWire(Wire.WriteDone wire) =>
+        WithRest(new Acquired(wire.Number, wire.Context.Memory, wire.Etag, wire.Version), wire);
 
-    /// <summary>The number that an answer has in addition to those of all writes.</summary>
+    /// <summary>The extra number in a write response: a counter value or a fencing token.</summary>
     public static long NumberOf(WriteDone done) => done switch
     {
         Added added => added.Number,
@@ -184,7 +188,8 @@ internal static class ClientCodec
         return wire;
     }
 
-    private static VersionedValue FromWire(Wire.VersionedValue wire) => new(wire.Value.Memory, wire.ContentType, wire.IsDeleted, wire.Version)
+    private static VersionedValue FromWire(Wire.VersionedValue wire) =>
+        new(wire.Value.Memory, wire.ContentType, wire.IsDeleted, wire.Version)
     {
         ExpiresAtUnixMilliseconds = wire.HasExpiresAt ? wire.ExpiresAt : null,
         TimeToLive = wire.HasTimeToLiveMilliseconds ? Time(wire.TimeToLiveMilliseconds) : null,
@@ -200,9 +205,9 @@ internal static class ClientCodec
 
     /// <summary>Checks that a part is present. The schema cannot mark a part as required, and every valid message has it.</summary>
     private static T Given<T>(T? part)
-        where T : class => part ?? throw new ArgumentException($"it has no {typeof(T).Name}");
+        where T : class => part ?? throw new ArgumentException($"the {typeof(T).Name} is missing");
 
-    /// <summary>A write with the fields that all writes have.</summary>
+    /// <summary>Creates a write and sets the fields common to all writes.</summary>
     private static T WithHeads<T>(Wire.RequestHead? head, Wire.WriteHead? write, Func<ReadOnlyMemory<byte>, T> create)
         where T : WriteRequest
     {
@@ -219,7 +224,7 @@ internal static class ClientCodec
         });
     }
 
-    /// <summary>An acknowledgement with the fields that most do not need.</summary>
+    /// <summary>Sets the rarely used fields of a write response.</summary>
     private static T WithRest<T>(T done, Wire.WriteDone wire)
         where T : WriteDone =>
         (T)(done with { Warning = wire.Warning, Replicas = [.. wire.Replicas], UnseenReplaced = (int)wire.UnseenReplaced });
@@ -250,5 +255,7 @@ internal static class ClientCodec
     private static WriteId? Id(Wire.WriteHead head) => head.WriteId is { } id ? RecordCodec.FromWire(id) : null;
 
     private static WriteCondition Condition(Wire.WriteHead head) =>
-        head.Condition == 0 && head.ConditionText.Length == 0 ? default : new WriteCondition((WriteConditionKind)head.Condition, head.ConditionText);
+        head.Condition == 0 && head.ConditionText.Length == 0
+            ? default
+            : new WriteCondition((WriteConditionKind)head.Condition, head.ConditionText);
 }

@@ -27,6 +27,9 @@ internal static class ClientRingCodec
     public static ClientRing FromWire(Wire.ClientRing wire) => new(
         (long)wire.Epoch,
         [.. wire.Members.Select(member => new ClientRingMember(
-            new ReplicaId(member.Replica), member.Host, checked((int)member.Port), member.DataCenter) { LanePort = checked((int)member.LanePort) })],
+            new ReplicaId(member.Replica), member.Host, checked((int)member.Port), member.DataCenter)
+        {
+            LanePort = checked((int)member.LanePort),
+        })],
         [.. wire.Partitions.Select(partition => new ClientPartition([.. partition.Owners.Select(owner => checked((int)owner))]))]);
 }

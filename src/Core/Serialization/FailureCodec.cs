@@ -7,7 +7,15 @@ internal static class FailureCodec
 {
     public static Wire.Failure ToWire(RequestFailure failure) => failure switch
     {
-        NotEnoughReplicas f => new() { Kind = Kind.NotEnoughReplicas, First = f.Required, Second = f.Reachable, Text = f.DataCenter, Level = f.Level.Code, Version = f.Cause },
+        NotEnoughReplicas f => new()
+        {
+            Kind = Kind.NotEnoughReplicas,
+            First = f.Required,
+            Second = f.Reachable,
+            Text = f.DataCenter,
+            Level = f.Level.Code,
+            Version = f.Cause,
+        },
         RequestTimeout f => new() { Kind = Kind.Timeout, First = f.Acks, Second = f.Required, Text = f.DataCenter, Level = f.Level.Code },
         Overloaded f => new() { Kind = Kind.Overloaded, First = (long)f.RetryAfter.TotalMilliseconds },
         KeyTooLarge f => new() { Kind = Kind.KeyTooLarge, First = f.Bytes, Second = f.Limit },
@@ -70,7 +78,7 @@ internal static class FailureCodec
             WaitersAhead = (int)wire.Second,
             IsAgeUnknown = wire.IsAgeUnknown,
         },
-        // A failure that a newer release has added. Its meaning is lost, but the caller must learn that the request failed.
-        _ => new NotReady($"the node answered with a failure of kind {(int)wire.Kind}, which this release does not know"),
+        // A failure added by a newer release. Its meaning is unknown, but the caller must learn that the request failed.
+        _ => new NotReady($"it returned failure kind {(int)wire.Kind}, which this release does not recognize"),
     };
 }

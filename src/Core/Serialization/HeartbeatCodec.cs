@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Converts signs of life to and from their wire types.</summary>
+/// <summary>Converts heartbeats to and from their wire types.</summary>
 internal static class HeartbeatCodec
 {
     public static Wire.SignOfLife ToWire(SignOfLife sign)

@@ -54,7 +54,7 @@ internal static class LaneCodec
 
     public static LaneRefused FromWire(Wire.LaneRefused wire) => new(wire.Session, wire.Reason)
     {
-        // A verdict that a newer release has added: the lane is refused for a reason that this release does not know.
+        // A verdict added by a newer release still rejects the lane, for an unknown reason.
         Verdict = Enum.IsDefined((LaneVerdict)wire.Verdict) ? (LaneVerdict)wire.Verdict : LaneVerdict.None,
     };
 

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Reads and writes encoded frames and acknowledgements, without the generated types. Writing copies the bodies of the items into the frame once;
-/// reading returns slices of the frame.
+/// Reads and writes encoded frames and acknowledgments, without the generated types. Writing copies the bodies of the items into the frame
+/// once; reading returns slices of the frame.
 /// </summary>
 internal static class LaneWire
 {

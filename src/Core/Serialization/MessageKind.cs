@@ -1,7 +1,7 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The number of each message on the wire; as text, it is the manifest in Akka. Frozen: a number is never reused for another message.
+/// The wire number of each message, which is also its Akka manifest. The numbers are frozen and never reused.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public enum MessageKind
@@ -84,10 +84,10 @@ public enum MessageKind
     /// <summary><see cref="Protocol.HintReport"/>.</summary>
     HintReport = 25,
 
-    /// <summary>A promise for a strong key.</summary>
+    /// <summary>A Paxos prepare request for a strong key.</summary>
     RegisterPrepare = 26,
 
-    /// <summary>A question about a strong key.</summary>
+    /// <summary>A read of a strong key's register.</summary>
     RegisterQuery = 27,
 
     /// <summary>A proposed value of a strong key.</summary>
@@ -180,6 +180,8 @@ public enum MessageKind
     /// <summary><see cref="Protocol.TransferQuery"/>.</summary>
     TransferQuery = 90,
 
-    /// <summary>An <see cref="Protocol.Add"/> with a time to live. Older nodes refuse an unknown kind, but would ignore a new field.</summary>
+    /// <summary>
+    /// An <see cref="Protocol.Add"/> with a time to live. Older nodes reject an unknown kind, but would ignore a new field.
+    /// </summary>
     AddWithExpiry = 100,
 }

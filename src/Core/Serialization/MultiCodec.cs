@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Converts messages for several keys to and from their wire types. Each entry is the message for one key.</summary>
+/// <summary>Converts multi-key messages to and from their wire types. Each entry is a single-key message.</summary>
 internal static class MultiCodec
 {
     public static Wire.MultiGet ToWire(MultiGet multi)
@@ -29,12 +29,7 @@ internal static class MultiCodec
         return wire;
     }
 
-    public static MultiPut FromWire(Wire.MultiPut wire) => new([.. wire.Writes.Select<Wire.MultiWrite, WriteRequest>(write => write.WriteCase switch
-    {
-        Wire.MultiWrite.WriteOneofCase.Put => ClientCodec.FromWire(write.Put),
-        Wire.MultiWrite.WriteOneofCase.Delete => ClientCodec.FromWire(write.Delete),
-        _ => throw new ArgumentException("it has an entry that is not a write"),
-    })])
+    public static MultiPut FromWire(Wire.MultiPut wire) => new([.. wire.Writes.Select(FromWire)])
     {
         Timeout = wire.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(wire.TimeoutMilliseconds) : null,
     };
@@ -49,18 +44,27 @@ internal static class MultiCodec
             Found found => new Wire.KeyReply { Found = ClientCodec.ToWire(found) },
             NotFound notFound => new Wire.KeyReply { NotFound = ClientCodec.ToWire(notFound) },
             RequestFailure failure => new Wire.KeyReply { Failure = FailureCodec.ToWire(failure) },
-            _ => throw new ArgumentException($"{reply.GetType()} is not an answer for one key.", nameof(multi)),
+            _ => throw new ArgumentException($"{reply.GetType()} is not a single-key response.", nameof(multi)),
         }));
         return wire;
     }
 
-    public static MultiReply FromWire(Wire.MultiReply wire) => new([.. wire.Replies.Select<Wire.KeyReply, ClientReply>(reply => reply.ReplyCase switch
+    public static MultiReply FromWire(Wire.MultiReply wire) => new([.. wire.Replies.Select(FromWire)]);
+
+    private static WriteRequest FromWire(Wire.MultiWrite write) => write.WriteCase switch
+    {
+        Wire.MultiWrite.WriteOneofCase.Put => ClientCodec.FromWire(write.Put),
+        Wire.MultiWrite.WriteOneofCase.Delete => ClientCodec.FromWire(write.Delete),
+        _ => throw new ArgumentException("it has an entry that is not a write"),
+    };
+
+    private static ClientReply FromWire(Wire.KeyReply reply) => reply.ReplyCase switch
     {
         Wire.KeyReply.ReplyOneofCase.Written => ClientCodec.WrittenFromWire(reply.Written),
         Wire.KeyReply.ReplyOneofCase.Deleted => ClientCodec.DeletedFromWire(reply.Deleted),
         Wire.KeyReply.ReplyOneofCase.Found => ClientCodec.FromWire(reply.Found),
         Wire.KeyReply.ReplyOneofCase.NotFound => ClientCodec.FromWire(reply.NotFound),
         Wire.KeyReply.ReplyOneofCase.Failure => FailureCodec.FromWire(reply.Failure),
-        _ => throw new ArgumentException("it has an entry that is not an answer"),
-    })]);
+        _ => throw new ArgumentException("it has an entry that is not a response"),
+    };
 }

@@ -3,7 +3,8 @@ using Google.Protobuf;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Encodes and decodes every <see cref="IProtocolMessage"/> by <c>akkakv.proto</c>. The only table of kinds, encoders and decoders.
+/// Encodes and decodes every <see cref="IProtocolMessage"/> according to <c>akkakv.proto</c>. This is the only mapping from kinds to
+/// codecs.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class ProtocolCodec
@@ -98,8 +99,8 @@ public static class ProtocolCodec
     }
 
     /// <summary>
-    /// Decodes a message. Its values may share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes are not a
-    /// valid message of that kind.
+    /// Decodes a message. Its values may share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes
+    /// are not a valid message of that kind.
     /// </summary>
     public static IProtocolMessage Decode(MessageKind kind, ReadOnlyMemory<byte> bytes)
     {
@@ -165,16 +166,16 @@ public static class ProtocolCodec
                 MessageKind.PurgeRaised => PurgeCodec.FromWire(Wire.PurgeRaised.Parser.ParseFrom(span)),
                 MessageKind.PurgeRemoved => PurgeCodec.FromWire(Wire.PurgeRemoved.Parser.ParseFrom(span)),
                 MessageKind.PurgeNumbers => PurgeCodec.FromWire(Wire.PurgeNumbersReply.Parser.ParseFrom(span)),
-                _ => throw new InvalidDataException($"There is no message of kind {(int)kind}."),
+                _ => throw new InvalidDataException($"Unknown message kind {(int)kind}."),
             };
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or InvalidDataException or ArgumentException or OverflowException)
         {
-            throw new InvalidDataException($"These {bytes.Length} bytes are not a message of kind {kind}: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode {bytes.Length} bytes as a {kind} message: {e.Message}", e);
         }
     }
 
-    /// <summary>Writes the frequent messages without the generated types; false for all others, which use them.</summary>
+    /// <summary>Writes a hot-path message without the generated types. Returns false for any other message.</summary>
     private static bool TryWrite(ref WireWriter writer, IProtocolMessage message)
     {
         switch (message)
@@ -243,7 +244,7 @@ public static class ProtocolCodec
         HintSettled settled => ReplicaCodec.ToWire(settled),
         HintReport report => ReplicaCodec.ToWire(report),
         ReplicaRows rows => ReplicaCodec.ToWire(rows),
-        ReplicaRefusal refusal => ReplicaCodec.ToWire(refusal),
+        ReplicaRefusal rejection => ReplicaCodec.ToWire(rejection),
         LaneHello hello => LaneCodec.ToWire(hello),
         LaneWelcome welcome => LaneCodec.ToWire(welcome),
         LaneRefused refused => LaneCodec.ToWire(refused),

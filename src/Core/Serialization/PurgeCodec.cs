@@ -40,26 +40,33 @@ internal static class PurgeCodec
 
     /// <summary>Throws <see cref="InvalidDataException"/> if the lists of replicas and epochs differ in length.</summary>
     internal static PrunedKey FromWire(Wire.PrunedKey wire) => wire.Replicas.Count == wire.Epochs.Count
-        ? new PrunedKey(wire.Token, wire.Hash, [.. wire.Replicas.Zip(wire.Epochs, (replica, epoch) => new VersionActor(new ReplicaId(replica), epoch))])
+        ? new PrunedKey(
+            wire.Token,
+            wire.Hash,
+            [.. wire.Replicas.Zip(wire.Epochs, (replica, epoch) => new VersionActor(new ReplicaId(replica), epoch))])
         : throw new InvalidDataException("the lists of replicas and epochs differ in length");
 
-    /// <summary>A partition without purged strong keys has none, as in older releases.</summary>
+    /// <summary>Omits the floor of a partition without purged strong keys, which matches older releases.</summary>
     internal static Wire.RegisterFloor? ToWire(RegisterFloor floor) =>
         floor == default ? null : new Wire.RegisterFloor { Round = floor.Round, Stamp = floor.Stamp, Revision = floor.Revision };
 
-    internal static RegisterFloor FromWire(Wire.RegisterFloor? wire) => wire is null ? default : new RegisterFloor(wire.Round, wire.Stamp, wire.Revision);
+    internal static RegisterFloor FromWire(Wire.RegisterFloor? wire) =>
+        wire is null ? default : new RegisterFloor(wire.Round, wire.Stamp, wire.Revision);
 
-    public static PurgePrune PruneFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire), [.. wire.Keys.Select(FromWire)]);
+    public static PurgePrune PruneFromWire(Wire.PurgeCommand wire) =>
+        new(RangeOf(wire.Range), TicketOf(wire), [.. wire.Keys.Select(FromWire)]);
 
     public static PurgeRaise RaiseFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire));
 
     public static PurgeList ListFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire), wire.FromToken, wire.Limit);
 
-    public static PurgeRemove RemoveFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire), [.. wire.Tokens], [.. wire.Hashes]);
+    public static PurgeRemove RemoveFromWire(Wire.PurgeCommand wire) =>
+        new(RangeOf(wire.Range), TicketOf(wire), [.. wire.Tokens], [.. wire.Hashes]);
 
     public static PurgeClose CloseFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire));
 
-    public static Wire.PurgeNumbersQuery ToWire(PurgeNumbersQuery query) => new() { RingEpoch = (ulong)query.RingEpoch, Range = RangeOf(query) };
+    public static Wire.PurgeNumbersQuery ToWire(PurgeNumbersQuery query) =>
+        new() { RingEpoch = (ulong)query.RingEpoch, Range = RangeOf(query) };
 
     public static PurgeNumbersQuery FromWire(Wire.PurgeNumbersQuery wire) => new(RangeOf(wire.Range), (long)wire.RingEpoch);
 
@@ -71,14 +78,16 @@ internal static class PurgeCodec
 
     public static PurgeRemoved FromWire(Wire.PurgeRemoved wire) => new(wire.Count);
 
-    public static Wire.PurgeNumbersReply ToWire(PurgeNumbers numbers) => new() { Encoded = UnsafeByteOperations.UnsafeWrap(numbers.Encoded) };
+    public static Wire.PurgeNumbersReply ToWire(PurgeNumbers numbers) =>
+        new() { Encoded = UnsafeByteOperations.UnsafeWrap(numbers.Encoded) };
 
     public static PurgeNumbers FromWire(Wire.PurgeNumbersReply wire) => new(wire.Encoded.Memory);
 
     private static Wire.LeafRange RangeOf(RepairRequest request) =>
         new() { From = request.Range.FromLeaf, Until = request.Range.UntilLeaf, LeafBits = request.Range.LeafBits };
 
-    private static RepairRange RangeOf(Wire.LeafRange? range) => range is null ? default : new RepairRange(range.From, range.Until, range.LeafBits);
+    private static RepairRange RangeOf(Wire.LeafRange? range) =>
+        range is null ? default : new RepairRange(range.From, range.Until, range.LeafBits);
 
     private static PurgeTicket TicketOf(Wire.PurgeCommand wire) =>
         wire.Ticket is { } ticket ? new PurgeTicket(ticket.Number, ticket.Id, (long)ticket.RingEpoch, ticket.RingDigest) : default;

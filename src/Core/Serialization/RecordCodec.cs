@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Encodes and decodes a <see cref="Record"/>. The same bytes are on the wire, in the commit log and in tables.</summary>
+/// <summary>Encodes and decodes a <see cref="Record"/>. The wire, the commit log and SSTables use the same encoding.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class RecordCodec
 {
@@ -18,8 +18,8 @@ public static class RecordCodec
     }
 
     /// <summary>
-    /// Decodes a record. Its values share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes are not a valid
-    /// record.
+    /// Decodes a record. Its values share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes are
+    /// not a valid record.
     /// </summary>
     public static Record Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -53,7 +53,7 @@ public static class RecordCodec
         }
         catch (Exception e) when (e is InvalidDataException or ArgumentException or OverflowException)
         {
-            throw new InvalidDataException($"These {bytes.Length} bytes are not a record: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode {bytes.Length} bytes as a record: {e.Message}", e);
         }
     }
 
@@ -66,7 +66,7 @@ public static class RecordCodec
 
     internal static WriteId FromWire(Wire.WriteId wire) => new(new Guid(wire.Source.Span), wire.Number, wire.IsRetry);
 
-    /// <summary>Writes a write id as a field of a message.</summary>
+    /// <summary>Writes a write ID as a field of a message.</summary>
     internal static void WriteId(ref WireWriter writer, int field, WriteId id)
     {
         var size = default(WireWriter);
@@ -139,7 +139,8 @@ public static class RecordCodec
     }
 
     /// <summary>
-    /// Writes two packed lists: the indexes of the vector entries where the past differs from <see cref="UsualPast"/>, and its counters there.
+    /// Writes two packed lists: the indexes of the vector entries where the past differs from <see cref="UsualPast"/>, and its counters
+    /// there.
     /// </summary>
     private static void WritePast(ref WireWriter writer, Sibling sibling, VersionVector vector)
     {
@@ -156,10 +157,10 @@ public static class RecordCodec
 
     private static void AppendPast(ref WireWriter writer, Sibling sibling, VersionVector vector, bool isPlaces)
     {
-        for (var place = 0; place < vector.Entries.Length; place++)
+        for (var index = 0; index < vector.Entries.Length; index++)
         {
-            var counter = sibling.Past.CounterOf(vector.Entries[place].Actor);
-            if (counter != UsualPast(vector.Entries[place], sibling.Dot)) writer.Varint(isPlaces ? (ulong)place : counter);
+            var counter = sibling.Past.CounterOf(vector.Entries[index].Actor);
+            if (counter != UsualPast(vector.Entries[index], sibling.Dot)) writer.Varint(isPlaces ? (ulong)index : counter);
         }
     }
 
@@ -257,7 +258,7 @@ public static class RecordCodec
     private static Sibling ReadSibling(WireReader reader, VectorEntry[] entries)
     {
         var sibling = WireSibling.Read(reader);
-        var dot = new Dot(ActorAt(entries, sibling.Place), sibling.Counter);
+        var dot = new Dot(ActorAt(entries, sibling.ActorIndex), sibling.Counter);
         return new Sibling
         {
             Dot = dot,
@@ -280,6 +281,6 @@ public static class RecordCodec
         return VersionVector.OfOwned(past);
     }
 
-    private static VersionActor ActorAt(VectorEntry[] entries, uint place) =>
-        place < entries.Length ? entries[place].Actor : throw new InvalidDataException($"the vector has no entry {place}");
+    private static VersionActor ActorAt(VectorEntry[] entries, uint index) =>
+        index < entries.Length ? entries[index].Actor : throw new InvalidDataException($"the vector has no entry {index}");
 }

@@ -10,7 +10,7 @@ public static class RecordExpiry
     private const uint ExpiresAtTag = Wire.Sibling.ExpiresAtFieldNumber << 3 | (uint)WireFormat.WireType.Varint;
 
     /// <summary>
-    /// The earliest expiry of any version, milliseconds since 1970 (UTC); null if no version expires, or the bytes are not a record.
+    /// The earliest expiry time of any version, in Unix milliseconds; null if no version expires or the bytes are not a record.
     /// </summary>
     public static long? EarliestOf(ReadOnlySpan<byte> record)
     {

@@ -68,7 +68,7 @@ internal static class RegisterWire
 
     /// <summary>Reads a ballot.</summary>
     /// <param name="reader">The ballot's part of a message.</param>
-    /// <param name="earlier">What an earlier field with the same number has said: parts of a message that comes twice are merged.</param>
+    /// <param name="earlier">The value from an earlier occurrence of the field. Protobuf merges repeated occurrences.</param>
     public static Ballot ReadBallot(WireReader reader, Ballot earlier = default)
     {
         var (round, proposer) = earlier;

@@ -57,10 +57,11 @@ internal static class ReplicaCodec
             Floor = PurgeCodec.FromWire(wire.Floor),
         };
 
-    public static Wire.ReplicaRefusal ToWire(ReplicaRefusal refusal) =>
-        new() { Reason = (uint)refusal.Reason, Detail = refusal.Detail, PurgeNumber = refusal.PurgeNumber };
+    public static Wire.ReplicaRefusal ToWire(ReplicaRefusal rejection) =>
+        new() { Reason = (uint)rejection.Reason, Detail = rejection.Detail, PurgeNumber = rejection.PurgeNumber };
 
-    public static ReplicaRefusal FromWire(Wire.ReplicaRefusal wire) => new((RefusalReason)wire.Reason, wire.Detail) { PurgeNumber = wire.PurgeNumber };
+    public static ReplicaRefusal FromWire(Wire.ReplicaRefusal wire) =>
+        new((RefusalReason)wire.Reason, wire.Detail) { PurgeNumber = wire.PurgeNumber };
 
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 }

@@ -1,8 +1,8 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Encodes the two most frequent requests, a put and a get without options, straight from key and value. The bytes are the same as those of
-/// <see cref="ProtocolCodec"/>, without creating an object for each part.
+/// Encodes the two most frequent requests, a put and a get without options, directly from the key and value. The output matches
+/// <see cref="ProtocolCodec"/>, but no intermediate objects are allocated.
 /// </summary>
 internal static class RequestEncoder
 {
@@ -12,9 +12,10 @@ internal static class RequestEncoder
     private const byte SecondNumberField = 2 << 3;
     private const byte ThirdBytesField = 3 << 3 | 2;
 
-    /// <summary>Encodes a <see cref="Protocol.Put"/>. REQUIRES: the key is not empty, and the write id is not a retry.</summary>
+    /// <summary>Encodes the first attempt of a <see cref="Protocol.Put"/>.</summary>
     public static byte[] Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, WriteId id)
     {
+        Invariant.Assert(!key.IsEmpty && !id.IsRetry);
         var head = SizeOf(key.Length);
         var idBytes = SizeOf(WriteIdBytes) + (id.Number == 0 ? 0 : 1 + VarintSize(id.Number));
         var write = SizeOf(idBytes);
@@ -36,16 +37,17 @@ internal static class RequestEncoder
         return bytes;
     }
 
-    /// <summary>Encodes a <see cref="Protocol.Get"/>. REQUIRES: the key is not empty.</summary>
+    /// <summary>Encodes a <see cref="Protocol.Get"/>.</summary>
     public static byte[] Get(ReadOnlySpan<byte> key)
     {
+        Invariant.Assert(!key.IsEmpty);
         var head = SizeOf(key.Length);
         var bytes = new byte[SizeOf(head)];
         Append(Begin(bytes, FirstBytesField, head), FirstBytesField, key);
         return bytes;
     }
 
-    /// <summary>The size of a field with so many bytes of content.</summary>
+    /// <summary>The encoded size of a field with this many bytes of content.</summary>
     private static int SizeOf(int content) => 1 + VarintSize((ulong)content) + content;
 
     private static int VarintSize(ulong number)

@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Reads and writes encoded requests for one key, without the generated types.</summary>
+/// <summary>Reads and writes single-key requests without the generated types.</summary>
 internal static class RequestWire
 {
     public static void Write(ref WireWriter writer, Put put)
@@ -180,7 +180,7 @@ internal static class RequestWire
         }
     }
 
-    /// <summary>The common fields of all requests, as they are read.</summary>
+    /// <summary>Accumulates the fields common to all requests during decoding.</summary>
     private struct RequestParts
     {
         private bool _isGiven;
@@ -221,11 +221,11 @@ internal static class RequestWire
 
         public readonly void Require()
         {
-            if (!_isGiven) throw new InvalidDataException("it has no head");
+            if (!_isGiven) throw new InvalidDataException("the RequestHead is missing");
         }
     }
 
-    /// <summary>The common fields of all writes, as they are read.</summary>
+    /// <summary>Accumulates the fields common to all writes during decoding.</summary>
     private struct WriteParts
     {
         private bool _isGiven;
@@ -240,7 +240,9 @@ internal static class RequestWire
         public readonly WriteId? WriteId => _id.Given();
 
         public readonly WriteCondition Condition =>
-            _condition == 0 && _conditionText is null or "" ? default : new WriteCondition((WriteConditionKind)_condition, _conditionText ?? "");
+            _condition == 0 && _conditionText is null or ""
+                ? default
+                : new WriteCondition((WriteConditionKind)_condition, _conditionText ?? "");
 
         public void Read(WireReader reader)
         {
@@ -273,7 +275,7 @@ internal static class RequestWire
 
         public readonly void Require()
         {
-            if (!_isGiven) throw new InvalidDataException("it has no write");
+            if (!_isGiven) throw new InvalidDataException("the WriteHead is missing");
         }
     }
 }

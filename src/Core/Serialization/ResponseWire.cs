@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Reads and writes the encoded answers to requests for one key, without the generated types.</summary>
+/// <summary>Reads and writes single-key responses without the generated types.</summary>
 internal static class ResponseWire
 {
     public static void Write(ref WireWriter writer, WriteDone done)
@@ -19,13 +19,23 @@ internal static class ResponseWire
     public static Written ReadWritten(WireReader reader)
     {
         var parts = new DoneParts(reader);
-        return new Written(parts.Context, parts.ETag, parts.Version) { Warning = parts.Warning, Replicas = Named(parts.Replicas), UnseenReplaced = parts.UnseenReplaced };
+        return new Written(parts.Context, parts.ETag, parts.Version)
+        {
+            Warning = parts.Warning,
+            Replicas = Named(parts.Replicas),
+            UnseenReplaced = parts.UnseenReplaced,
+        };
     }
 
     public static Deleted ReadDeleted(WireReader reader)
     {
         var parts = new DoneParts(reader);
-        return new Deleted(parts.Context, parts.ETag, parts.Version) { Warning = parts.Warning, Replicas = Named(parts.Replicas), UnseenReplaced = parts.UnseenReplaced };
+        return new Deleted(parts.Context, parts.ETag, parts.Version)
+        {
+            Warning = parts.Warning,
+            Replicas = Named(parts.Replicas),
+            UnseenReplaced = parts.UnseenReplaced,
+        };
     }
 
     public static void Write(ref WireWriter writer, Found found)
@@ -122,7 +132,8 @@ internal static class ResponseWire
         writer.Flag(Wire.VersionedValue.IsDeletedFieldNumber, version.IsDeleted);
         writer.Text(Wire.VersionedValue.VersionFieldNumber, version.Version);
         if (version.ExpiresAtUnixMilliseconds is { } end) writer.PresentNumber(Wire.VersionedValue.ExpiresAtFieldNumber, (ulong)end);
-        if (version.TimeToLive is { } time) writer.PresentNumber(Wire.VersionedValue.TimeToLiveMillisecondsFieldNumber, ClientCodec.Milliseconds(time));
+        if (version.TimeToLive is { } time)
+            writer.PresentNumber(Wire.VersionedValue.TimeToLiveMillisecondsFieldNumber, ClientCodec.Milliseconds(time));
         writer.Fixed64(Wire.VersionedValue.WrittenAtFieldNumber, version.WrittenAt.Value);
     }
 
@@ -179,7 +190,7 @@ internal static class ResponseWire
 
     private static ImmutableArray<string> Named(List<string>? names) => names is null ? [] : [.. names];
 
-    /// <summary>The fields of an acknowledged write, as they are read.</summary>
+    /// <summary>The decoded fields of a write response.</summary>
     private readonly ref struct DoneParts
     {
         public DoneParts(WireReader reader)

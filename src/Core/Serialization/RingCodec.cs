@@ -64,7 +64,8 @@ public static class RingCodec
                 ReadQuorum = (int)wire.ReadQuorum,
                 ContextKey = [.. wire.ContextKey.Span],
                 DataCenters = [.. wire.DataCenters.Select(wished => new DataCenterReplicas(wished.Name, (int)wished.Replicas))],
-                ConflictRules = [.. wire.ConflictRules.Select(rule => new ConflictRule([.. rule.Prefix.Span], (ConflictPolicy)rule.Policy))],
+                ConflictRules =
+                    [.. wire.ConflictRules.Select(rule => new ConflictRule([.. rule.Prefix.Span], (ConflictPolicy)rule.Policy))],
                 Generation = (int)wire.Generation,
                 RevisionFloor = (long)wire.RevisionFloor,
                 PartitionsWanted = (int)wire.PartitionsWanted,
@@ -74,7 +75,7 @@ public static class RingCodec
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or ArgumentException)
         {
-            throw new InvalidDataException($"These {bytes.Length} bytes are not a ring: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode {bytes.Length} bytes as a ring: {e.Message}", e);
         }
     }
 
@@ -91,7 +92,7 @@ public static class RingCodec
             Weight = (uint)member.Weight,
             State = (uint)member.State,
         };
-        if (member.Replaces is { } place) wire.Replaces = (uint)place;
+        if (member.Replaces is { } index) wire.Replaces = (uint)index;
         wire.MergeFrom(member.UnknownFields.AsSpan());
         return wire;
     }

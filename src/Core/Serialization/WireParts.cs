@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>A write id, as it is read. If the field occurs twice, the occurrences are merged, as Protocol Buffers require.</summary>
+/// <summary>Decodes a write ID. If the field occurs twice, the occurrences are merged, as Protocol Buffers requires.</summary>
 internal struct WireWriteId
 {
     private ReadOnlyMemory<byte> _source;
@@ -32,17 +32,17 @@ internal struct WireWriteId
         }
     }
 
-    /// <summary>The id, or null if the field was absent. Throws <see cref="ArgumentException"/> if its source is not 16 bytes.</summary>
+    /// <summary>The ID, or null if the field was absent. Throws <see cref="ArgumentException"/> if its source is not 16 bytes.</summary>
     public readonly WriteId? Given() => _isGiven ? new WriteId(new Guid(_source.Span), _number, _isRetry) : null;
 
-    /// <summary>The id. Throws <see cref="InvalidDataException"/> if the field was absent.</summary>
-    public readonly WriteId Required() => Given() ?? throw new InvalidDataException("a version has no write id");
+    /// <summary>The ID. Throws <see cref="InvalidDataException"/> if the field was absent.</summary>
+    public readonly WriteId Required() => Given() ?? throw new InvalidDataException("a version has no write ID");
 }
 
-/// <summary>The two lists of a sibling that say where its past differs from the usual one, as they are read. Most siblings have neither.</summary>
+/// <summary>Decodes the two lists that record where a sibling's past differs from the default. Most siblings have neither.</summary>
 internal struct WirePast
 {
-    private List<uint>? _places;
+    private List<uint>? _indexes;
     private List<ulong>? _counters;
 
     /// <summary>Reads one occurrence of either list: a packed list, or a single number.</summary>
@@ -64,18 +64,19 @@ internal struct WirePast
     /// </summary>
     public readonly void ApplyTo(VectorEntry[] past)
     {
-        if ((_places?.Count ?? 0) != (_counters?.Count ?? 0)) throw new InvalidDataException("a past has places without counters");
-        for (var i = 0; i < (_places?.Count ?? 0); i++)
+        if ((_indexes?.Count ?? 0) != (_counters?.Count ?? 0))
+            throw new InvalidDataException("a version's past has different numbers of actors and counters");
+        for (var i = 0; i < (_indexes?.Count ?? 0); i++)
         {
-            var place = _places![i];
-            if (place >= past.Length) throw new InvalidDataException($"the vector has no entry {place}");
-            past[place] = past[place] with { Counter = _counters![i] };
+            var index = _indexes![i];
+            if (index >= past.Length) throw new InvalidDataException($"the vector has no entry {index}");
+            past[index] = past[index] with { Counter = _counters![i] };
         }
     }
 
     private void Add(bool isPlaces, ulong number)
     {
-        if (isPlaces) (_places ??= []).Add((uint)number);
+        if (isPlaces) (_indexes ??= []).Add((uint)number);
         else (_counters ??= []).Add(number);
     }
 }

@@ -12,7 +12,7 @@ internal enum WireType
     /// <summary>8 bytes, little-endian.</summary>
     Fixed64 = 1,
 
-    /// <summary>A length and as many bytes: a text, a nested message, or a packed list.</summary>
+    /// <summary>Length-prefixed bytes: a string, a nested message or a packed list.</summary>
     Bytes = 2,
 
     /// <summary>Begins a group that ends with the <see cref="GroupEnd"/> of the same field. Not used by the schema, only skipped.</summary>
@@ -26,16 +26,16 @@ internal enum WireType
 }
 
 /// <summary>
-/// Reads the fields of <c>akkakv.proto</c> without copying: byte fields are slices of the input. It accepts and rejects the same input as the
-/// generated types, including numbers with redundant bytes. Input that ends within a field is an <see cref="InvalidDataException"/>.
+/// Reads the fields of <c>akkakv.proto</c> without copying: byte fields are slices of the input. It accepts and rejects the same input as
+/// the generated types, including overlong varints. Truncated input throws <see cref="InvalidDataException"/>.
 /// </summary>
 /// <remarks>
-/// Use it as <c>while (reader.Next()) switch (reader.Field, reader.Type)</c>, and call <see cref="Skip()"/> for every unknown field or unexpected
-/// type, because a newer release may have written it.
+/// Use it as <c>while (reader.Next()) switch (reader.Field, reader.Type)</c>, and call <see cref="Skip()"/> for every unknown field or
+/// unexpected type, because a newer release may have written it.
 /// </remarks>
 internal ref struct WireReader
 {
-    /// <summary>Most nested groups that are skipped.</summary>
+    /// <summary>The maximum nesting depth of skipped groups.</summary>
     private const int MaximumDepth = 100;
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -85,7 +85,7 @@ internal ref struct WireReader
         throw new InvalidDataException("a number is longer than 10 bytes");
     }
 
-    /// <summary>Reads a number of 32 bits.</summary>
+    /// <summary>Reads a 32-bit varint.</summary>
     public uint Number32() => (uint)Varint();
 
     /// <summary>Reads a signed number (sint32).</summary>
@@ -98,7 +98,7 @@ internal ref struct WireReader
     /// <summary>Reads a flag.</summary>
     public bool Flag() => Varint() != 0;
 
-    /// <summary>Reads a number of 8 bytes.</summary>
+    /// <summary>Reads a fixed64.</summary>
     public ulong Fixed64() => BinaryPrimitives.ReadUInt64LittleEndian(_bytes.Slice(Advance(sizeof(ulong)), sizeof(ulong)));
 
     /// <summary>Reads bytes, as a slice of the input.</summary>
@@ -108,7 +108,7 @@ internal ref struct WireReader
         return _memory.Slice(Advance(length), length);
     }
 
-    /// <summary>Reads a text.</summary>
+    /// <summary>Reads a UTF-8 string.</summary>
     public string Text()
     {
         var length = ReadLength();
@@ -119,7 +119,7 @@ internal ref struct WireReader
         }
         catch (DecoderFallbackException e)
         {
-            throw new InvalidDataException("a text is not UTF-8", e);
+            throw new InvalidDataException("a string is not valid UTF-8", e);
         }
     }
 
@@ -167,7 +167,7 @@ internal ref struct WireReader
 
     private int ReadLength() => (int)Number32() is var length and >= 0 ? length : throw new InvalidDataException("a length is negative");
 
-    /// <summary>Advances by so many bytes, and returns the position before.</summary>
+    /// <summary>Advances by this many bytes and returns the previous position.</summary>
     private int Advance(int length)
     {
         if (length > _bytes.Length - _at) throw Truncated();
@@ -176,5 +176,5 @@ internal ref struct WireReader
         return from;
     }
 
-    private static InvalidDataException Truncated() => new("they end within a field");
+    private static InvalidDataException Truncated() => new("the data is truncated");
 }

@@ -3,14 +3,14 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>A sibling as it stands in an encoded record, read without copying or checking more than its form.</summary>
+/// <summary>A sibling in an encoded record, read without copying. Only its wire format is validated.</summary>
 internal struct WireSibling
 {
     private WireWriteId _writeId;
     private WirePast _past;
 
-    /// <summary>The place of the sibling's actor in the record's vector.</summary>
-    public uint Place { get; private set; }
+    /// <summary>The index of the sibling's actor in the record's vector.</summary>
+    public uint ActorIndex { get; private set; }
 
     public ulong Counter { get; private set; }
 
@@ -27,15 +27,15 @@ internal struct WireSibling
 
     public ReadOnlyMemory<byte> Value { get; private set; }
 
-    /// <summary>True if the sibling says where its past differs from the usual one.</summary>
+    /// <summary>True if the sibling's past differs from the default.</summary>
     public bool HasPast { get; private set; }
 
     public ulong? DroppedValueHash { get; private set; }
 
-    /// <summary>The write id. Throws <see cref="InvalidDataException"/> if the field was absent.</summary>
+    /// <summary>The write ID. Throws <see cref="InvalidDataException"/> if the field was absent.</summary>
     public readonly WriteId WriteId => _writeId.Required();
 
-    /// <summary>Where the past differs from the usual one.</summary>
+    /// <summary>The entries in which the past differs from the default.</summary>
     public readonly WirePast Past => _past;
 
     /// <summary>Reads the fields of a sibling.</summary>
@@ -47,7 +47,7 @@ internal struct WireSibling
             switch (reader.Field, reader.Type)
             {
                 case (Wire.Sibling.ActorFieldNumber, WireType.Varint):
-                    sibling.Place = reader.Number32();
+                    sibling.ActorIndex = reader.Number32();
                     break;
                 case (Wire.Sibling.CounterFieldNumber, WireType.Varint):
                     sibling.Counter = reader.Varint();
@@ -87,7 +87,7 @@ internal struct WireSibling
         return sibling;
     }
 
-    /// <summary>The content type as a text. Throws <see cref="InvalidDataException"/> if it is none.</summary>
+    /// <summary>Decodes the content type. Throws <see cref="InvalidDataException"/> if it is not valid UTF-8.</summary>
     public readonly string ContentTypeText() =>
-        IsTextValid ? Encoding.UTF8.GetString(ContentType.Span) : throw new InvalidDataException("a text is not UTF-8");
+        IsTextValid ? Encoding.UTF8.GetString(ContentType.Span) : throw new InvalidDataException("a string is not valid UTF-8");
 }

@@ -4,11 +4,10 @@ using System.Text;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Writes the fields of <c>akkakv.proto</c> into an array, or only counts their bytes. A message is written twice by the same code: first to learn
-/// its size, then into an array of exactly that size. The bytes are the same as those of the generated types, without creating an object for each
-/// part.
+/// Writes the fields of <c>akkakv.proto</c> into an array, or only counts their bytes. The same code writes each message twice: first to
+/// measure it, then into an array of exactly that size. The output matches the generated types, but no intermediate objects are allocated.
 /// </summary>
-/// <remarks>REQUIRES: fields are written in ascending order.</remarks>
+/// <remarks>Callers must write each message's fields in ascending order, as the generated types do.</remarks>
 internal ref struct WireWriter
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -46,13 +45,13 @@ internal ref struct WireWriter
     /// <summary>Writes a flag; omits false.</summary>
     public void Flag(int field, bool value) => Number(field, value ? 1UL : 0UL);
 
-    /// <summary>Writes a number of 8 bytes; omits 0.</summary>
+    /// <summary>Writes a fixed64; omits 0.</summary>
     public void Fixed64(int field, ulong value)
     {
         if (value != 0) PresentFixed64(field, value);
     }
 
-    /// <summary>Writes a number of 8 bytes, even 0: for optional fields.</summary>
+    /// <summary>Writes a fixed64, even 0: for optional fields.</summary>
     public void PresentFixed64(int field, ulong value)
     {
         Tag(field, WireType.Fixed64);
@@ -78,13 +77,13 @@ internal ref struct WireWriter
         _at += guidBytes;
     }
 
-    /// <summary>Writes a text; omits an empty one.</summary>
+    /// <summary>Writes a string; omits an empty one.</summary>
     public void Text(int field, string value)
     {
         if (value.Length > 0) PresentText(field, value);
     }
 
-    /// <summary>Writes a text, even an empty one: for repeated fields.</summary>
+    /// <summary>Writes a string, even an empty one: for repeated fields.</summary>
     public void PresentText(int field, string value)
     {
         var length = Utf8.GetByteCount(value);

@@ -28,9 +28,10 @@ internal static class BatchFormat
         output.Advance(HeaderBytes);
     }
 
-    /// <summary>Encodes a request body. REQUIRES: at least one item.</summary>
+    /// <summary>Encodes a request body.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<LaneItem> items)
     {
+        Invariant.Assert(items.Count > 0);
         var output = new ArrayBufferWriter<byte>(items.Sum(item => HeaderBytes + item.Body.Length));
         foreach (var item in items)
         {

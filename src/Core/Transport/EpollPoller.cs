@@ -22,7 +22,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     private readonly byte[] _events = new byte[EventLimit * EventBytes];
     private long _lastKey;
 
-    /// <summary>A poller without sockets.</summary>
+    /// <summary>Creates a poller with no sockets.</summary>
     /// <exception cref="IOException">The process has no file descriptor left.</exception>
     public EpollPoller()
     {
@@ -34,7 +34,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     /// <inheritdoc/>
     public void Add(ILoopSocket socket)
     {
-        // Keys are not descriptors: a pending event of a closed socket must not be taken for one of a new socket that got the same descriptor.
+        // Keys are not file descriptors, because descriptors are reused: a closed socket's pending event must not reach a new socket.
         var key = ++_lastKey;
         Control(AddSocket, (int)socket.Socket.Handle, CanRead, key);
         _sockets.Add(key, socket);
@@ -51,7 +51,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void WatchRoom(ILoopSocket socket, bool isWanted)
+    public void WatchWritable(ILoopSocket socket, bool isWanted)
     {
         if (_keys.TryGetValue(socket, out var key)) TryControl(ChangeSocket, socket, isWanted ? CanRead | CanSend : CanRead, key);
     }
@@ -66,7 +66,8 @@ internal sealed partial class EpollPoller : ISocketPoller
             var one = _events.AsSpan(i * EventBytes, EventBytes);
             var (events, key) = (MemoryMarshal.Read<uint>(one), MemoryMarshal.Read<long>(one[KeyOffset..]));
             if (key == 0) ReadEvent(_wake, out _, sizeof(long));
-            else if (_sockets.TryGetValue(key, out var socket)) socket.Ready((events & (CanRead | HasFailed | HasEnded)) != 0, (events & CanSend) != 0);
+            else if (_sockets.TryGetValue(key, out var socket))
+                socket.Ready((events & (CanRead | HasFailed | HasEnded)) != 0, (events & CanSend) != 0);
         }
     }
 
@@ -105,7 +106,8 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <summary>Ignores failures: another thread may have closed the socket.</summary>
-    private void TryControl(int what, ILoopSocket socket, uint events, long key) => TryControl(what, (int)socket.Socket.Handle, events, key);
+    private void TryControl(int what, ILoopSocket socket, uint events, long key) =>
+        TryControl(what, (int)socket.Socket.Handle, events, key);
 
     private bool TryControl(int what, int descriptor, uint events, long key)
     {

@@ -1,34 +1,34 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Stages at the end of a turn of an <see cref="EventLoop"/>, after all other work of the turn.</summary>
+/// <summary>The stages that run after all other work in an <see cref="EventLoop"/> iteration.</summary>
 internal enum TurnEnd
 {
-    /// <summary>The turn's writes go to the log as one batch.</summary>
+    /// <summary>Appends the iteration's writes to the commit log as one batch.</summary>
     Commit,
 
-    /// <summary>Frames are packed. They include answers that the commit stage has produced.</summary>
+    /// <summary>Packs frames, including the responses that the commit stage produced.</summary>
     Send,
 }
 
 /// <summary>
-/// One thread that waits for sockets and for work, and handles both. Handing work from one component to another costs a place in a queue, and no
-/// thread switch.
+/// A single thread that handles socket events and posted work. Passing work between components costs a queue entry, not a thread switch.
 /// </summary>
 /// <remarks>
-/// <para>A turn reads all sockets that are ready, does all work that follows from that, and sends once on each socket. So requests that arrive
-/// together share log batches and packets, and nothing is delayed to wait for more.</para>
-/// <para>Other threads post work to the inbox, and wake the loop only if it sleeps. The loop sets the flag that it sleeps, and then checks the inbox
-/// once more; a poster enqueues, and then checks the flag. Both put a full fence between the two steps; otherwise a wake-up could be lost.</para>
+/// <para>Each iteration reads all ready sockets, runs the resulting work, and sends once per socket. Requests that arrive together
+/// therefore share log batches and packets, without any batching delay.</para>
+/// <para>Other threads post work to the inbox and wake the loop only if it is asleep. The loop sets the sleep flag and then rechecks the
+/// inbox; a producer enqueues and then checks the flag. Both need a full fence between the two steps, or a wake-up could be lost.</para>
 /// <para>Delayed work (<see cref="PostAfter"/>) needs no timer thread: it limits how long the loop sleeps.</para>
-/// <para>Bounds: a turn ends after <see cref="TurnLimit"/> items; the rest runs in the next turn. The inbox has no bound of its own, and needs none:
-/// each item is an actor's mailbox, which is queued at most once, or a step of a connection.</para>
+/// <para>An iteration runs at most <see cref="IterationLimit"/> items and leaves the rest for the next one. The inbox needs no bound,
+/// because each item is either an actor's mailbox, which is queued at most once, or a step of a connection.</para>
 /// </remarks>
 internal sealed class EventLoop : IDisposable
 {
-    private const int TurnLimit = 256;
+    private const int IterationLimit = 256;
 
     [ThreadStatic]
     private static EventLoop? _current;
@@ -40,7 +40,7 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>Delayed work, by <see cref="Environment.TickCount64"/>.</summary>
     private readonly PriorityQueue<Item, long> _later = new();
-    private readonly List<ILoopSocket> _toEnd = [];
+    private readonly List<ILoopSocket> _toFlush = [];
     private readonly ISocketPoller _poller;
     private int _isAsleep;
     private volatile bool _isEnding;
@@ -61,13 +61,13 @@ internal sealed class EventLoop : IDisposable
 
     private readonly record struct Item(Action<object> Run, object State);
 
-    /// <summary>The loop whose thread the caller runs on; null on other threads.</summary>
+    /// <summary>The loop that owns the calling thread; null on other threads.</summary>
     public static EventLoop? Current => _current;
 
     /// <summary>True on the loop's thread.</summary>
     public bool IsHere => _current == this;
 
-    /// <summary>Runs an action on the loop's thread, after those that were posted before. Any thread may call.</summary>
+    /// <summary>Runs an action on the loop's thread, after previously posted actions. Thread-safe.</summary>
     public void Post(Action<object> run, object state)
     {
         var item = new Item(run, state);
@@ -82,25 +82,49 @@ internal sealed class EventLoop : IDisposable
         if (Volatile.Read(ref _isAsleep) != 0 && Interlocked.Exchange(ref _isAsleep, 0) != 0) _poller.Wake();
     }
 
-    /// <summary>Runs an action in a stage at the end of the turn. REQUIRES: <see cref="IsHere"/>.</summary>
-    public void Post(TurnEnd when, Action<object> run, object state) => (when == TurnEnd.Commit ? _commits : _sends).Enqueue(new Item(run, state));
+    /// <summary>Runs an action in one of the final stages of the current iteration.</summary>
+    public void Post(TurnEnd when, Action<object> run, object state)
+    {
+        Invariant.Assert(IsHere);
+        (when == TurnEnd.Commit ? _commits : _sends).Enqueue(new Item(run, state));
+    }
 
-    /// <summary>Runs an action after this many milliseconds, or a little later. REQUIRES: <see cref="IsHere"/>.</summary>
-    public void PostAfter(int milliseconds, Action<object> run, object state) => _later.Enqueue(new Item(run, state), Environment.TickCount64 + milliseconds);
+    /// <summary>Runs an action after at least this many milliseconds.</summary>
+    public void PostAfter(int milliseconds, Action<object> run, object state)
+    {
+        Invariant.Assert(IsHere);
+        _later.Enqueue(new Item(run, state), Environment.TickCount64 + milliseconds);
+    }
 
-    /// <summary>Watches a socket for incoming data. REQUIRES: <see cref="IsHere"/>, like all methods about sockets.</summary>
-    public void Add(ILoopSocket socket) => _poller.Add(socket);
+    /// <summary>Watches a socket for incoming data.</summary>
+    public void Add(ILoopSocket socket)
+    {
+        Debug.Assert(IsHere);
+        _poller.Add(socket);
+    }
 
-    /// <summary>Stops watching a socket; unnecessary for a closed one.</summary>
-    public void Remove(ILoopSocket socket) => _poller.Remove(socket);
+    /// <summary>Stops watching a socket. Not needed for a closed socket.</summary>
+    public void Remove(ILoopSocket socket)
+    {
+        Debug.Assert(IsHere);
+        _poller.Remove(socket);
+    }
 
-    /// <summary>Sets whether a socket is also watched for room in its send buffer.</summary>
-    public void WatchRoom(ILoopSocket socket, bool isWanted) => _poller.WatchRoom(socket, isWanted);
+    /// <summary>Sets whether a socket is also watched for free space in its send buffer.</summary>
+    public void WatchWritable(ILoopSocket socket, bool isWanted)
+    {
+        Debug.Assert(IsHere);
+        _poller.WatchWritable(socket, isWanted);
+    }
 
-    /// <summary>Calls <see cref="ILoopSocket.EndTurn"/> of this socket at the end of the turn.</summary>
-    public void EndTurnOf(ILoopSocket socket) => _toEnd.Add(socket);
+    /// <summary>Schedules <see cref="ILoopSocket.EndIteration"/> for the end of the current iteration.</summary>
+    public void FlushAtIterationEnd(ILoopSocket socket)
+    {
+        Debug.Assert(IsHere);
+        _toFlush.Add(socket);
+    }
 
-    /// <summary>Ends the thread once it has no work left.</summary>
+    /// <summary>Stops the thread once it has no work left.</summary>
     public void Dispose()
     {
         _isEnding = true;
@@ -118,8 +142,8 @@ internal sealed class EventLoop : IDisposable
             if (sleeps) Interlocked.Exchange(ref _isAsleep, 0);
             while (_later.Count > 0 && TimeToNext() == 0) _next.Enqueue(_later.Dequeue());
             RunItems();
-            foreach (var socket in _toEnd) socket.EndTurn();
-            _toEnd.Clear();
+            foreach (var socket in _toFlush) socket.EndIteration();
+            _toFlush.Clear();
             if (_isEnding && _next.Count == 0 && _inbox.IsEmpty) break;
         }
 
@@ -140,7 +164,7 @@ internal sealed class EventLoop : IDisposable
 
     private void RunItems()
     {
-        var left = TurnLimit;
+        var left = IterationLimit;
         do
         {
             while (_inbox.TryDequeue(out var item)) _next.Enqueue(item);
@@ -148,8 +172,7 @@ internal sealed class EventLoop : IDisposable
         }
         while (left > 0 && (!_inbox.IsEmpty || Move(_commits) || Move(_sends)));
 
-        // The turn's limit is reached. Batches and frames that have gathered go out in the next turn, without waiting for a turn that has no other
-        // work.
+        // The iteration limit was reached. Queue the pending batches and frames now, so that they do not wait for an idle iteration.
         Move(_commits);
         Move(_sends);
     }

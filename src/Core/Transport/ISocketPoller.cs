@@ -9,12 +9,13 @@ internal interface ILoopSocket
     Socket Socket { get; }
 
     /// <summary>
-    /// Data has arrived or the connection has ended (<paramref name="canRead"/>), or the send buffer has room (<paramref name="canSend"/>).
+    /// Called when data has arrived or the connection has ended (<paramref name="canRead"/>), or the socket is writable
+    /// (<paramref name="canSend"/>).
     /// </summary>
     void Ready(bool canRead, bool canSend);
 
-    /// <summary>The turn ends: the socket sends what the turn has written.</summary>
-    void EndTurn();
+    /// <summary>Sends the data written during this event loop iteration.</summary>
+    void EndIteration();
 }
 
 /// <summary>Waits for the sockets of an <see cref="EventLoop"/>.</summary>
@@ -27,13 +28,13 @@ internal interface ISocketPoller : IDisposable
     /// <summary>Stops watching a socket.</summary>
     void Remove(ILoopSocket socket);
 
-    /// <summary>Sets whether a socket is also watched for room in its send buffer.</summary>
-    void WatchRoom(ILoopSocket socket, bool isWanted);
+    /// <summary>Sets whether a socket is also watched for free space in its send buffer.</summary>
+    void WatchWritable(ILoopSocket socket, bool isWanted);
 
-    /// <summary>Waits, and calls <see cref="ILoopSocket.Ready"/> of the sockets that are ready.</summary>
+    /// <summary>Waits, then calls <see cref="ILoopSocket.Ready"/> on each socket that is ready.</summary>
     /// <param name="milliseconds">How long to wait for a socket or for <see cref="Wake"/>; -1 for no limit.</param>
     void Wait(int milliseconds);
 
-    /// <summary>Ends the current wait, or the next one. Any thread may call; does nothing once the poller is disposed.</summary>
+    /// <summary>Interrupts the current or next wait. Thread-safe; does nothing once the poller is disposed.</summary>
     void Wake();
 }

@@ -2,28 +2,28 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The bounds of one direction of a lane.</summary>
+/// <summary>The limits for one direction of a lane.</summary>
 public sealed record LaneSettings
 {
-    /// <summary>Most bytes that may be sent and unacknowledged.</summary>
+    /// <summary>The maximum number of unacknowledged bytes.</summary>
     public int WindowBytes { get; init; } = 512 * 1024;
 
-    /// <summary>Most bytes that may be queued here.</summary>
+    /// <summary>The maximum number of queued bytes.</summary>
     public int QueueBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Most bytes of messages in a frame, <see cref="MinimumFrameBytes"/> to <see cref="MaximumFrameBytes"/>. A frame with its envelope must stay
-    /// below Akka's maximum frame size (128,000 bytes): Akka drops larger ones silently.
+    /// The maximum payload of a frame, from <see cref="MinimumFrameBytes"/> to <see cref="MaximumFrameBytes"/>. A frame and its envelope
+    /// must stay below Akka's maximum frame size of 128,000 bytes, because Akka silently drops larger ones.
     /// </summary>
     public int FrameBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Smallest <see cref="FrameBytes"/>.</summary>
+    /// <summary>The smallest allowed <see cref="FrameBytes"/>.</summary>
     public const int MinimumFrameBytes = 1024;
 
-    /// <summary>Largest <see cref="FrameBytes"/>.</summary>
+    /// <summary>The largest allowed <see cref="FrameBytes"/>.</summary>
     public const int MaximumFrameBytes = 96 * 1024;
 
-    /// <summary>Most messages in a frame; from 1.</summary>
+    /// <summary>The maximum number of messages in a frame, at least 1.</summary>
     public int FrameItems { get; init; } = 512;
 }
 
@@ -31,21 +31,22 @@ public sealed record LaneSettings
 /// The sending half of a lane: the queue of messages for a peer, and the window of unacknowledged frames. Needs no actor, clock or network.
 /// </summary>
 /// <remarks>
-/// <para>All queued messages are packed into one frame as soon as the window has room. So an idle lane adds no delay, and a busy one fills its
+/// <para>Queued messages are packed into a frame as soon as the window allows, so an idle lane adds no delay and a busy one fills its
 /// frames.</para>
-/// <para>A message larger than a quarter of a frame is sent in pieces that alternate with small messages, so that it does not delay them. Anti-entropy
-/// messages of any size are treated the same way, one a frame, so that they do not delay messages that clients wait for.</para>
-/// <para>A frame names one ring epoch for all messages that it completes, so it ends before a message that was made by another ring.</para>
-/// <para>Frames are not retransmitted. The transport preserves their order and loses them only with the connection. The lane closes then, and
-/// requests without an answer fail.</para>
+/// <para>A message larger than a quarter of a frame is sent in chunks interleaved with small messages, so that it does not delay them.
+/// Anti-entropy messages of any size are treated the same way, one per frame, so that they do not delay client traffic.</para>
+/// <para>A frame carries one ring epoch for all messages that it completes, so a message routed with a different ring starts a new
+/// frame.</para>
+/// <para>Frames are not retransmitted. The transport preserves their order and loses them only if the connection fails. The lane then
+/// closes, and requests in flight fail.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class LaneOutbox
 {
-    /// <summary>Room for the fields around a body, which take 43 bytes when all numbers have their maximum length.</summary>
+    /// <summary>Space for an item's other fields, which take at most 43 bytes.</summary>
     private const int ItemOverhead = 48;
 
-    /// <summary>How often a busy lane asks for an acknowledgement, so that a missing one shows that the peer is gone.</summary>
+    /// <summary>How often a busy lane asks for an acknowledgment, so that a missing one shows that the peer is gone.</summary>
     private const long AckMilliseconds = 100;
 
     private readonly LaneSettings _settings;
@@ -57,13 +58,15 @@ public sealed class LaneOutbox
     private readonly List<LaneItem> _packed = [];
     private int _largeOffset;
 
-    /// <summary>True if small messages had to wait because a large one was made by another ring; they go first in the next frame.</summary>
-    private bool _isTurnOfSmall;
+    /// <summary>
+    /// True if small messages were held back by a large one with a different ring epoch. They go first in the next frame.
+    /// </summary>
+    private bool _smallGoesFirst;
     private int _windowUsed;
     private ulong _lastSequence;
-    private long _lastAskedForAck;
+    private long _lastAckRequestAt;
 
-    /// <summary>An empty, closed outbox. Throws <see cref="ArgumentOutOfRangeException"/> if the settings would make frames that Akka drops.</summary>
+    /// <summary>Creates a closed outbox. Throws <see cref="ArgumentOutOfRangeException"/> if the frame limits are out of range.</summary>
     public LaneOutbox(LaneSettings settings)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.FrameBytes, LaneSettings.MinimumFrameBytes);
@@ -77,10 +80,12 @@ public sealed class LaneOutbox
     /// <summary>Bytes queued.</summary>
     public int QueuedBytes { get; private set; }
 
-    /// <summary>The largest message that the peer reassembles: <see cref="LaneInbox.MaximumMessageBytes"/>, unless its features allow more.</summary>
+    /// <summary>
+    /// The largest message that the peer reassembles: <see cref="LaneInbox.MaximumMessageBytes"/>, unless its features allow more.
+    /// </summary>
     public int MessageLimitBytes { get; private set; } = LaneInbox.MaximumMessageBytes;
 
-    /// <summary>The session that the peer has welcomed; 0 while the lane is closed.</summary>
+    /// <summary>The session that the peer has accepted; 0 while the lane is closed.</summary>
     public ulong Session { get; private set; }
 
     /// <summary>True while frames may be sent.</summary>
@@ -98,8 +103,8 @@ public sealed class LaneOutbox
         _windowUsed = 0;
         _lastSequence = 0;
         _largeOffset = 0;
-        _isTurnOfSmall = false;
-        _lastAskedForAck = 0;
+        _smallGoesFirst = false;
+        _lastAckRequestAt = 0;
     }
 
     /// <summary>Ends the session and drops the queued messages.</summary>
@@ -119,14 +124,14 @@ public sealed class LaneOutbox
     /// <param name="kind">The kind of the body.</param>
     /// <param name="body">The encoded message.</param>
     /// <param name="deadline">In the caller's monotonic milliseconds; <see cref="long.MaxValue"/> for none.</param>
-    /// <param name="ringEpoch">The epoch of the ring by which the message was made; the default for the ring that is current when it is sent.</param>
+    /// <param name="ringEpoch">The epoch of the ring used to route the message. Defaults to the current ring at send time.</param>
     /// <returns>
     /// False if the message was not queued: the lane is closed, its queue is full, or the message is larger than the peer reassembles
     /// (<see cref="MessageLimitBytes"/>).
     /// </returns>
     public bool TryEnqueue(ulong number, MessageKind kind, ReadOnlyMemory<byte> body, long deadline, long ringEpoch = long.MaxValue)
     {
-        var bytes = RoomFor(body.Length);
+        var bytes = QueuedSizeOf(body.Length);
         if (!IsOpen || body.Length > MessageLimitBytes || bytes > _settings.QueueBytes - QueuedBytes) return false;
         QueuedBytes += bytes;
         var queue = bytes > _settings.FrameBytes / 4 || IsBulk(kind) ? _large : _small;
@@ -136,29 +141,29 @@ public sealed class LaneOutbox
 
     /// <summary>The next frame, or null if nothing is queued or the window is full.</summary>
     /// <param name="now">In the caller's monotonic milliseconds; messages whose deadline has passed are dropped.</param>
-    /// <param name="ringEpoch">The epoch of the current ring; the frame names it, unless its messages were made by an older ring.</param>
+    /// <param name="ringEpoch">The current ring epoch. The frame carries it unless its messages were routed with an older ring.</param>
     /// <param name="clock">The hybrid clock, for the frame.</param>
     public LaneFrame? NextFrame(long now, long ringEpoch, HybridTimestamp clock)
     {
         if (!IsOpen || _windowUsed >= _settings.WindowBytes) return null;
         var items = _packed;
-        var room = _settings.FrameBytes;
+        var capacity = _settings.FrameBytes;
         long? frameEpoch = null;
-        var isTurnOfSmall = _isTurnOfSmall;
-        _isTurnOfSmall = false;
-        if (!isTurnOfSmall) AddPiece(now, ringEpoch, ref frameEpoch, ref room);
-        AddSmall(now, ringEpoch, ref frameEpoch, ref room);
-        if (isTurnOfSmall && items.Count == 0) AddPiece(now, ringEpoch, ref frameEpoch, ref room);
+        var smallGoesFirst = _smallGoesFirst;
+        _smallGoesFirst = false;
+        if (!smallGoesFirst) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
+        AddSmall(now, ringEpoch, ref frameEpoch, ref capacity);
+        if (smallGoesFirst && items.Count == 0) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
         if (items.Count == 0) return null;
-        var frame = Numbered([.. items], _settings.FrameBytes - room, frameEpoch ?? ringEpoch, clock);
+        var frame = Numbered([.. items], _settings.FrameBytes - capacity, frameEpoch ?? ringEpoch, clock);
         items.Clear();
-        // Asking once half of the window is used frees the space before it is needed.
-        if (_windowUsed < _settings.WindowBytes / 2 && now - _lastAskedForAck < AckMilliseconds) return frame with { NeedsAck = false };
-        _lastAskedForAck = now;
+        // Requesting an acknowledgment at half the window frees space before it is needed.
+        if (_windowUsed < _settings.WindowBytes / 2 && now - _lastAckRequestAt < AckMilliseconds) return frame with { NeedsAck = false };
+        _lastAckRequestAt = now;
         return frame;
     }
 
-    /// <summary>A frame without messages, which asks the peer for an acknowledgement.</summary>
+    /// <summary>A frame without messages, which asks the peer for an acknowledgment.</summary>
     public LaneFrame Heartbeat(long ringEpoch, HybridTimestamp clock) => Numbered([], 0, ringEpoch, clock);
 
     /// <summary>The peer has acknowledged frames.</summary>
@@ -180,25 +185,25 @@ public sealed class LaneOutbox
         return new LaneFrame(Session, _lastSequence, items, ringEpoch, clock);
     }
 
-    private void AddSmall(long now, long ringEpoch, ref long? frameEpoch, ref int room)
+    private void AddSmall(long now, long ringEpoch, ref long? frameEpoch, ref int capacity)
     {
-        var hasPiece = _packed.Count > 0;
+        var hasChunk = _packed.Count > 0;
         while (_packed.Count < _settings.FrameItems && _small.TryPeek(out var next))
         {
             var bytes = next.Item.Body.Length + ItemOverhead;
-            if (bytes > room) return;
+            if (bytes > capacity) return;
             if (next.Deadline > now)
             {
                 var epoch = Math.Min(next.RingEpoch, ringEpoch);
                 if (frameEpoch is { } other && other != epoch)
                 {
-                    _isTurnOfSmall = hasPiece;
+                    _smallGoesFirst = hasChunk;
                     return;
                 }
 
                 frameEpoch = epoch;
                 _packed.Add(next.Item with { Remaining = Remaining(next.Deadline, now) });
-                room -= bytes;
+                capacity -= bytes;
             }
 
             _small.Dequeue();
@@ -207,12 +212,15 @@ public sealed class LaneOutbox
     }
 
     private static bool IsBulk(MessageKind kind) => kind is
-        (>= MessageKind.TreeQuery and <= MessageKind.EntriesWanted) or (>= MessageKind.PurgeRaise and <= MessageKind.PurgePrune) or MessageKind.TransferQuery;
+        (>= MessageKind.TreeQuery and <= MessageKind.EntriesWanted)
+        or (>= MessageKind.PurgeRaise and <= MessageKind.PurgePrune)
+        or MessageKind.TransferQuery;
 
     /// <summary>
-    /// Adds a piece of the next large message. Only the last piece sets the frame's ring: the receiver checks it when the message is complete.
+    /// Adds a chunk of the next large message. Only the last chunk sets the frame's ring: the receiver checks it when the message is
+    /// complete.
     /// </summary>
-    private void AddPiece(long now, long ringEpoch, ref long? frameEpoch, ref int room)
+    private void AddChunk(long now, long ringEpoch, ref long? frameEpoch, ref int capacity)
     {
         var limit = _settings.FrameBytes / 2;
         while (_large.TryPeek(out var large))
@@ -221,15 +229,15 @@ public sealed class LaneOutbox
             if (large.Deadline > now)
             {
                 var length = Math.Min(limit - ItemOverhead, total - _largeOffset);
-                var piece = large.Item with
+                var chunk = large.Item with
                 {
                     Remaining = Remaining(large.Deadline, now),
                     Body = large.Item.Body.Slice(_largeOffset, length),
                     TotalBytes = total,
                     Offset = _largeOffset,
                 };
-                _packed.Add(piece);
-                room -= length + ItemOverhead;
+                _packed.Add(chunk);
+                capacity -= length + ItemOverhead;
                 _largeOffset += length;
                 if (_largeOffset < total) return;
                 frameEpoch = Math.Min(large.RingEpoch, ringEpoch);
@@ -237,7 +245,7 @@ public sealed class LaneOutbox
                 return;
             }
 
-            // The deadline has passed. The receiver drops the pieces that it has when the next large message begins.
+            // The deadline has passed. The receiver drops the chunks that it has when the next large message begins.
             FinishLarge(total);
         }
     }
@@ -246,13 +254,13 @@ public sealed class LaneOutbox
     {
         _large.Dequeue();
         _largeOffset = 0;
-        QueuedBytes -= RoomFor(total);
+        QueuedBytes -= QueuedSizeOf(total);
     }
 
     /// <summary>
-    /// What a message counts in the queue. A merged record counts no more than the largest other message, so that it always fits into an empty queue.
+    /// A message's size for queue accounting. A merged record is capped at the normal message limit, so it always fits in an empty queue.
     /// </summary>
-    private static int RoomFor(int length) => Math.Min(length, LaneInbox.MaximumMessageBytes) + ItemOverhead;
+    private static int QueuedSizeOf(int length) => Math.Min(length, LaneInbox.MaximumMessageBytes) + ItemOverhead;
 
     private static TimeSpan Remaining(long deadline, long now) =>
         deadline == long.MaxValue ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(deadline - now, uint.MaxValue));

@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The receive buffer of a connection: takes bytes, gives messages.</summary>
-/// <remarks>Bound: one message of <see cref="LaneConnection.MaximumMessageBytes"/>, and the bytes that arrived with it.</remarks>
+/// <summary>A connection's receive buffer, which splits the byte stream into messages.</summary>
+/// <remarks>Holds at most one message of <see cref="LaneConnection.MaximumMessageBytes"/>, plus the bytes that arrived with it.</remarks>
 internal sealed class LaneReceiver
 {
     private const int FirstBytes = 64 * 1024;
@@ -13,8 +13,8 @@ internal sealed class LaneReceiver
     private int _until;
     private int _needed = LaneConnection.HeaderBytes;
 
-    /// <summary>Where the next bytes are written; has room at least for the missing part of the next message.</summary>
-    public Memory<byte> Room()
+    /// <summary>The buffer for the next read, large enough for at least the rest of the next message.</summary>
+    public Memory<byte> GetMemory()
     {
         if (_from == _until) _from = _until = 0;
         if (_bytes.Length - _from < _needed)
@@ -27,15 +27,16 @@ internal sealed class LaneReceiver
         return _bytes.AsMemory(_until);
     }
 
-    /// <summary>Tells that so many bytes were written to <see cref="Room"/>.</summary>
+    /// <summary>Records that this many bytes were written to <see cref="GetMemory"/>.</summary>
     public void Advance(int count) => _until += count;
 
-    /// <summary>Takes the preface of the connection; false if it has not arrived yet.</summary>
+    /// <summary>Consumes the connection preface. Returns false if it has not arrived yet.</summary>
     /// <exception cref="IOException">The connection begins with other bytes.</exception>
     public bool TryTakePreface()
     {
         if (_until - _from < LaneConnection.Preface.Length) return false;
-        if (!_bytes.AsSpan(_from, LaneConnection.Preface.Length).SequenceEqual(LaneConnection.Preface)) throw new IOException("the other end does not speak this protocol");
+        if (!_bytes.AsSpan(_from, LaneConnection.Preface.Length).SequenceEqual(LaneConnection.Preface))
+            throw new IOException("the peer does not use the AkkaKv lane protocol");
         _from += LaneConnection.Preface.Length;
         return true;
     }
@@ -48,10 +49,12 @@ internal sealed class LaneReceiver
         _needed = LaneConnection.HeaderBytes;
         if (_until - _from < LaneConnection.HeaderBytes) return null;
         var length = BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(_from));
-        if (length is < LaneConnection.KindBytes or > LaneConnection.MaximumMessageBytes) throw new IOException($"the other end sent a message with the invalid length {length}");
+        if (length is < LaneConnection.KindBytes or > LaneConnection.MaximumMessageBytes)
+            throw new IOException($"the peer sent a message with the invalid length {length}");
         _needed = LaneConnection.HeaderBytes - LaneConnection.KindBytes + length;
         if (_until - _from < _needed) return null;
-        var kind = (MessageKind)BinaryPrimitives.ReadUInt16LittleEndian(_bytes.AsSpan(_from + LaneConnection.HeaderBytes - LaneConnection.KindBytes));
+        var kind = (MessageKind)BinaryPrimitives.ReadUInt16LittleEndian(
+            _bytes.AsSpan(_from + LaneConnection.HeaderBytes - LaneConnection.KindBytes));
         // A copy, because decoded values refer to it and may outlive the buffer.
         var body = _bytes.AsSpan(_from + LaneConnection.HeaderBytes, length - LaneConnection.KindBytes).ToArray();
         _from += _needed;

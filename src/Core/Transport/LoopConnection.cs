@@ -7,8 +7,8 @@ namespace AkkaKv.Protocol;
 /// A connection that an <see cref="EventLoop"/> reads and writes, with no other thread or queue between the socket and the lane's actor.
 /// </summary>
 /// <remarks>
-/// The socket never uses the runtime's asynchronous calls: after the first one, the runtime's own poller would watch the socket too, and wake up for
-/// each packet. Connecting therefore blocks a thread pool thread. All other state belongs to the loop's thread.
+/// The socket never uses the runtime's asynchronous calls: after the first one, the runtime's poller would also watch the socket and wake
+/// up for every packet. Connecting is therefore a blocking call. All other state belongs to the loop's thread.
 /// </remarks>
 internal sealed class LoopConnection : LaneConnection, ILoopSocket
 {
@@ -22,11 +22,11 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private bool _needsPreface = true;
     private bool _isWatched;
     private bool _isBlocked;
-    private bool _endsTurn;
+    private bool _isFlushScheduled;
     private bool _hasEnded;
     private TaskCompletionSource<LaneHello>? _hello;
     private Action<IProtocolMessage>? _take;
-    private Action<string>? _tellEnd;
+    private Action<string>? _onEnded;
     private volatile bool _isClosed;
 
     private LoopConnection(Socket socket, EventLoop loop)
@@ -39,7 +39,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     public Socket Socket { get; }
 
     /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
-    /// <remarks>Blocks a thread of its own: addresses whose packets a firewall drops would starve the thread pool.</remarks>
+    /// <remarks>
+    /// Blocks a dedicated thread. Otherwise, addresses behind a firewall that drops packets would starve the thread pool.
+    /// </remarks>
     public static Task<LoopConnection> ConnectAsync(
         string host, int port, LaneHello hello, EventLoop loop, CancellationToken cancellationToken) => Task.Factory.StartNew(
         () =>
@@ -67,7 +69,8 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
-    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(Socket socket, EventLoop loop, CancellationToken cancellationToken)
+    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(
+        Socket socket, EventLoop loop, CancellationToken cancellationToken)
     {
         var hello = new TaskCompletionSource<LaneHello>(TaskCreationOptions.RunContinuationsAsynchronously);
         var connection = new LoopConnection(socket, loop) { _hello = hello };
@@ -80,7 +83,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     /// <inheritdoc/>
     public override void Listen(Action<IProtocolMessage> received, Action<string> ended, bool readsPreface)
     {
-        (_take, _tellEnd) = (received, ended);
+        (_take, _onEnded) = (received, ended);
         if (EventLoop.Current is { } here) _loop = here;
         if (_loop.IsHere) Watch();
         else _loop.Post(_watch, this);
@@ -126,7 +129,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         if (canSend)
         {
             _isBlocked = false;
-            _loop.WatchRoom(this, false);
+            _loop.WatchWritable(this, false);
             Do(static connection => connection.Flush());
         }
 
@@ -134,9 +137,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     }
 
     /// <inheritdoc/>
-    public void EndTurn()
+    public void EndIteration()
     {
-        _endsTurn = false;
+        _isFlushScheduled = false;
         Do(static connection => connection.Flush());
     }
 
@@ -149,10 +152,10 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
             return false;
         }
 
-        if (!_endsTurn)
+        if (!_isFlushScheduled)
         {
-            _endsTurn = true;
-            _loop.EndTurnOf(this);
+            _isFlushScheduled = true;
+            _loop.FlushAtIterationEnd(this);
         }
 
         return true;
@@ -165,12 +168,12 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         if (_hasEnded || _isClosed || _isWatched) return;
         _isWatched = true;
         Do(static connection => connection._loop.Add(connection));
-        if (_isBlocked) _loop.WatchRoom(this, true);
+        if (_isBlocked) _loop.WatchWritable(this, true);
     }
 
     private void Read()
     {
-        var count = Socket.Receive(_received.Room().Span, SocketFlags.None, out var error);
+        var count = Socket.Receive(_received.GetMemory().Span, SocketFlags.None, out var error);
         if (error == SocketError.WouldBlock) return;
         if (error != SocketError.Success) throw new SocketException((int)error);
         if (count == 0) throw new IOException("the connection was closed");
@@ -190,12 +193,12 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
                 continue;
             }
 
-            if (message is not LaneHello said) throw new IOException("the first message is not a hello");
+            if (message is not LaneHello greeting) throw new IOException("the first message is not a hello");
             // Stop reading until Listen is called.
             if (_isWatched) _loop.Remove(this);
             _isWatched = false;
             _hello = null;
-            hello.SetResult(said);
+            hello.SetResult(greeting);
             return;
         }
     }
@@ -209,7 +212,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
             if (error == SocketError.WouldBlock)
             {
                 _isBlocked = true;
-                _loop.WatchRoom(this, true);
+                _loop.WatchWritable(this, true);
                 return;
             }
 
@@ -228,7 +231,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         {
             step(this);
         }
-        catch (Exception e) when (IsOfConnection(e))
+        catch (Exception e) when (IsConnectionError(e))
         {
             End(e.Message);
         }
@@ -242,6 +245,6 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         if (_isWatched) _loop.Remove(this);
         Socket.Dispose();
         _hello?.TrySetException(new IOException(reason));
-        _tellEnd?.Invoke(reason);
+        _onEnded?.Invoke(reason);
     }
 }

@@ -4,18 +4,17 @@ using System.Net.Sockets;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Waits with <see cref="Socket.Select(System.Collections.IList, System.Collections.IList, System.Collections.IList, int)"/>, on systems without
-/// <c>epoll</c>. A UDP socket connected to itself wakes it.
+/// Polls with <c>Socket.Select</c> on systems without <c>epoll</c>. A UDP socket connected to itself wakes it.
 /// </summary>
-/// <remarks>The cost of a wait grows with the number of sockets: good for development machines, not for a thousand clients.</remarks>
+/// <remarks>The cost of a wait grows with the number of sockets, which suits development machines but not a thousand clients.</remarks>
 internal sealed class SelectPoller : ISocketPoller
 {
     private readonly Socket _wake = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-    private readonly Dictionary<Socket, (ILoopSocket Socket, bool WantsRoom)> _sockets = [];
+    private readonly Dictionary<Socket, (ILoopSocket Socket, bool WantsWrite)> _sockets = [];
     private readonly List<Socket> _toRead = [];
     private readonly List<Socket> _toSend = [];
 
-    /// <summary>A poller without sockets.</summary>
+    /// <summary>Creates a poller with no sockets.</summary>
     public SelectPoller()
     {
         _wake.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -30,7 +29,7 @@ internal sealed class SelectPoller : ISocketPoller
     public void Remove(ILoopSocket socket) => _sockets.Remove(socket.Socket);
 
     /// <inheritdoc/>
-    public void WatchRoom(ILoopSocket socket, bool isWanted)
+    public void WatchWritable(ILoopSocket socket, bool isWanted)
     {
         if (_sockets.ContainsKey(socket.Socket)) _sockets[socket.Socket] = (socket, isWanted);
     }
@@ -41,15 +40,16 @@ internal sealed class SelectPoller : ISocketPoller
         _toRead.Clear();
         _toSend.Clear();
         _toRead.Add(_wake);
-        foreach (var (socket, (_, wantsRoom)) in _sockets)
+        foreach (var (socket, (_, wantsWrite)) in _sockets)
         {
             _toRead.Add(socket);
-            if (wantsRoom) _toSend.Add(socket);
+            if (wantsWrite) _toSend.Add(socket);
         }
 
         try
         {
-            Socket.Select(_toRead, _toSend.Count > 0 ? _toSend : null, null, milliseconds < 0 ? -1 : 1_000 * Math.Min(milliseconds, 1_000_000));
+            var microseconds = milliseconds < 0 ? -1 : 1_000 * Math.Min(milliseconds, 1_000_000);
+            Socket.Select(_toRead, _toSend.Count > 0 ? _toSend : null, null, microseconds);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>A connection that thread pool threads read and write.</summary>
+/// <summary>A connection whose I/O runs on the thread pool.</summary>
 internal sealed class StreamConnection : LaneConnection
 {
     private readonly Socket _socket;
@@ -23,7 +23,8 @@ internal sealed class StreamConnection : LaneConnection
     }
 
     /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
-    public static async Task<StreamConnection> ConnectAsync(string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, CancellationToken cancellationToken)
+    public static async Task<StreamConnection> ConnectAsync(
+        string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, CancellationToken cancellationToken)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
@@ -49,7 +50,8 @@ internal sealed class StreamConnection : LaneConnection
     }
 
     /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
-    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(Socket socket, SslServerAuthenticationOptions? tls, CancellationToken cancellationToken)
+    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(
+        Socket socket, SslServerAuthenticationOptions? tls, CancellationToken cancellationToken)
     {
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         if (tls is not null)
@@ -75,7 +77,7 @@ internal sealed class StreamConnection : LaneConnection
             if (readsPreface) await ReadPrefaceAsync(CancellationToken.None).ConfigureAwait(false);
             while (await NextAsync(CancellationToken.None).ConfigureAwait(false) is { } message) received(message);
         }
-        catch (Exception e) when (IsOfConnection(e))
+        catch (Exception e) when (IsConnectionError(e))
         {
             reason = e.Message;
         }
@@ -139,7 +141,7 @@ internal sealed class StreamConnection : LaneConnection
                 await _stream.WriteAsync(_writing.WrittenMemory).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (IsOfConnection(e))
+        catch (Exception e) when (IsConnectionError(e))
         {
             // The reading half fails too, and calls the listener.
             Dispose();
@@ -150,7 +152,7 @@ internal sealed class StreamConnection : LaneConnection
     {
         while (!_received.TryTakePreface())
         {
-            if (!await FillAsync(cancellationToken).ConfigureAwait(false)) throw new IOException("the other end has closed the connection");
+            if (!await FillAsync(cancellationToken).ConfigureAwait(false)) throw new IOException("the peer closed the connection");
         }
     }
 
@@ -167,7 +169,7 @@ internal sealed class StreamConnection : LaneConnection
     /// <summary>Reads once; false at the end of the stream.</summary>
     private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
     {
-        var count = await _stream.ReadAsync(_received.Room(), cancellationToken).ConfigureAwait(false);
+        var count = await _stream.ReadAsync(_received.GetMemory(), cancellationToken).ConfigureAwait(false);
         _received.Advance(count);
         return count > 0;
     }

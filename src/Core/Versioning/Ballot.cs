@@ -1,10 +1,10 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The Paxos ballot of an attempt to agree on something: a ring, or the value of a strong key. A higher round wins; the proposer breaks ties.
+/// A Paxos ballot for a ring change or a strong key's value. A higher round wins, and the proposer breaks ties.
 /// </summary>
 /// <param name="Round">From 1; 0 means no ballot.</param>
-/// <param name="Proposer">The replica id of a ring's proposer; random bits of the process that proposes a value.</param>
+/// <param name="Proposer">The proposer's replica ID for a ring change, or a random process ID for a strong key.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
 {

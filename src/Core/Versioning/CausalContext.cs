@@ -19,47 +19,48 @@ public enum ContextVerdict
     /// <summary>This cluster issued the token for this key.</summary>
     Genuine,
 
-    /// <summary>This cluster did not issue the token, or it is damaged or too long.</summary>
+    /// <summary>This cluster did not issue the token, or it is corrupt or too long.</summary>
     Forged,
 
     /// <summary>This cluster issued the token for another key.</summary>
     OtherKey,
 
-    /// <summary>This cluster issued the token, but it names a replica that only a newer ring lists.</summary>
+    /// <summary>This cluster issued the token, but it refers to a replica that only a newer ring lists.</summary>
     NewerRing,
 }
 
 /// <summary>
-/// Creates and opens context tokens. A token has a checksum keyed with the ring's context key, which clients never get. So a token that opens was
-/// issued by a node of this cluster, for the key that it names.
+/// Creates and verifies context tokens. A token is signed with the ring's context key, which clients never receive. A valid token was
+/// therefore issued by a node of this cluster for the key that it identifies.
 /// </summary>
 /// <remarks>
-/// Layout: version (1 byte, 1); key token (8 bytes, little-endian); then as varints the purge number, the number of entries, and for each entry the
-/// index of the replica in the ring's list of members, epoch and counter; then the first 8 bytes of HMAC-SHA-256 over everything before.
+/// Layout: version (1 byte, 1); key token (8 bytes, little-endian); then as varints the purge number, the number of entries, and for each
+/// entry the index of the replica in the ring's list of members, epoch and counter; then the first 8 bytes of HMAC-SHA-256 over everything
+/// before.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class ContextSeal
 {
-    /// <summary>Most bytes of a token, enough for over 200 entries.</summary>
+    /// <summary>The maximum token size in bytes, enough for over 200 entries.</summary>
     public const int MaximumBytes = 4096;
 
     private const byte FormatVersion = 1;
     private const int ChecksumBytes = 8;
 
-    /// <summary>Most bytes of version, key token, purge number and number of entries.</summary>
+    /// <summary>The maximum combined size of the version, key token, purge number and entry count.</summary>
     private const int HeadBytes = 1 + 8 + 10 + 5;
 
-    /// <summary>Most bytes of an entry: index, epoch and counter.</summary>
+    /// <summary>The maximum size of an entry: index, epoch and counter.</summary>
     private const int EntryBytes = 5 + 5 + 10;
 
-    /// <summary>A hash for each thread, keyed already: keying one costs as much as a checksum.</summary>
+    /// <summary>A keyed HMAC per thread, because setting the key costs as much as computing a checksum.</summary>
     [ThreadStatic]
     private static (byte[] Key, IncrementalHash Hash) _checksums;
 
     private readonly byte[] _key;
     private readonly ImmutableArray<ReplicaId> _replicas;
 
-    /// <summary>A seal with the ring's context key and the replica ids of its members, a list that only grows at its end.</summary>
+    /// <summary>Creates a seal from the ring's context key and its append-only list of replica IDs.</summary>
     public ContextSeal(ReadOnlySpan<byte> key, ImmutableArray<ReplicaId> replicas)
     {
         _key = key.ToArray();
@@ -77,7 +78,7 @@ public sealed class ContextSeal
         return true;
     }
 
-    /// <summary>The token for a context.</summary>
+    /// <summary>Creates the token for a context.</summary>
     public ReadOnlyMemory<byte> Seal(CausalContext context)
     {
         // On the stack, because every write and every read creates a token.
@@ -91,10 +92,11 @@ public sealed class ContextSeal
         Append(buffer, (ulong)entries.Length, ref length);
         foreach (var entry in entries)
         {
-            // The epoch 0 stands for the agreement, whatever the place.
-            var place = entry.Actor == VersionActor.Agreement ? 0 : _replicas.IndexOf(entry.Actor.Replica);
-            if (place < 0) throw new InvalidOperationException($"The present ring does not list replica {entry.Actor.Replica}, which a stored vector names.");
-            Append(buffer, (ulong)place, ref length);
+            // Epoch 0 denotes the agreement actor, regardless of the index.
+            var index = entry.Actor == VersionActor.Agreement ? 0 : _replicas.IndexOf(entry.Actor.Replica);
+            if (index < 0)
+                throw new InvalidOperationException($"A stored vector refers to replica {entry.Actor.Replica}, which is not in the ring.");
+            Append(buffer, (ulong)index, ref length);
             Append(buffer, entry.Actor.Epoch, ref length);
             Append(buffer, entry.Counter, ref length);
         }
@@ -103,7 +105,7 @@ public sealed class ContextSeal
         return buffer[..(length + ChecksumBytes)].ToArray();
     }
 
-    /// <summary>Opens the token of a request for a key.</summary>
+    /// <summary>Verifies and decodes the token in a request for a key.</summary>
     public ContextVerdict Open(ReadOnlyMemory<byte> token, Token key, out CausalContext context)
     {
         context = new CausalContext(VersionVector.Empty, key, 0);
@@ -114,7 +116,7 @@ public sealed class ContextSeal
         Hash(body, checksum);
         if (!CryptographicOperations.FixedTimeEquals(checksum[..ChecksumBytes], token.Span[^ChecksumBytes..])) return ContextVerdict.Forged;
 
-        // The checksum is right, so a node has written these bytes, and parsing cannot fail.
+        // The checksum is valid, so a node wrote these bytes and parsing cannot fail.
         var input = new CodedInputStream(body, 1, body.Length - 1);
         var sealedKey = new Token(input.ReadFixed64());
         if (sealedKey != key) return ContextVerdict.OtherKey;
@@ -122,11 +124,11 @@ public sealed class ContextSeal
         var entries = new List<VectorEntry>();
         for (var left = input.ReadUInt32(); left > 0; left--)
         {
-            var place = input.ReadUInt32();
+            var index = input.ReadUInt32();
             var epoch = input.ReadUInt32();
             var counter = input.ReadUInt64();
-            if (place >= _replicas.Length) return ContextVerdict.NewerRing;
-            entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(_replicas[(int)place], epoch), counter));
+            if (index >= _replicas.Length) return ContextVerdict.NewerRing;
+            entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(_replicas[(int)index], epoch), counter));
         }
 
         context = new CausalContext(VersionVector.Of(entries), key, purgeNumber);

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Counts the writes of one replica during one dot epoch. A replica starts a new epoch when it may have lost dots of the old one, or is about to
-/// purge some. Entries of old epochs are still compared, but never incremented.
+/// The actor of a version vector entry: one replica during one dot epoch. A replica starts a new epoch when it may have lost dots or is
+/// about to purge some. Entries from old epochs are still compared, but never incremented.
 /// </summary>
 /// <param name="Replica">The replica that coordinates the writes.</param>
 /// <param name="Epoch">The replica's dot epoch, from 1.</param>
@@ -12,7 +12,7 @@ namespace AkkaKv.Protocol;
 public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : IComparable<VersionActor>
 {
     /// <summary>
-    /// Counts what the owners of a strong key have agreed on. It has the epoch 0, which no replica has, and is the same for all keys and rings.
+    /// The actor for a strong key's agreed writes, shared by all keys and rings. It uses epoch 0, which no replica has.
     /// </summary>
     internal static VersionActor Agreement { get; } = new(new ReplicaId(ulong.MaxValue), 0);
 

@@ -1,8 +1,8 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The hybrid logical clock of one node. It never goes backwards, and is never behind a timestamp that it has observed. Other nodes' timestamps can
-/// advance it at most <see cref="MaximumLead"/> ahead of its physical clock. Thread-safe.
+/// The hybrid logical clock of one node. It never goes backwards, and is never behind a timestamp that it has observed. Other nodes'
+/// timestamps can advance it at most <see cref="MaximumLead"/> ahead of its physical clock. Thread-safe.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class HybridLogicalClock
@@ -18,8 +18,8 @@ public sealed class HybridLogicalClock
     public static TimeSpan MaximumLead { get; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// True while this clock is more than <see cref="MaximumLead"/> ahead of its physical clock, because the physical clock was set back. New
-    /// timestamps would be as wrong as the physical clock was.
+    /// True while this clock is more than <see cref="MaximumLead"/> ahead of its physical clock, because the physical clock was set back.
+    /// New timestamps would be as wrong as the physical clock was.
     /// </summary>
     public bool IsAhead
     {
@@ -31,8 +31,8 @@ public sealed class HybridLogicalClock
 
     /// <summary>
     /// A new timestamp, greater than all that this clock has issued or observed, and greater than <paramref name="superseded"/>. If
-    /// <paramref name="superseded"/> is more than <see cref="MaximumLead"/> ahead of the physical clock, the new timestamp is the next greater one,
-    /// and the clock does not advance.
+    /// <paramref name="superseded"/> is more than <see cref="MaximumLead"/> ahead of the physical clock, the new timestamp is the next
+    /// greater one, and the clock does not advance.
     /// </summary>
     /// <param name="superseded">The highest timestamp among the versions that the write supersedes.</param>
     public HybridTimestamp Next(HybridTimestamp superseded = default)
@@ -48,7 +48,9 @@ public sealed class HybridLogicalClock
     }
 
     /// <summary>Advances the clock to a timestamp from another node.</summary>
-    /// <returns>False if the timestamp was ignored, because it is more than <see cref="MaximumLead"/> ahead of the physical clock.</returns>
+    /// <returns>
+    /// False if the timestamp was ignored, because it is more than <see cref="MaximumLead"/> ahead of the physical clock.
+    /// </returns>
     public bool Observe(HybridTimestamp stamp)
     {
         lock (_gate)

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// A hybrid logical timestamp (Kulkarni et al., 2014): 48 bits of milliseconds since 1970, and a 16-bit counter within the millisecond. It orders
-/// writes by time, and never contradicts causality.
+/// A hybrid logical timestamp (Kulkarni et al., 2014): 48 bits of milliseconds since 1970, and a 16-bit counter within the millisecond. It
+/// orders writes by time, and never contradicts causality.
 /// </summary>
 /// <param name="Value">All 64 bits as one number; a greater one is later.</param>
 public readonly record struct HybridTimestamp(ulong Value) : IComparable<HybridTimestamp>
@@ -15,7 +15,7 @@ public readonly record struct HybridTimestamp(ulong Value) : IComparable<HybridT
     public static HybridTimestamp Of(long unixMilliseconds, ushort logical = 0) =>
         new((ulong)unixMilliseconds << LogicalBits | logical);
 
-    /// <summary>Milliseconds since 1970 (UTC).</summary>
+    /// <summary>Unix time in milliseconds.</summary>
     public long UnixMilliseconds => (long)(Value >> LogicalBits);
 
     /// <summary>The next timestamp. After 65,535 within a millisecond it overflows into the next millisecond.</summary>

@@ -1,12 +1,12 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The parts of an encoded record with a single version that decide an overwrite, read without decoding the record. Most writes replace one such
-/// record by another, and need nothing more of either.
+/// The fields of an encoded single-version record that determine whether a write replaces it, read without decoding the record. Most writes
+/// replace one such record with another and need nothing else.
 /// </summary>
 internal readonly ref struct PlainRecord
 {
-    /// <summary>Most vector entries; records with more must be decoded.</summary>
+    /// <summary>Records with more vector entries than this must be decoded.</summary>
     public const int EntryLimit = 16;
 
     private readonly ReadOnlySpan<VectorEntry> _entries;
@@ -44,9 +44,10 @@ internal readonly ref struct PlainRecord
             }
 
             var sibling = WireSibling.Read(reader.Part());
-            // An unusual past, a dropped value and invalid texts are rare, and need the checks of the decoder.
-            if (sibling is { HasPast: true } or { DroppedValueHash: not null } or { IsTextValid: false } || sibling.Place >= count) return false;
-            var entry = buffer[(int)sibling.Place];
+            // An explicit past, a dropped value and an invalid string are rare, and need the decoder's checks.
+            if (sibling is { HasPast: true } or { DroppedValueHash: not null } or { IsTextValid: false } || sibling.ActorIndex >= count)
+                return false;
+            var entry = buffer[(int)sibling.ActorIndex];
             if (sibling.Counter == 0 || sibling.Counter > entry.Counter) return false;
             record = new PlainRecord(buffer[..count], new Dot(entry.Actor, sibling.Counter), sibling.WriteId.IsRetry);
             return true;
@@ -67,8 +68,8 @@ internal readonly ref struct PlainRecord
     }
 
     /// <summary>
-    /// True if merging the two records would leave exactly this one: it has seen everything that the other one has, its version is new to the other
-    /// one, and the other version was not written by a retry.
+    /// True if merging the two records would yield exactly this one: its vector descends from the other's, the other has not seen its
+    /// version, and the other's version was not written by a retry.
     /// </summary>
     public bool Supersedes(PlainRecord held)
     {

@@ -4,33 +4,35 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The data that a replica holds for a key: a vector of all writes that it has seen, and the versions that none of them supersedes. Immutable.
+/// A replica's immutable state for one key: a version vector of all writes that it has seen, and the versions that none of them supersedes.
 /// </summary>
 /// <remarks>
-/// <para>A dotted version vector set (Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010). If another
-/// record's vector covers a version, but that record does not hold it, the version has been superseded. <see cref="Merge"/> is commutative,
-/// associative and idempotent, so replicas that have received the same writes in any order hold the same record.</para>
-/// <para>If a client retries a write, two coordinators may both execute it, and then it has two dots. When a copy that was marked as a retry is
-/// superseded, the record remembers that (<see cref="SupersededCopies"/>), and hides the other copy if that arrives later. Copies are folded when the
-/// record is read (<see cref="Versions"/>), never when it is merged. Folding during merges was tried. If two writes were each retried after the
-/// other, at two replicas, they removed each other, and whether one survived depended on the arrival of a third write. So merging ignores write ids,
-/// and reading sees all copies: of writes that each superseded a copy of the other, all are shown. This needs the exact <see cref="Sibling.Past"/> of
-/// each version.</para>
-/// <para>Invariants: there is at least one sibling; siblings have distinct dots, in ascending order; the vector covers the siblings' dots and
-/// pasts.</para>
+/// <para>This is a dotted version vector set (Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010).
+/// If another record's vector covers a version that the record does not hold, the version has been superseded. <see cref="Merge"/> is
+/// commutative, associative and idempotent, so replicas that receive the same writes in any order hold the same record.</para>
+/// <para>If a client retries a write, two coordinators may both execute it, which gives it two dots. When a copy that was marked as a retry
+/// is superseded, the record remembers it (<see cref="SupersededCopies"/>) and hides the other copy if that arrives later. Copies are
+/// deduplicated on read (<see cref="Versions"/>), never on merge. Deduplicating on merge is not order-independent: two writes that were
+/// each retried after the other, on different replicas, would remove each other, and whether one survived would depend on when a third
+/// write arrived. Merging therefore ignores write IDs, and a read returns all writes that superseded each other's copies. This requires the
+/// exact <see cref="Sibling.Past"/> of each version.</para>
+/// <para>Invariants: there is at least one sibling; siblings have distinct dots, in ascending order; the vector covers the siblings' dots
+/// and pasts.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class Record : IEquatable<Record>
 {
-    /// <summary>A record with this many siblings refuses writes that would add one.</summary>
+    /// <summary>A record with this many siblings rejects writes that would add one.</summary>
     public const int MaximumSiblings = 100;
 
-    /// <summary>Most bytes of an encoded record.</summary>
+    /// <summary>The maximum size of an encoded record in bytes.</summary>
     public const int MaximumBytes = 4 * 1024 * 1024;
 
     private ImmutableArray<Sibling> _versions;
 
-    /// <summary>Builds a record from its parts, in any order. Throws <see cref="ArgumentException"/> if they violate an invariant.</summary>
+    /// <summary>
+    /// Builds a record from its parts, in any order. Throws <see cref="ArgumentException"/> if they violate an invariant.
+    /// </summary>
     public Record(VersionVector vector, IEnumerable<Sibling> siblings, IEnumerable<SupersededRetry>? supersededCopies = null)
         : this(vector, Sorted([.. siblings]), Sorted([.. supersededCopies ?? []]))
     {
@@ -71,14 +73,15 @@ public sealed class Record : IEquatable<Record>
     /// <summary>The superseded versions that were written by retries, in ascending order of their dots.</summary>
     public ImmutableArray<SupersededRetry> SupersededCopies { get; }
 
-    /// <summary>The distinct write ids of <see cref="SupersededCopies"/>, without the retry mark.</summary>
+    /// <summary>The distinct write IDs of <see cref="SupersededCopies"/>, without the retry flag.</summary>
     public ImmutableArray<WriteId> SupersededRetries => [.. SupersededCopies.Select(copy => copy.WriteId).Distinct()];
 
     /// <summary>
-    /// The versions that readers see, at least one. A sibling is hidden if the writer of another one saw a retried copy of it. A write that took
-    /// effect twice appears only once, under its lower dot.
+    /// The versions that readers see, at least one. A sibling is hidden if the writer of another one saw a retried copy of it. A write that
+    /// took effect twice appears only once, under its lower dot.
     /// </summary>
-    public ImmutableArray<Sibling> Versions => _versions.IsDefault ? _versions = RepeatedWrites.Fold(Siblings, SupersededCopies) : _versions;
+    public ImmutableArray<Sibling> Versions =>
+        _versions.IsDefault ? _versions = RepeatedWrites.Fold(Siblings, SupersededCopies) : _versions;
 
     /// <summary>The latest timestamp among the siblings.</summary>
     public HybridTimestamp LatestTimestamp
@@ -119,33 +122,33 @@ public sealed class Record : IEquatable<Record>
     /// <summary>
     /// True if the record can be purged: every version that readers see is a delete, or had expired by the given time.
     /// </summary>
-    /// <param name="expiredBy">Milliseconds since 1970 (UTC); null to count only versions whose expired value was dropped already.</param>
+    /// <param name="expiredBy">Unix time in milliseconds; null to count only versions whose expired value was dropped already.</param>
     public bool IsGone(long? expiredBy) => Versions.All(version =>
         version.IsTombstone || version.DroppedValueHash is not null || version.ExpiresAtUnixMilliseconds <= expiredBy);
 
     /// <summary>
-    /// The record without the values of versions that had expired by the given time; the same instance if there are none. Vector, dots and expiries
-    /// stay, so the record keeps its hash, and supersedes the same versions.
+    /// Returns the record without the values that had expired by the given time, or the same instance if there are none. The vector, dots
+    /// and expiry times are kept, so the record has the same hash and supersedes the same versions.
     /// </summary>
-    /// <param name="unixMilliseconds">Milliseconds since 1970 (UTC).</param>
+    /// <param name="unixMilliseconds">Unix time in milliseconds.</param>
     public Record WithoutValuesExpiredBy(long unixMilliseconds)
     {
-        return Siblings.Any(IsToDrop)
-            ? new Record(Vector, Siblings.Select(sibling => IsToDrop(sibling) ? sibling.WithoutValue() : sibling), SupersededCopies)
+        return Siblings.Any(ShouldDrop)
+            ? new Record(Vector, Siblings.Select(sibling => ShouldDrop(sibling) ? sibling.WithoutValue() : sibling), SupersededCopies)
             : this;
 
-        bool IsToDrop(Sibling sibling) => sibling.DependsOnClock && sibling.ExpiresAtUnixMilliseconds <= unixMilliseconds;
+        bool ShouldDrop(Sibling sibling) => sibling.DependsOnClock && sibling.ExpiresAtUnixMilliseconds <= unixMilliseconds;
     }
 
     /// <summary>
-    /// The record with empty values, for readers that want only keys and versions. It must never be stored: other replicas hold the same versions
-    /// with their values.
+    /// The record with empty values, for readers that want only keys and versions. It must never be stored: other replicas hold the same
+    /// versions with their values.
     /// </summary>
     public Record WithoutValues() => new(Vector, Siblings.Select(sibling => sibling with { Value = default }), SupersededCopies);
 
     /// <summary>
-    /// The record without the vector entries of some actors, except those that the dot of a version needs. For pruning: no store, and no message that
-    /// will still be accepted, has a version by these actors. Returns the same instance if there is nothing to remove.
+    /// Prunes the vector entries of these actors, except entries needed by a sibling's dot. No store, and no message that can still be
+    /// accepted, may contain a version by these actors. Returns the same instance if there is nothing to remove.
     /// </summary>
     public Record Without(IEnumerable<VersionActor> actors)
     {
@@ -157,8 +160,8 @@ public sealed class Record : IEquatable<Record>
     }
 
     /// <summary>
-    /// The record without its list of superseded retries, except those of which another copy is among the siblings. Allowed once all owners hold this
-    /// record identically, because no further copy can arrive then. Returns the same instance if there is nothing to remove.
+    /// Removes the superseded retries, except those that have another copy among the siblings. This is safe once the record is identical on
+    /// all owners, because no further copy can arrive. Returns the same instance if there is nothing to remove.
     /// </summary>
     public Record WithoutForgettableCopies()
     {
@@ -177,15 +180,14 @@ public sealed class Record : IEquatable<Record>
         Keep(left, right, kept, superseded, isFirst: true);
         Keep(right, left, kept, superseded, isFirst: false);
 
-        // Each record claims to supersede all versions of the other. Correct replicas never get here, so there is a bug somewhere. Keep both for
-        // readers to see, rather than lose both.
+        // Each record claims to supersede all versions of the other, which only a bug can cause. Keep both rather than lose both.
         if (kept.Count == 0) kept = [.. left.Siblings, .. right.Siblings];
         return Of(left.Vector.Merge(right.Vector), [.. kept], [.. superseded]);
     }
 
     /// <summary>
-    /// Applies a write: the new version supersedes exactly the versions that its writer had seen. If the write is a retry that has taken effect here
-    /// before, the record does not change.
+    /// Applies a write: the new version supersedes exactly the versions that its writer had seen. A retry that has already been applied to
+    /// this record leaves it unchanged.
     /// </summary>
     /// <param name="held">The record before the write; null if there is none.</param>
     /// <param name="past">The writes that the writer had seen.</param>
@@ -210,7 +212,8 @@ public sealed class Record : IEquatable<Record>
     }
 
     /// <summary>
-    /// Applies a retry again, although it has taken effect here before: its first copy had not seen all versions, and this one supersedes everything.
+    /// Reapplies a retry that has already been applied here, because its first copy had not seen all versions. The new copy supersedes them
+    /// all.
     /// </summary>
     /// <param name="held">The record before the write.</param>
     /// <param name="past">The writes that the writer had seen; covers all of the record.</param>
@@ -221,7 +224,7 @@ public sealed class Record : IEquatable<Record>
         return Of(past.With(written.Dot), [written with { Past = past }], [.. held.SupersededCopies, .. superseded]);
     }
 
-    /// <summary>True if the write has taken effect here before: a copy of it is among the siblings, or was superseded.</summary>
+    /// <summary>True if the write has already been applied here: a copy of it is among the siblings or was superseded.</summary>
     public bool Knows(Sibling written)
     {
         foreach (var sibling in Siblings)
@@ -238,8 +241,8 @@ public sealed class Record : IEquatable<Record>
     }
 
     /// <summary>
-    /// The vector that readers get for one of the <see cref="Versions"/>: everything that this record has seen, except its other versions. If there
-    /// is only one version, that is <see cref="Vector"/>.
+    /// The vector that readers get for one of the <see cref="Versions"/>: everything that this record has seen, except its other versions.
+    /// If there is only one version, that is <see cref="Vector"/>.
     /// </summary>
     public VersionVector VectorOf(Sibling version)
     {
@@ -266,8 +269,8 @@ public sealed class Record : IEquatable<Record>
     public override string ToString() => $"{Vector} {{{string.Join(' ', Siblings.Select(s => (s.IsTombstone ? "-" : "") + s.Dot))}}}";
 
     /// <summary>
-    /// Keeps the siblings of one record that the other has not superseded, and collects the superseded ones that were retries. Siblings in both
-    /// records are kept only when <paramref name="isFirst"/> is true.
+    /// Keeps the siblings of one record that the other has not superseded, and collects the superseded ones that were retries. Siblings in
+    /// both records are kept only when <paramref name="isFirst"/> is true.
     /// </summary>
     private static void Keep(Record from, Record other, List<Sibling> kept, List<SupersededRetry> superseded, bool isFirst)
     {
@@ -283,7 +286,7 @@ public sealed class Record : IEquatable<Record>
         }
     }
 
-    /// <summary>Sorts by dot. Siblings are usually sorted already, and mostly there is only one.</summary>
+    /// <summary>Sorts by dot. Usually there is only one sibling, or the siblings are already sorted.</summary>
     private static ImmutableArray<Sibling> Sorted(Sibling[] siblings)
     {
         for (var i = 1; i < siblings.Length; i++)

@@ -3,7 +3,8 @@ using System.IO.Hashing;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Computes the hash of an encoded record (<see cref="Record.Hash"/>) without decoding it. A replica that has an identical copy needs only the hash.
+/// Computes the hash of an encoded record (<see cref="Record.Hash"/>) without decoding it. A replica that has an identical copy needs only
+/// the hash.
 /// </summary>
 internal static class RecordHashReader
 {
@@ -13,14 +14,15 @@ internal static class RecordHashReader
     public static ulong Hash(ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key)
     {
         Span<VectorEntry> entries = stackalloc VectorEntry[PlainRecord.EntryLimit];
-        return TryReadVector(record, entries, out var count, out var siblings) && TryHash(record, key, entries[..count], siblings, out var hash)
+        return TryReadVector(record, entries, out var count, out var siblings)
+            && TryHash(record, key, entries[..count], siblings, out var hash)
             ? hash
             : RecordCodec.Decode(record).Hash(key);
     }
 
     /// <summary>
-    /// Reads the vector, and counts the siblings. False for rare records, which must be decoded: many entries, superseded retries, or entries out of
-    /// order.
+    /// Reads the vector, and counts the siblings. False for rare records, which must be decoded: many entries, superseded retries, or
+    /// entries out of order.
     /// </summary>
     internal static bool TryReadVector(ReadOnlyMemory<byte> record, Span<VectorEntry> entries, out int count, out int siblings)
     {
@@ -51,7 +53,8 @@ internal static class RecordHashReader
         return siblings > 0;
     }
 
-    private static bool TryHash(ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key, ReadOnlySpan<VectorEntry> entries, int siblings, out ulong hash)
+    private static bool TryHash(
+        ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key, ReadOnlySpan<VectorEntry> entries, int siblings, out ulong hash)
     {
         hash = 0;
         var length = RecordHasher.HashedBytes(key.Length, entries.Length, siblings, copies: 0);
@@ -70,8 +73,8 @@ internal static class RecordHashReader
             }
 
             var sibling = WireSibling.Read(reader.Part());
-            if (sibling.Place >= entries.Length) return false;
-            var entry = entries[(int)sibling.Place];
+            if (sibling.ActorIndex >= entries.Length) return false;
+            var entry = entries[(int)sibling.ActorIndex];
             var dot = new Dot(entry.Actor, sibling.Counter);
             // Invalid records must be decoded, because the decoder reports what is wrong.
             if (dot <= last || dot.Counter > entry.Counter) return false;

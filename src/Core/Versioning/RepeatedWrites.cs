@@ -4,9 +4,9 @@ namespace AkkaKv.Protocol;
 
 /// <summary>Selects the versions that readers see when writes were retried.</summary>
 /// <remarks>
-/// A write is <em>superseded by</em> another one if the other's writer saw a retried copy of it. All copies of a superseded write are hidden. The
-/// exception is two writes that superseded each other, directly or through further writes: neither is the later one, so both are shown. So every
-/// hidden write is superseded by one that is shown, and at least one is always shown.
+/// A write is <em>superseded by</em> another one if the other's writer saw a retried copy of it. All copies of a superseded write are
+/// hidden. The exception is two writes that superseded each other, directly or through further writes: neither is the later one, so both
+/// are shown. So every hidden write is superseded by one that is shown, and at least one is always shown.
 /// </remarks>
 internal static class RepeatedWrites
 {

@@ -4,13 +4,13 @@ using System.Security.Cryptography;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Identifies a data directory: 64 random bits, drawn when the directory is initialised. Never derived from a name, an address or the time, so that
-/// no two directories have the same id. Prints as 16 hex digits.
+/// Identifies a data directory: 64 random bits generated when the directory is initialized. It is never derived from a name, an address or
+/// the time, so no two directories share an ID. Formatted as 16 hex digits.
 /// </summary>
 /// <param name="Value">The 64 bits; zero means no replica.</param>
 public readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
 {
-    /// <summary>Draws the id of a new data directory.</summary>
+    /// <summary>Generates the ID for a new data directory.</summary>
     public static ReplicaId Draw()
     {
         Span<byte> bytes = stackalloc byte[8];
@@ -25,7 +25,9 @@ public readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
         return new ReplicaId(value);
     }
 
-    /// <summary>Parses the 16 hex digits that <see cref="ToString"/> prints. Throws <see cref="FormatException"/> for anything else.</summary>
+    /// <summary>
+    /// Parses the 16 hex digits that <see cref="ToString"/> prints. Throws <see cref="FormatException"/> for anything else.
+    /// </summary>
     public static ReplicaId Parse(string text) => new(ulong.Parse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture));
 
     /// <inheritdoc/>

@@ -10,17 +10,18 @@ public sealed record Sibling
     public required Dot Dot { get; init; }
 
     /// <summary>
-    /// The writes that the writer had seen, which are exactly those that this version supersedes. Never changes; <see cref="Record.Write"/> sets it.
+    /// The writes that the writer had seen, which are exactly those that this version supersedes. Never changes; <see cref="Record.Write"/>
+    /// sets it.
     /// </summary>
     public VersionVector Past { get; init; } = VersionVector.Empty;
 
-    /// <summary>The write id that the sender gave; the same for a retry.</summary>
+    /// <summary>The write ID assigned by the sender, which stays the same across retries.</summary>
     public required WriteId WriteId { get; init; }
 
-    /// <summary>The time of the write, by the hybrid clock of its coordinator.</summary>
+    /// <summary>The write time according to the coordinator's hybrid clock.</summary>
     public required HybridTimestamp Timestamp { get; init; }
 
-    /// <summary>Milliseconds since 1970 (UTC) at which this version expires; null if never. An expired version counts as deleted.</summary>
+    /// <summary>Unix time in milliseconds at which this version expires; null if never. An expired version counts as deleted.</summary>
     public long? ExpiresAtUnixMilliseconds { get; init; }
 
     /// <summary>The media type that the writer set; empty for none.</summary>
@@ -33,8 +34,8 @@ public sealed record Sibling
     public ReadOnlyMemory<byte> Value { get; init; }
 
     /// <summary>
-    /// XxHash3 of the value, if the value was dropped after it had expired; else null. The hash still distinguishes this write from a different one
-    /// with the same write id.
+    /// XxHash3 of the value, if the value was dropped after it had expired; otherwise null. The hash still distinguishes this write from a
+    /// different one with the same write ID.
     /// </summary>
     public ulong? DroppedValueHash { get; init; }
 

@@ -15,9 +15,9 @@ public readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
 /// The writes of a key that have been seen: the highest counter of each actor. Immutable; entries are sorted by actor.
 /// </summary>
 /// <remarks>
-/// An entry covers only dots of its own replica and dot epoch. So a replica that has lost its latest writes cannot claim to have seen them by reusing
-/// their numbers. (Almeida et al., "Scalable and Accurate Causality Tracking for Eventually Consistent Stores", 2014, has the algebra of vectors with
-/// dots.)
+/// An entry covers only dots from its own replica and dot epoch, so a replica that has lost its latest writes cannot appear to have seen
+/// them by reusing their counters. For the algebra of dotted vectors, see Almeida et al., "Scalable and Accurate Causality Tracking for
+/// Eventually Consistent Stores", 2014.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class VersionVector : IEquatable<VersionVector>
@@ -35,7 +35,9 @@ public sealed class VersionVector : IEquatable<VersionVector>
     /// <summary>True if no write has been seen.</summary>
     public bool IsEmpty => _entries.IsEmpty;
 
-    /// <summary>Builds a vector from entries in any order. If an actor has several entries, the highest counts; counters of 0 are dropped.</summary>
+    /// <summary>
+    /// Builds a vector from entries in any order. If an actor has several entries, the highest counts; counters of 0 are dropped.
+    /// </summary>
     public static VersionVector Of(params IEnumerable<VectorEntry> entries)
     {
         var highest = new SortedDictionary<VersionActor, ulong>();
@@ -73,8 +75,8 @@ public sealed class VersionVector : IEquatable<VersionVector>
     }
 
     /// <summary>
-    /// The index of an actor's entry in <see cref="Entries"/>; if there is none, the complement of the index where it would be inserted, which is
-    /// negative.
+    /// The index of an actor's entry in <see cref="Entries"/>; if there is none, the complement of the index where it would be inserted,
+    /// which is negative.
     /// </summary>
     public int IndexOf(VersionActor actor)
     {
@@ -135,7 +137,7 @@ public sealed class VersionVector : IEquatable<VersionVector>
         return dot.Counter == 0 ? this : new VersionVector(_entries.Insert(~at, entry));
     }
 
-    /// <summary>True if this vector equals <paramref name="past"/> with one more write (<see cref="With"/>), without building that.</summary>
+    /// <summary>True if this vector equals <c>past.With(dot)</c>. Does not allocate.</summary>
     internal bool IsWith(VersionVector past, Dot dot)
     {
         var before = past.CounterOf(dot.Actor);
@@ -172,20 +174,20 @@ public sealed class VersionVector : IEquatable<VersionVector>
         return hash.ToHashCode();
     }
 
-    /// <summary>The vector as text, for example <c>[Sx,2],[Sy,1]</c>, with replica ids as names.</summary>
+    /// <summary>The vector as text, for example <c>[Sx,2],[Sy,1]</c>, with replica IDs as names.</summary>
     public override string ToString() => ToString(id => id.ToString());
 
     /// <summary>
-    /// The vector as text, for example <c>[Sx,2],[Sy,1]</c>. Dot epochs after a replica's first are printed too, because they matter in comparisons:
-    /// <c>[Sx.3,2]</c>.
+    /// The vector as text, for example <c>[Sx,2],[Sy,1]</c>. Dot epochs after a replica's first are printed too, because they matter in
+    /// comparisons: <c>[Sx.3,2]</c>.
     /// </summary>
-    /// <param name="nameOf">Returns the name of a replica, which must be unique among all present and former replicas.</param>
+    /// <param name="nameOf">Returns a replica's name, which must be unique among all current and former replicas.</param>
     public string ToString(Func<ReplicaId, string> nameOf) => Print(_entries.AsSpan(), nameOf);
 
-    /// <summary>The text for entries in any order.</summary>
+    /// <summary>Formats entries given in any order.</summary>
     internal static string Print(ReadOnlySpan<VectorEntry> entries, Func<ReplicaId, string> nameOf)
     {
-        // On the stack, because every answer to a client has such a text.
+        // Use the stack, because every client response contains a formatted vector.
         var text = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
         for (var i = 0; i < entries.Length; i++)
         {

@@ -5,18 +5,18 @@ using System.Security.Cryptography;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Identifies a write across retries: 128 random bits, drawn once per client process or HTTP server, a number, and whether this is a retry. A client
-/// that restarts draws new bits, so its numbers may start from 1 again.
+/// Identifies a write across retries. It consists of a random 128-bit source, generated once per client process or HTTP server, a number
+/// and a retry flag. A restarted client generates a new source, so its numbers may restart from 1.
 /// </summary>
-/// <param name="Source">The random bits of the sender.</param>
-/// <param name="Number">Counts the sender's writes.</param>
-/// <param name="IsRetry">True if the same write has been sent before, whatever its outcome was.</param>
+/// <param name="Source">The sender's random ID.</param>
+/// <param name="Number">The write's sequence number within the source.</param>
+/// <param name="IsRetry">True if the same write has been sent before, regardless of the outcome.</param>
 public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = false)
 {
     private const string RetryMark = ";retry";
 
     /// <summary>
-    /// Converts between the id that a client sends and the id that a strong key stores, in either direction, by XORing the number into the
+    /// Converts between the ID that a client sends and the ID that a strong key stores, in either direction, by XORing the number into the
     /// source. A client that keeps its source constant thus gets a separate writer for each write, and may have any number of writes in
     /// flight.
     /// </summary>
@@ -31,10 +31,10 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
         }
     }
 
-    /// <summary>The id for a retry of the write.</summary>
+    /// <summary>The ID for a retry of the write.</summary>
     public WriteId AsRetry() => this with { IsRetry = true };
 
-    /// <summary>The id without the retry mark.</summary>
+    /// <summary>The ID without the retry flag.</summary>
     public WriteId AsFirst() => this with { IsRetry = false };
 
     /// <summary>True if both identify the same write, whether it is a retry or not.</summary>
@@ -64,36 +64,36 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
         string.Create(CultureInfo.InvariantCulture, $"{Source:N}-{Number}{(IsRetry ? RetryMark : "")}");
 }
 
-/// <summary>Creates write ids for one client process or HTTP server. Thread-safe.</summary>
+/// <summary>Creates write IDs for one client process or HTTP server. Thread-safe.</summary>
 public sealed class WriteIdSource
 {
     private readonly Guid _source;
     private ulong _last;
     private ulong _lastStamp;
 
-    /// <summary>How far the clocks of other writers are ahead of this one's, as far as it was told.</summary>
+    /// <summary>How far other writers' clocks are ahead of this one, according to stale-write errors.</summary>
     private ulong _lead;
 
-    /// <summary>A source with new random bits.</summary>
+    /// <summary>Creates a source with a new random ID.</summary>
     public WriteIdSource() => _source = new Guid(RandomNumberGenerator.GetBytes(16));
 
-    /// <summary>A source with the given bits, for reproducible runs.</summary>
+    /// <summary>Creates a source with the given ID, for reproducible runs.</summary>
     public WriteIdSource(Guid source) => _source = source;
 
     /// <summary>The clock for stamps.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The id of the next write.</summary>
+    /// <summary>The ID of the next write.</summary>
     public WriteId Next() => new(_source, Interlocked.Increment(ref _last));
 
     /// <summary>
-    /// An id whose number is the time, for a write of a strong key: any node recognises the write when it is sent again. Ids of <see cref="Next"/> are
-    /// shorter, and serve all other keys.
+    /// Creates an ID whose number is a timestamp, for a write to a strong key, so that any node can recognize a retry. For other keys, use
+    /// <see cref="Next"/>, whose IDs are shorter.
     /// </summary>
     public WriteId NextStamp() => NextStamp(above: 0);
 
-    /// <summary>A stamped id whose number exceeds the one in a <c>StaleWrite</c> error.</summary>
-    /// <param name="above">The stamp from the error. Later ids of this source stay ahead of the clock by the same amount.</param>
+    /// <summary>A stamped ID whose number exceeds the one in a <c>StaleWrite</c> error.</summary>
+    /// <param name="above">The stamp from the error. Later IDs of this source stay ahead of the clock by the same amount.</param>
     public WriteId NextStamp(ulong above)
     {
         var now = HybridTimestamp.Of(Time.GetUtcNow().ToUnixTimeMilliseconds()).Value;

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Creates a client's write ids, so that a strong key recognizes a retry no matter how many writes have followed. Thread-safe.
+/// Creates a client's write IDs, so that a strong key recognizes a retry no matter how many writes have followed. Thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>A strong key stores the last result of each <em>writer</em>, for a bounded number of writers. A write borrows a writer until its
@@ -19,7 +19,7 @@ internal sealed class WriterPool(WriteIdSource stamps)
     private readonly Stack<Guid>[] _idle = [.. Enumerable.Range(0, StripeCount).Select(_ => new Stack<Guid>())];
     private ulong _writerCount;
 
-    /// <summary>Borrows a writer and returns the id for one write of a key.</summary>
+    /// <summary>Borrows a writer and returns the ID for one write of a key.</summary>
     public WriteId Take(Token key)
     {
         var idle = _idle[key.Value % StripeCount];
@@ -31,11 +31,13 @@ internal sealed class WriterPool(WriteIdSource stamps)
         return (id with { Source = isReused ? writer : NewWriter(id.Source) }).Alias;
     }
 
-    /// <summary>A later id from the same writer. REQUIRES: no attempt of the rejected write can still take effect.</summary>
+    /// <summary>
+    /// Returns a later ID from the same writer. Call this only if no attempt of the rejected write can still take effect.
+    /// </summary>
     public WriteId Restamp(WriteId rejected, StaleWrite stale) =>
         (stamps.NextStamp(stale.Stamp) with { Source = rejected.Alias.Source }).Alias;
 
-    /// <summary>Completes a write. Unless it timed out, its id must not be sent again.</summary>
+    /// <summary>Completes a write. Unless it timed out, its ID must not be sent again.</summary>
     public void Complete(Token key, WriteId id, ClientReply reply)
     {
         if (reply is RequestTimeout) return;

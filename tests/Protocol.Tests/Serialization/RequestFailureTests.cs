@@ -2,9 +2,8 @@ namespace AkkaKv.Protocol.Tests;
 
 public class RequestFailureTests
 {
-    /// <summary>What a message may tell its reader to do.</summary>
-    private static readonly string[] NextSteps =
-        ["Try again", "Read", "send it again", "are allowed", "at most", "ask another node", "merge them"];
+    /// <summary>Phrases that give the reader a next step.</summary>
+    private static readonly string[] NextSteps = ["Try again", "Read", "resend it", "Use a key", "Split"];
 
     public static TheoryData<Type> FailureTypes => [.. RandomMessages.TypesOf(typeof(RequestFailure))];
 
@@ -18,7 +17,7 @@ public class RequestFailureTests
         Assert.Equal(type.Name, failure.Error);
     }
 
-    /// <summary>A bad request says what is wrong in its reason; what to do is to mend that.</summary>
+    /// <summary>A bad request is exempt: its reason states the problem, and the next step is to fix it.</summary>
     [Theory]
     [MemberData(nameof(FailureTypes))]
     public void Every_failure_says_what_to_do_next(Type type)
@@ -41,7 +40,7 @@ public class RequestFailureTests
     }
 
     [Fact]
-    public void Only_failures_that_pass_by_themselves_are_transient() => Assert.Equal(
+    public void Only_temporary_failures_are_transient() => Assert.Equal(
         ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RequestTimeout", "StaleRing"],
         RandomMessages.TypesOf(typeof(RequestFailure))
             .Where(type => ((RequestFailure)RandomMessages.Of(type, new Random(1))).IsTransient).Select(type => type.Name));

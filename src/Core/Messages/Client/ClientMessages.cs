@@ -2,34 +2,36 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>A client's request for one key, sent to <c>/user/kv</c> of any node. Answered by a <see cref="ClientReply"/>.</summary>
+/// <summary>A single-key request, sent to <c>/user/kv</c> on any node. The response is a <see cref="ClientReply"/>.</summary>
 public abstract record ClientRequest : IClientRequest
 {
     /// <summary>The key; 1 to 1,024 bytes.</summary>
     public required ReadOnlyMemory<byte> Key { get; init; }
 
-    /// <summary>How long to wait before the node answers <see cref="RequestTimeout"/>; null for the node's default, at most 60 s.</summary>
+    /// <summary>
+    /// How long the node waits before it returns <see cref="RequestTimeout"/>, at most 60 s; null for the node's default.
+    /// </summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>
-    /// The opaque token of an earlier answer for this key; empty for none. A write with a context supersedes exactly the versions that the answer
-    /// showed. A read with a context returns data that is at least as new.
+    /// The opaque token from an earlier response for this key; empty for none. A write with a context supersedes exactly the versions in
+    /// that response. A read with a context returns data that is at least as recent.
     /// </summary>
     public ReadOnlyMemory<byte> Context { get; init; }
 
-    /// <summary>True to have the answer name the replicas that contributed to it.</summary>
+    /// <summary>True to list the contributing replicas in the response.</summary>
     public bool WantsReplicas { get; init; }
 
-    /// <summary>True for requests that the node itself makes for its reserved keys (<c>ReservedKeys</c>). Never on the wire.</summary>
+    /// <summary>True for the node's own requests for reserved keys (<c>ReservedKeys</c>). Not serialized.</summary>
     internal bool IsOfNode { get; init; }
 
-    /// <summary>The UTF-8 bytes of a key or value given as text.</summary>
+    /// <summary>Encodes a key or value as UTF-8.</summary>
     /// <exception cref="ArgumentException">The text is not valid Unicode.</exception>
     protected static ReadOnlyMemory<byte> Utf8(string text) => UnicodeText.ToUtf8(text);
 }
 
 /// <summary>The condition of a conditional write.</summary>
-/// <param name="Kind">What is compared.</param>
+/// <param name="Kind">The type of comparison.</param>
 /// <param name="Text">The expected <c>ETag</c> (without quotes) or version; empty for other conditions.</param>
 public readonly record struct WriteCondition(WriteConditionKind Kind, string Text = "")
 {
@@ -37,7 +39,7 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
     public string Text { get => field ?? ""; init => field = UnicodeText.Checked(value); } = UnicodeText.Checked(Text);
 }
 
-/// <summary>The kinds of <see cref="WriteCondition"/>. The numbers are on the wire.</summary>
+/// <summary>The kinds of <see cref="WriteCondition"/>. The numeric values are part of the wire format.</summary>
 public enum WriteConditionKind
 {
     /// <summary>No condition.</summary>
@@ -59,29 +61,29 @@ public enum WriteConditionKind
 /// <summary>A request that changes the key.</summary>
 public abstract record WriteRequest : ClientRequest
 {
-    /// <summary>W: the number of replicas that must have synced the write to disk before the node answers.</summary>
+    /// <summary>W: the number of replicas that must sync the write to disk before the node responds.</summary>
     public Consistency W { get; init; }
 
-    /// <summary>Identifies the write when it is sent again. If null, the node assigns an id, and a repeated request is a new write.</summary>
+    /// <summary>Makes retries idempotent. If null, the node assigns an ID, and a resent request counts as a new write.</summary>
     public WriteId? WriteId { get; init; }
 
     /// <summary>
-    /// Checked against a quorum read (R) before the write, and again by the coordinator when it applies the write. The write supersedes exactly the
-    /// versions that were checked, or those of the <see cref="ClientRequest.Context"/> if there is one. So conditional writes at one coordinator are
-    /// serialized. This is a check, not a lock: two writes that pass it on different nodes, for example during a network partition, both succeed, and
-    /// their values become siblings. If the check fails, the answer is <see cref="PreconditionFailed"/> or <see cref="VersionMismatch"/>, and nothing
-    /// is written.
+    /// Checked against a quorum read (R) before the write, and again when the coordinator applies the write. The write supersedes exactly
+    /// the versions that were checked, or those in <see cref="ClientRequest.Context"/> if it is set. Conditional writes are therefore
+    /// serialized on each coordinator. This is a check, not a lock: two writes that pass it on different nodes, for example during a
+    /// network partition, both succeed, and their values become siblings. If the check fails, nothing is written, and the response is
+    /// <see cref="PreconditionFailed"/> or <see cref="VersionMismatch"/>.
     /// </summary>
     public WriteCondition Condition { get; init; }
 
-    /// <summary>True if only owners of the key count towards W, and not the stand-ins that hold a write for an owner.</summary>
+    /// <summary>True to require a strict quorum: only the key's owners count toward W, not fallback nodes.</summary>
     public bool IsStrict { get; init; }
 }
 
-/// <summary>Stores a value. Answered by <see cref="Written"/> or a <see cref="RequestFailure"/>.</summary>
+/// <summary>Stores a value. The response is <see cref="Written"/> or a <see cref="RequestFailure"/>.</summary>
 public sealed record Put : WriteRequest
 {
-    /// <summary>A put of bytes under a key.</summary>
+    /// <summary>Creates a put with a binary key and value.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
     {
@@ -89,7 +91,7 @@ public sealed record Put : WriteRequest
         Value = value;
     }
 
-    /// <summary>A put of text, as UTF-8.</summary>
+    /// <summary>Creates a put with a key and value encoded as UTF-8.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Put(string key, string value)
         : this(Utf8(key), Utf8(value))
@@ -103,26 +105,28 @@ public sealed record Put : WriteRequest
     public string ContentType { get; init => field = UnicodeText.Checked(value, "content type"); } = "";
 
     /// <summary>
-    /// Time until the value expires, 1 ms to 36,500 days, counted from the moment when the coordinator applies the write; null for never. A later put
-    /// replaces it: a put without a time to live removes the expiry.
+    /// The TTL, from 1 ms to 36,500 days, measured from when the coordinator applies the write; null for no expiry. Every put replaces the
+    /// TTL, so a put without one makes the key permanent.
     /// </summary>
     public TimeSpan? TimeToLive { get; init; }
 
     /// <summary>
-    /// Together with <see cref="TimeToLive"/>: the moment when the value expires, in milliseconds since 1970 (UTC), as an earlier answer named it. So a
-    /// changed value keeps its expiry exactly. Nodes of earlier releases go by the time to live.
+    /// The exact expiry time from an earlier response, in Unix milliseconds, which lets an update preserve it. Requires
+    /// <see cref="TimeToLive"/>, which nodes of earlier releases use instead.
     /// </summary>
     public long? ExpiresAtUnixMilliseconds { get; init; }
 }
 
-/// <summary>Deletes the key's value. Answered by <see cref="Deleted"/>, even if there was no value, or by a <see cref="RequestFailure"/>.</summary>
+/// <summary>
+/// Deletes the key's value. The response is <see cref="Deleted"/>, even if there was no value, or a <see cref="RequestFailure"/>.
+/// </summary>
 public sealed record Delete : WriteRequest
 {
-    /// <summary>A delete of a key.</summary>
+    /// <summary>Creates a delete for a binary key.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Delete(ReadOnlyMemory<byte> key) => Key = key;
 
-    /// <summary>A delete of a key given as text.</summary>
+    /// <summary>Creates a delete for a key encoded as UTF-8.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Delete(string key)
         : this(Utf8(key))
@@ -130,24 +134,24 @@ public sealed record Delete : WriteRequest
     }
 }
 
-/// <summary>Reads the key. Answered by <see cref="Found"/>, <see cref="NotFound"/> or a <see cref="RequestFailure"/>.</summary>
+/// <summary>Reads the key. The response is <see cref="Found"/>, <see cref="NotFound"/> or a <see cref="RequestFailure"/>.</summary>
 public sealed record Get : ClientRequest
 {
-    /// <summary>A get of a key.</summary>
+    /// <summary>Creates a get for a binary key.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Get(ReadOnlyMemory<byte> key) => Key = key;
 
-    /// <summary>A get of a key given as text.</summary>
+    /// <summary>Creates a get for a key encoded as UTF-8.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Get(string key)
         : this(Utf8(key))
     {
     }
 
-    /// <summary>R: the number of replicas that must answer.</summary>
+    /// <summary>R: the number of replicas that must respond.</summary>
     public Consistency R { get; init; }
 
-    /// <summary>True if only owners of the key may answer, and no stand-ins.</summary>
+    /// <summary>True to require a strict quorum: only the key's owners count toward R, not fallback nodes.</summary>
     public bool IsStrict { get; init; }
 
     /// <summary>Set by a node's router on a strong read that it can still forward to another owner. Not serialized.</summary>
@@ -155,7 +159,7 @@ public sealed record Get : ClientRequest
 }
 
 /// <summary>
-/// Reads the rows of the whole cluster in token order, a page at a time. Answered by <see cref="ScanPage"/> or a
+/// Reads all rows in the cluster in token order, one page at a time. The response is a <see cref="ScanPage"/> or a
 /// <see cref="RequestFailure"/>.
 /// </summary>
 public sealed record Scan : IClientRequest
@@ -163,22 +167,22 @@ public sealed record Scan : IClientRequest
     /// <summary>The cursor of the previous page; empty for the first page.</summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 
-    /// <summary>Most rows in the page, 1 to 1,000.</summary>
+    /// <summary>The maximum number of rows in the page, from 1 to 1,000.</summary>
     public int Limit { get; init; } = 1000;
 
     /// <summary>
-    /// Only keys that begin with these bytes are wanted. A node of an earlier release answers with the others too, so the client must leave them out.
+    /// Limits the scan to keys with this prefix. Nodes of earlier releases ignore it, so the client must also filter the results.
     /// </summary>
     public ReadOnlyMemory<byte> Prefix { get; init; }
 
-    /// <summary>True if the values are not wanted. A node of an earlier release sends them all the same.</summary>
+    /// <summary>True to return rows without their values. Nodes of earlier releases ignore this flag.</summary>
     public bool OmitsValues { get; init; }
 
-    /// <summary>How long to wait before the node answers <see cref="RequestTimeout"/>; null for the node's default.</summary>
+    /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
     public TimeSpan? Timeout { get; init; }
 }
 
-/// <summary>The answer to a client's request.</summary>
+/// <summary>The response to a client request.</summary>
 public abstract record ClientReply : IProtocolMessage;
 
 /// <summary>W nodes have synced the write to disk, or have synced a later write that saw it and supersedes it.</summary>
@@ -187,15 +191,15 @@ public abstract record ClientReply : IProtocolMessage;
 /// <param name="Version">The key's version vector after the write, as text.</param>
 public abstract record WriteDone(ReadOnlyMemory<byte> Context, string ETag, string Version) : ClientReply
 {
-    /// <summary>The names of the nodes that had synced the write when the node answered; empty unless the request asked for them.</summary>
+    /// <summary>The names of the nodes that had synced the write at response time; empty unless requested.</summary>
     public ImmutableArray<string> Replicas { get; init; } = [];
 
     /// <summary>A warning about a successful write, for example that the key has many siblings; empty for none.</summary>
     public string Warning { get; init; } = "";
 
     /// <summary>
-    /// How many concurrent versions the write replaced without having seen them, because it came without a context. 0 if it replaced none, or only a
-    /// single version.
+    /// The number of siblings that the write replaced without having read them, because it had no context. 0 if it replaced at most one
+    /// version.
     /// </summary>
     public int UnseenReplaced { get; init; }
 }
@@ -213,20 +217,23 @@ public sealed record Deleted(ReadOnlyMemory<byte> Context, string ETag, string V
 /// <param name="Version">The version vector, as text.</param>
 public sealed record VersionedValue(ReadOnlyMemory<byte> Value, string ContentType, bool IsDeleted, string Version)
 {
-    /// <summary>Milliseconds since 1970 (UTC) at which the value expires; null if never, and for a delete.</summary>
+    /// <summary>The expiry time in Unix milliseconds; null for a delete or a value that does not expire.</summary>
     public long? ExpiresAtUnixMilliseconds { get; init; }
 
-    /// <summary>Time until the value expires, by the clock of the node that coordinated the read; null if it never expires.</summary>
+    /// <summary>The remaining TTL according to the coordinator's clock; null if the value does not expire.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
-    /// <summary>When the version was written, by the clock of its coordinator; 0 from a node of an earlier release.</summary>
+    /// <summary>The write time according to the coordinator's clock; 0 from nodes of earlier releases.</summary>
     public HybridTimestamp WrittenAt { get; init; }
 
-    /// <summary>A version as a read at that time shows it.</summary>
+    /// <summary>Converts a sibling to the form that a read at <paramref name="now"/> returns.</summary>
     internal static VersionedValue Of(Sibling sibling, string version, DateTimeOffset now)
     {
         var isDeleted = sibling.IsDeletedAt(now);
-        var value = new VersionedValue(isDeleted ? ReadOnlyMemory<byte>.Empty : sibling.Value, sibling.ContentType, isDeleted, version) { WrittenAt = sibling.Timestamp };
+        var value = new VersionedValue(isDeleted ? ReadOnlyMemory<byte>.Empty : sibling.Value, sibling.ContentType, isDeleted, version)
+        {
+            WrittenAt = sibling.Timestamp,
+        };
         return isDeleted || sibling.ExpiresAtUnixMilliseconds is not { } end ? value : value with
         {
             ExpiresAtUnixMilliseconds = end,
@@ -236,11 +243,11 @@ public sealed record VersionedValue(ReadOnlyMemory<byte> Value, string ContentTy
 }
 
 /// <summary>The key has a value, or several concurrent ones (siblings).</summary>
-/// <param name="Versions">The maximal concurrent versions, at least one of them not a delete.</param>
+/// <param name="Versions">The versions that have not been superseded. At least one is not a delete.</param>
 /// <param name="Context">A write with this context supersedes exactly these versions.</param>
 /// <param name="ETag">The hash of the versions, 16 hex digits.</param>
-/// <param name="Version">The version vector of all versions together, as text.</param>
-/// <param name="IsSloppy">True if a stand-in answered, because too few owners could be reached.</param>
+/// <param name="Version">The merged version vector of all versions, as text.</param>
+/// <param name="IsSloppy">True if a fallback node responded because too few owners were reachable (a sloppy quorum).</param>
 public sealed record Found(
     ImmutableArray<VersionedValue> Versions, ReadOnlyMemory<byte> Context, string ETag, string Version, bool IsSloppy) : ClientReply
 {
@@ -248,35 +255,35 @@ public sealed record Found(
     public ReadOnlyMemory<byte> Value => Versions.Length == 1
         ? Versions[0].Value
         : throw new InvalidOperationException(
-            $"The key has {Versions.Length} concurrent versions: merge them, and put the result with the context of this answer.");
+            $"The key has {Versions.Length} concurrent versions. Merge them, and write the result with the context from this response.");
 
     /// <summary>
-    /// For a strict get (<see cref="Get.IsStrict"/>): true if each of the R owners holds exactly these versions, so that any later read whose owners
-    /// overlap with them finds these or newer ones. False if not, and from a node of an earlier release.
+    /// For a strict get (<see cref="Get.IsStrict"/>), true if each of the R owners holds exactly these versions. Any later read with an
+    /// overlapping quorum then returns these versions or newer ones. Always false from nodes of earlier releases.
     /// </summary>
     public bool IsAgreed { get; init; }
 
-    /// <summary>The names of the nodes that contributed to this answer; empty unless the request asked for them.</summary>
+    /// <summary>The names of the nodes that contributed to this response; empty unless requested.</summary>
     public ImmutableArray<string> Replicas { get; init; } = [];
 
-    /// <summary>Text for logs, without values.</summary>
+    /// <summary>Formats the response for logs, without values.</summary>
     public override string ToString() => $"{nameof(Found)} {{ {string.Join(" | ", Versions.Select(version => version.Version))} }}";
 }
 
 /// <summary>R owners have no value for the key.</summary>
-/// <param name="Context">The context of the delete, if the owners still have its tombstone; else empty.</param>
+/// <param name="Context">The context of the delete if the owners still have its tombstone; otherwise empty.</param>
 public sealed record NotFound(ReadOnlyMemory<byte> Context) : ClientReply
 {
-    /// <summary>The names of the nodes that answered; empty unless the request asked for them.</summary>
+    /// <summary>The names of the nodes that responded; empty unless requested.</summary>
     public ImmutableArray<string> Replicas { get; init; } = [];
 }
 
 /// <summary>One key of a <see cref="ScanPage"/>.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Row">What a read of the key returns.</param>
+/// <param name="Row">The result of reading the key.</param>
 public sealed record ScanRow(ReadOnlyMemory<byte> Key, Found Row);
 
 /// <summary>A page of the cluster's rows.</summary>
-/// <param name="Rows">Rows in token order. Deleted keys are left out, so a page may be empty without being the last.</param>
-/// <param name="Cursor">Where the next page begins; empty if this is the last page.</param>
+/// <param name="Rows">Rows in token order. Deleted keys are omitted, so an empty page is not necessarily the last.</param>
+/// <param name="Cursor">The start of the next page; empty if this is the last page.</param>
 public sealed record ScanPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> Cursor) : ClientReply;

@@ -3,10 +3,10 @@ using System.Globalization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// How many replicas must have synced a write, or must answer a read, before the client gets its answer. A number, <see cref="One"/> and the default
-/// count owners in the coordinator's data centre; the named levels count as they say. Each node counts once.
+/// A consistency level: how many replicas must sync a write, or respond to a read, before the request succeeds. A number, <see cref="One"/>
+/// and the default refer to owners in the coordinator's data center; each named level defines its own scope. Each node counts once.
 /// </summary>
-/// <param name="Code">A number of replicas if positive, else the code of a named level.</param>
+/// <param name="Code">A number of replicas if positive; otherwise the code of a named level.</param>
 public readonly record struct Consistency(int Code)
 {
     private const int DefaultCode = 0;
@@ -15,7 +15,7 @@ public readonly record struct Consistency(int Code)
     private const int LocalQuorumCode = -3;
     private const int EachQuorumCode = -4;
 
-    /// <summary>What <see cref="TryParse"/> accepts, as text for messages.</summary>
+    /// <summary>Describes the input that <see cref="TryParse"/> accepts, for error messages.</summary>
     public const string Choices = "a number from 1, or one, quorum, all, local-quorum or each-quorum";
 
     /// <summary>The ring's default, W for writes and R for reads.</summary>
@@ -24,22 +24,22 @@ public readonly record struct Consistency(int Code)
     /// <summary>One replica.</summary>
     public static Consistency One => new(1);
 
-    /// <summary>A majority of all owners, in all data centres together.</summary>
+    /// <summary>A majority of the owners across all data centers.</summary>
     public static Consistency Quorum => new(QuorumCode);
 
-    /// <summary>Every owner in every data centre.</summary>
+    /// <summary>Every owner in every data center.</summary>
     public static Consistency All => new(AllCode);
 
-    /// <summary>A majority of the owners in the coordinator's data centre.</summary>
+    /// <summary>A majority of the owners in the coordinator's data center.</summary>
     public static Consistency LocalQuorum => new(LocalQuorumCode);
 
-    /// <summary>A majority of the owners in every data centre.</summary>
+    /// <summary>A majority of the owners in every data center.</summary>
     public static Consistency EachQuorum => new(EachQuorumCode);
 
     /// <summary>False for a level that only newer releases know.</summary>
     public bool IsKnown => Code >= EachQuorumCode;
 
-    /// <summary>This number of replicas, at least one.</summary>
+    /// <summary>Creates a level that requires this many replicas, but at least one.</summary>
     public static Consistency Of(int replicas) => new(Math.Max(1, replicas));
 
     /// <summary>Parses the forms that <see cref="Choices"/> lists.</summary>
@@ -69,7 +69,7 @@ public readonly record struct Consistency(int Code)
         _ => Code.ToString(CultureInfo.InvariantCulture),
     };
 
-    /// <summary>Level and data centre as a part of a sentence, each only if it says something.</summary>
+    /// <summary>A phrase for error messages that names the level and the data center, where they apply.</summary>
     internal string In(string dataCenter) =>
-        (Code < DefaultCode ? $" for {this}" : "") + (dataCenter.Length > 0 ? $" in data centre {dataCenter}" : "");
+        (Code < DefaultCode ? $" for {this}" : "") + (dataCenter.Length > 0 ? $" in data center {dataCenter}" : "");
 }

@@ -5,11 +5,12 @@ namespace AkkaKv.Protocol;
 /// <summary>Limits for content types, which must fit into an HTTP header.</summary>
 public static class ContentTypeLimits
 {
-    /// <summary>Most characters of a content type.</summary>
+    /// <summary>The maximum length of a content type, in characters.</summary>
     public const int MaximumLength = 256;
 
-    private static readonly SearchValues<char> Allowed = SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(letter => (char)letter), '\t']);
+    private static readonly SearchValues<char> Allowed = SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(letter =>
+        (char)letter), '\t']);
 
-    /// <summary>True if all characters may stand in an HTTP header: ASCII without control characters, except tabs.</summary>
+    /// <summary>True if the text is valid in an HTTP header: ASCII with no control characters other than tabs.</summary>
     public static bool IsCarriedByHttp(string contentType) => !contentType.AsSpan().ContainsAnyExcept(Allowed);
 }

@@ -5,10 +5,10 @@ namespace AkkaKv.Protocol;
 /// <summary>A request failed, or its outcome is unknown. <see cref="Message"/> says what to do next.</summary>
 public abstract record RequestFailure : ClientReply
 {
-    /// <summary>The name of the failure, for programs; the same over Akka and HTTP.</summary>
+    /// <summary>The machine-readable error code, which is the same over Akka and HTTP.</summary>
     public string Error => GetType().Name;
 
-    /// <summary>What happened and what to do next, in a sentence or two.</summary>
+    /// <summary>A human-readable description of the cause and the next step.</summary>
     public abstract string Message { get; }
 
     /// <summary>True if the same request may succeed later.</summary>
@@ -24,15 +24,15 @@ public abstract record RequestFailure : ClientReply
     protected static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>Too few replicas can be reached. Nothing was written.</summary>
-/// <param name="Required">W or R, in the data centre with too few replicas.</param>
-/// <param name="Reachable">How many replicas can be reached there.</param>
+/// <summary>Too few replicas are reachable. Nothing was written.</summary>
+/// <param name="Required">W or R for the data center that has too few replicas.</param>
+/// <param name="Reachable">The number of reachable replicas in that data center.</param>
 public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFailure
 {
-    /// <summary>The level that the request asked for.</summary>
+    /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 
-    /// <summary>The data centre with too few replicas; empty if the count is over all of them, or the ring has only one.</summary>
+    /// <summary>The data center that has too few replicas; empty if the count spans all data centers or there is only one.</summary>
     public string DataCenter { get; init; } = "";
 
     /// <summary>The known cause, as a sentence; empty if unknown.</summary>
@@ -42,19 +42,21 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Required} replicas{Level.In(DataCenter)} are required, {Reachable} can be reached. {(Cause.Length > 0 ? $"{Cause} Try again" : "Try again, ask for fewer (w or r)")}, or see `akkakv status`.");
+    public override string Message =>
+        Text($"Not enough replicas{Level.In(DataCenter)}: {Required} required, {Reachable} reachable. ")
+        + (Cause.Length > 0 ? $"{Cause} Try again" : "Try again, lower the consistency level (w or r)")
+        + ", or run `akkakv status` to check the nodes.";
 }
 
 /// <summary>The deadline has passed. A write may or may not take effect, now or later.</summary>
-/// <param name="Acks">Replicas that answered in time.</param>
-/// <param name="Required">W or R, in the data centre with the most answers missing.</param>
+/// <param name="Acks">The number of replicas that responded in time.</param>
+/// <param name="Required">W or R for the data center with the most missing responses.</param>
 public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 {
-    /// <summary>The level that the request asked for.</summary>
+    /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 
-    /// <summary>The data centre with the most answers missing; empty if the count is over all of them, or the ring has only one.</summary>
+    /// <summary>The data center with the most missing responses; empty if the count spans all data centers or there is only one.</summary>
     public string DataCenter { get; init; } = "";
 
     /// <inheritdoc/>
@@ -62,11 +64,13 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 
     /// <inheritdoc/>
     public override string Message =>
-        (Required == 0 ? "The outcome of the request is unknown." : Text($"{Acks} of {Required} replicas{Level.In(DataCenter)} answered in time."))
-        + " A write may have taken effect: send it again with the same write id, marked as a retry.";
+        (Required == 0
+            ? "The outcome of the request is unknown."
+            : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
+        + " A write may have taken effect: resend it with the same write ID, marked as a retry.";
 }
 
-/// <summary>The node has reached its limit of requests. Nothing was written.</summary>
+/// <summary>The node is at its request limit. Nothing was written.</summary>
 /// <param name="RetryAfter">How long to wait before trying again.</param>
 public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
 {
@@ -74,59 +78,61 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message => Text($"The node has reached its limit of requests. Try again in {RetryAfter.TotalMilliseconds:0} ms, or ask another node.");
+    public override string Message =>
+        Text($"The node is overloaded. Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
 }
 
 /// <summary>The key is empty or longer than the limit.</summary>
-/// <param name="Bytes">The key's length.</param>
-/// <param name="Limit">The limit.</param>
+/// <param name="Bytes">The key's length in bytes.</param>
+/// <param name="Limit">The maximum length in bytes.</param>
 public sealed record KeyTooLarge(int Bytes, int Limit) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => Bytes == 0
-        ? Text($"The key is empty; keys must be 1 to {Limit} bytes long.")
-        : Text($"The key has {Bytes} bytes; 1 to {Limit} are allowed.");
+        ? Text($"The key is empty. Use a key of 1 to {Limit} bytes.")
+        : Text($"The key is {Bytes} bytes long. Use a key of 1 to {Limit} bytes.");
 }
 
-/// <summary>The value is longer than the limit.</summary>
-/// <param name="Bytes">The value's length.</param>
-/// <param name="Limit">The limit.</param>
+/// <summary>The value exceeds the size limit.</summary>
+/// <param name="Bytes">The value's size in bytes.</param>
+/// <param name="Limit">The maximum size in bytes.</param>
 public sealed record ValueTooLarge(long Bytes, long Limit) : RequestFailure
 {
     /// <inheritdoc/>
-    public override string Message => Text($"The value has {Bytes} bytes; at most {Limit} are allowed (akkakv.limits.value-bytes).");
+    public override string Message =>
+        Text($"The value is {Bytes} bytes, but the limit is {Limit} (akkakv.limits.value-bytes). Split or compress the value.");
 }
 
-/// <summary>The key has too many concurrent versions, or they are too large, to accept another one.</summary>
-/// <param name="Siblings">How many versions the key has.</param>
+/// <summary>The key cannot accept another sibling because the existing ones are too many or too large.</summary>
+/// <param name="Siblings">The key's current number of siblings.</param>
 public sealed record TooManySiblings(int Siblings) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => Text(
-        $"The key has {Siblings} concurrent versions. Read it, merge them, and put the result with the context of that read.");
+        $"The key has {Siblings} concurrent versions. Read the key, merge them, and write the result with the context from that read.");
 }
 
-/// <summary>The request was routed by an outdated ring.</summary>
-/// <param name="RingEpoch">The epoch of the newest ring known here.</param>
+/// <summary>The request was routed using an outdated ring.</summary>
+/// <param name="RingEpoch">The latest ring epoch known to the responding node.</param>
 public sealed record StaleRing(long RingEpoch) : RequestFailure
 {
     /// <inheritdoc/>
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message => Text($"The cluster has changed (ring epoch {RingEpoch}). Try again.");
+    public override string Message => Text($"The cluster topology has changed (ring epoch {RingEpoch}). Try again.");
 }
 
 /// <summary>The context was not issued by this cluster for this key. Nothing was written.</summary>
-/// <param name="Reason">What is wrong with it.</param>
+/// <param name="Reason">The problem, as a phrase that follows "The context".</param>
 public sealed record BadContext(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
-    public override string Message => $"The context {Reason}. Read the key and use the context of that answer.";
+    public override string Message => $"The context {Reason}. Read the key and use the context from that response.";
 }
 
 /// <summary>The request is invalid. Nothing was written.</summary>
-/// <param name="Reason">What is wrong with it.</param>
+/// <param name="Reason">A description of the problem.</param>
 public sealed record BadRequest(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
@@ -134,36 +140,36 @@ public sealed record BadRequest(string Reason) : RequestFailure
 }
 
 /// <summary>The key's <c>ETag</c> does not match the condition of the write. Nothing was written.</summary>
-/// <param name="ETag">The key's present <c>ETag</c>; empty if it has no value.</param>
-/// <param name="Version">The key's present version; empty if it has no value.</param>
+/// <param name="ETag">The key's current <c>ETag</c>; empty if it has no value.</param>
+/// <param name="Version">The key's current version; empty if it has no value.</param>
 public sealed record PreconditionFailed(string ETag, string Version) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => ETag.Length == 0
-        ? "The key has no value, and the write asked for one. Read it again."
-        : $"The key has changed: its ETag is \"{ETag}\". Read it again.";
+        ? "The write requires an existing value, but the key has none. Read the key again before retrying."
+        : $"The key has changed: its ETag is \"{ETag}\". Read the key again before retrying.";
 }
 
 /// <summary>The key's version does not match the condition of the write. Nothing was written.</summary>
-/// <param name="ETag">The key's present <c>ETag</c>; empty if it has no value.</param>
-/// <param name="Version">The key's present version; empty if it has no value.</param>
+/// <param name="ETag">The key's current <c>ETag</c>; empty if it has no value.</param>
+/// <param name="Version">The key's current version; empty if it has no value.</param>
 public sealed record VersionMismatch(string ETag, string Version) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => ETag.Length == 0
-        ? "The key has no value, and the write asked for a version. Read it again."
-        : $"The key has changed: its version is {Version}. Read it again.";
+        ? "The write requires a specific version, but the key has no value. Read the key again before retrying."
+        : $"The key has changed: its version is {Version}. Read the key again before retrying.";
 }
 
 /// <summary>The node is starting or stopping, no node can be reached, or the client has been disposed.</summary>
-/// <param name="Reason">Why, as a part of a sentence.</param>
+/// <param name="Reason">The cause, as a clause.</param>
 public sealed record NotReady(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
     public override bool IsTransient => this != ClientDisposed;
 
     /// <inheritdoc/>
-    public override string Message => ClientMessage ?? $"The node is not serving: {Reason}. Try again, or ask another node.";
+    public override string Message => ClientMessage ?? $"The node is not serving requests: {Reason}. Try again, or use another node.";
 
     internal static NotReady ClientDisposed { get; } = new("the client was closed")
     {
@@ -180,7 +186,7 @@ public sealed record NotReady(string Reason) : RequestFailure
 }
 
 /// <summary>
-/// The node's clock differs too much from its peers' for this request: it would have to timestamp a last-write-wins write, or set or check an expiry.
+/// The node's clock skew is too large for a request that depends on time: a last-write-wins write, or one that sets or checks a TTL.
 /// Nothing was written.
 /// </summary>
 /// <param name="Node">The node's name.</param>
@@ -191,6 +197,7 @@ public sealed record ClockOff(string Node, long LeadMilliseconds) : RequestFailu
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"The clock of {Node} is {Math.Abs((decimal)LeadMilliseconds)} ms {(LeadMilliseconds < 0 ? "behind" : "ahead of")} its peers'. Try again at another node, and set the clock of {Node} right (NTP).");
+    public override string Message =>
+        Text($"The clock on {Node} is {Math.Abs((decimal)LeadMilliseconds)} ms {(LeadMilliseconds < 0 ? "behind" : "ahead of")} ")
+        + $"its peers. Try again on another node, and check time synchronization (NTP) on {Node}.";
 }

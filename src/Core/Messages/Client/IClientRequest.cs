@@ -1,11 +1,11 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// What a client may ask: <see cref="Get"/>, <see cref="Put"/>, <see cref="Delete"/>, <see cref="Add"/>, <see cref="MultiGet"/>,
-/// <see cref="MultiPut"/> and <see cref="Scan"/>. Answered by a <see cref="ClientReply"/>.
+/// A request that a client can send, such as <see cref="Get"/>, <see cref="Put"/>, <see cref="Delete"/>, <see cref="Add"/>,
+/// <see cref="MultiGet"/>, <see cref="MultiPut"/> or <see cref="Scan"/>. The response is a <see cref="ClientReply"/>.
 /// </summary>
 public interface IClientRequest : IProtocolMessage
 {
-    /// <summary>How long the answer may take; null for the client's default.</summary>
+    /// <summary>The request timeout; null for the client's default.</summary>
     TimeSpan? Timeout { get; }
 }

@@ -1,19 +1,20 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Takes the lease of a strong key, or renews it: for a time, one holder has it. Answered by <see cref="Acquired"/>, <see cref="LeaseHeld"/> or
-/// another <see cref="RequestFailure"/>. Programs use <c>AkkaKvLeaseExtensions</c>, which also renew it in time.
+/// Acquires or renews the lease on a strong key, which gives one holder exclusive ownership for a limited time. The response is
+/// <see cref="Acquired"/>, <see cref="LeaseHeld"/> or another <see cref="RequestFailure"/>. Applications should use
+/// <c>AkkaKvLeaseExtensions</c>, which renews leases automatically.
 /// </summary>
 /// <remarks>
-/// The holder counts the duration from the moment when it first sent the request, by a monotonic clock. Nobody else gets the lease earlier.
-/// Sent again, the request renews the lease.
+/// The holder measures the duration on a monotonic clock, from when it first sent the request. No other caller can acquire the lease before
+/// that time has elapsed. Resending the request renews the lease.
 /// </remarks>
 public sealed record Acquire : WriteRequest
 {
     /// <summary>The content type that marks a lease in a scan. Backups skip such rows: a lease cannot be restored as a value.</summary>
     public const string ListedContentType = "text/vnd.akkakv.lease";
 
-    /// <summary>Takes or renews a lease.</summary>
+    /// <summary>Creates a request for a binary key.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Acquire(ReadOnlyMemory<byte> key, Guid holder, TimeSpan duration)
     {
@@ -22,23 +23,23 @@ public sealed record Acquire : WriteRequest
         Duration = duration;
     }
 
-    /// <summary>Takes or renews the lease of a key given as text.</summary>
+    /// <summary>Creates a request for a key encoded as UTF-8.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Acquire(string key, Guid holder, TimeSpan duration)
         : this(Utf8(key), holder, duration)
     {
     }
 
-    /// <summary>Who asks: random bits, new for each lease.</summary>
+    /// <summary>The caller's holder ID. Generate a random one for each lease.</summary>
     public Guid Holder { get; init; }
 
-    /// <summary>How long the lease lasts, 100 ms to a day.</summary>
+    /// <summary>The lease duration, from 100 ms to 1 day.</summary>
     public TimeSpan Duration { get; init; }
 
-    /// <summary>The holder's name for people, at most 256 characters. It is the key's value while the lease lasts.</summary>
+    /// <summary>The holder's display name, at most 256 characters. It is the key's value while the lease is held.</summary>
     public string Name { get; init => field = UnicodeText.Checked(value, "name"); } = "";
 
-    /// <summary>To renew a lease only if it is still the one with this token; 0 to take it if it is free.</summary>
+    /// <summary>If set, renews the lease only if it still has this token. Use 0 to acquire a free lease.</summary>
     public long FencingToken { get; init; }
 
     /// <summary>
@@ -48,10 +49,12 @@ public sealed record Acquire : WriteRequest
     public bool IsWaiting { get; init; }
 }
 
-/// <summary>Ends a lease, if the holder has it. Answered by <see cref="Deleted"/>, also if nobody has it, or by a <see cref="RequestFailure"/>.</summary>
+/// <summary>
+/// Releases the holder's lease. The response is <see cref="Deleted"/>, even if the lease was free, or a <see cref="RequestFailure"/>.
+/// </summary>
 public sealed record Release : WriteRequest
 {
-    /// <summary>Ends the lease of a holder.</summary>
+    /// <summary>Creates a request for a binary key.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Release(ReadOnlyMemory<byte> key, Guid holder)
     {
@@ -59,38 +62,40 @@ public sealed record Release : WriteRequest
         Holder = holder;
     }
 
-    /// <summary>Ends the lease of a holder, of a key given as text.</summary>
+    /// <summary>Creates a request for a key encoded as UTF-8.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Release(string key, Guid holder)
         : this(Utf8(key), holder)
     {
     }
 
-    /// <summary>Who has the lease.</summary>
+    /// <summary>The holder ID that acquired the lease.</summary>
     public Guid Holder { get; init; }
 }
 
-/// <summary>The holder has the lease.</summary>
-/// <param name="FencingToken">Higher than that of every earlier holder, and the same when the lease is renewed.</param>
+/// <summary>The lease was acquired or renewed.</summary>
+/// <param name="FencingToken">Greater than the token of every earlier holder. Renewals do not change it.</param>
 /// <param name="Context">The context of the key after the change.</param>
 /// <param name="ETag">The key's <c>ETag</c> after the change.</param>
 /// <param name="Version">The key's version after the change.</param>
-public sealed record Acquired(long FencingToken, ReadOnlyMemory<byte> Context, string ETag, string Version) : WriteDone(Context, ETag, Version);
+public sealed record Acquired(long FencingToken, ReadOnlyMemory<byte> Context, string ETag, string Version)
+    : WriteDone(Context, ETag, Version);
 
 /// <summary>Another caller holds the lease, or is ahead in the queue. Nothing was written.</summary>
 /// <param name="Name">The holder's name.</param>
-/// <param name="RunsOutIn">When the lease is free at the latest, unless its holder renews it.</param>
+/// <param name="RunsOutIn">The maximum time until the lease expires, unless its holder renews it.</param>
 public sealed record LeaseHeld(string Name, TimeSpan RunsOutIn) : RequestFailure
 {
     /// <summary>The number of waiters that get the lease before this caller.</summary>
     public int WaitersAhead { get; init; }
 
-    /// <summary>True if the node did not see the last renewal, as after a restart or failover, and so waits for the full duration.</summary>
+    /// <summary>True if the node missed the last renewal, for example after a restart or failover, and waits the full duration.</summary>
     public bool IsAgeUnknown { get; init; }
 
     /// <inheritdoc/>
     public override string Message =>
-        Text($"{(Name.Length == 0 ? "Another holder" : Name)} has the lease, for up to {Math.Ceiling(RunsOutIn.TotalSeconds):0} s more. ")
+        $"{(Name.Length == 0 ? "Another caller" : Name)} has the lease, "
+        + Text($"which expires within {Math.Ceiling(RunsOutIn.TotalSeconds):0} s unless it is renewed. ")
         + (IsAgeUnknown ? "It may be abandoned: after a restart or failover, its duration counts from the first request for it. " : "")
         + (WaitersAhead > 0 ? Text($"Waiters ahead in the queue: {WaitersAhead}. ") : "")
         + "Try again later.";

@@ -3,34 +3,33 @@ using System.Collections.Immutable;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Several requests in one message, sent to <c>/user/kv</c> of any node. Answered by a <see cref="MultiReply"/> with one reply for each request, in
-/// the same order, or by one <see cref="RequestFailure"/> if the message as a whole is refused.
+/// Several requests in one message, sent to <c>/user/kv</c> on any node. The response is a <see cref="MultiReply"/> with one reply per
+/// request, in the same order, or a single <see cref="RequestFailure"/> if the whole message is rejected.
 /// </summary>
 /// <remarks>
-/// Each request is executed as if it had been sent alone: some may succeed and others fail, at different times, and other clients may see some of the
-/// writes before the rest. Bounds: <see cref="MaximumEntries"/> and <see cref="MaximumBytes"/>.
+/// The requests are independent and not atomic: some may succeed while others fail, and other clients may see some writes before the rest.
+/// The limits are <see cref="MaximumEntries"/> and <see cref="MaximumBytes"/>.
 /// </remarks>
 public abstract record MultiRequest : IClientRequest
 {
-    /// <summary>Most requests in one message.</summary>
+    /// <summary>The maximum number of requests in one message.</summary>
     public const int MaximumEntries = 1000;
 
-    /// <summary>Most bytes of a message: its keys, values, contexts and texts, plus <see cref="EntryBytes"/> for each request.</summary>
+    /// <summary>The maximum message size: all keys, values, contexts and strings, plus <see cref="EntryBytes"/> per request.</summary>
     public const int MaximumBytes = 4 * 1024 * 1024;
 
-    /// <summary>Bytes that each request counts in addition to its content.</summary>
+    /// <summary>The fixed overhead in bytes that each request adds to the message size.</summary>
     public const int EntryBytes = 64;
 
     /// <summary>
-    /// For requests without a timeout of their own: how long to wait before the node answers <see cref="RequestTimeout"/>; null for the node's
-    /// default, at most 60 s.
+    /// The timeout for requests that do not set their own, at most 60 s; null for the node's default.
     /// </summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>The requests.</summary>
     public abstract IReadOnlyList<ClientRequest> Requests { get; }
 
-    /// <summary>The failure if the message as a whole is invalid, else null.</summary>
+    /// <summary>Validates the message as a whole. Returns the failure, or null if the message is valid.</summary>
     public RequestFailure? Fault()
     {
         if (Requests.Count > MaximumEntries) return new TooManyEntries(Requests.Count, MaximumEntries);
@@ -38,11 +37,11 @@ public abstract record MultiRequest : IClientRequest
         if (bytes > MaximumBytes) return new RequestTooLarge(bytes, MaximumBytes);
         var written = new HashSet<string>(StringComparer.Ordinal);
         return Requests.Any(request => request is WriteRequest && !written.Add(Convert.ToBase64String(request.Key.Span)))
-            ? new BadRequest("A key occurs twice among the writes, which are executed in no particular order. Send its writes one after the other.")
+            ? new BadRequest("The request writes the same key twice, and its writes are unordered. Send them in separate requests.")
             : null;
     }
 
-    /// <summary>What a request counts towards <see cref="MaximumBytes"/>.</summary>
+    /// <summary>The size of a request as counted toward <see cref="MaximumBytes"/>.</summary>
     internal static long BytesOf(ClientRequest request) => EntryBytes + request.Key.Length + request.Context.Length + request switch
     {
         Put put => (long)put.Value.Length + 4 * put.ContentType.Length + 4 * put.Condition.Text.Length,
@@ -60,23 +59,23 @@ public sealed record MultiGet(ImmutableArray<Get> Gets) : MultiRequest
 }
 
 /// <summary>Puts and deletes several keys. Not a transaction: see <see cref="MultiRequest"/>.</summary>
-/// <param name="Writes">At most <see cref="MultiRequest.MaximumEntries"/> of <see cref="Put"/> and <see cref="Delete"/>, with distinct keys.</param>
+/// <param name="Writes">Puts and deletes with distinct keys; at most <see cref="MultiRequest.MaximumEntries"/>.</param>
 public sealed record MultiPut(ImmutableArray<WriteRequest> Writes) : MultiRequest
 {
     /// <inheritdoc/>
     public override IReadOnlyList<ClientRequest> Requests => Writes;
 }
 
-/// <summary>The answers to a <see cref="MultiRequest"/>.</summary>
+/// <summary>The response to a <see cref="MultiRequest"/>.</summary>
 /// <param name="Replies">
-/// The reply to each request, in order, failures included. <see cref="AnswerTooLarge"/> for a value that exceeds the limit of the whole answer
-/// (<see cref="MultiRequest.MaximumBytes"/> of keys and values together).
+/// The reply to each request, in order, including failures. A value that would push the total size of keys and values over
+/// <see cref="MultiRequest.MaximumBytes"/> is replaced by <see cref="AnswerTooLarge"/>.
 /// </param>
 public sealed record MultiReply(ImmutableArray<ClientReply> Replies) : ClientReply
 {
     /// <summary>The number of requests that failed.</summary>
     public int Failures => Replies.Count(reply => reply is RequestFailure);
 
-    /// <summary>Text for logs, without values.</summary>
+    /// <summary>Formats the response for logs, without values.</summary>
     public override string ToString() => $"{nameof(MultiReply)} {{ {Replies.Length} replies, {Failures} failures }}";
 }

@@ -3,15 +3,15 @@ using System.Text;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Numbers as values of keys: decimal text.</summary>
+/// <summary>Counter values, which are stored as decimal text.</summary>
 internal static class NumberText
 {
     /// <summary>Enough for a sign, 19 digits and surrounding white space, such as the newline from <c>echo</c>.</summary>
     private const int LongestBytes = 64;
 
-    /// <summary>The sum of a key's value and a number, unless the value does not fit.</summary>
+    /// <summary>Adds to a stored value. Fails if the value is not an integer or the sum overflows.</summary>
     /// <param name="value">The value; null for none, which counts as 0.</param>
-    /// <param name="by">What is added.</param>
+    /// <param name="by">The amount to add.</param>
     public static (long Sum, UnfitValueReason? Fault) Add(ReadOnlyMemory<byte>? value, long by)
     {
         long held = 0;

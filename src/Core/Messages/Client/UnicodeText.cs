@@ -3,8 +3,8 @@ using System.Text;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Encodes text as UTF-8 for keys and values. A .NET string may contain half of a surrogate pair, which is not valid Unicode. The usual encoders
-/// replace every such half with the same character, so that different keys would become the same.
+/// Encodes keys and values as UTF-8. A .NET string may contain an unpaired surrogate, which is not valid Unicode. The standard encoders
+/// replace all unpaired surrogates with the same character, so distinct keys would collide.
 /// </summary>
 internal static class UnicodeText
 {
@@ -22,7 +22,7 @@ internal static class UnicodeText
         }
         catch (EncoderFallbackException e)
         {
-            throw Refusal(e.Index, what);
+            throw InvalidText(e.Index, what);
         }
     }
 
@@ -35,6 +35,6 @@ internal static class UnicodeText
         return text;
     }
 
-    private static ArgumentException Refusal(int index, string what) =>
-        new($"The {what} is not valid Unicode: half of a surrogate pair stands alone at index {index}. Pass data that is not text as bytes.");
+    private static ArgumentException InvalidText(int index, string what) =>
+        new($"The {what} is not valid Unicode: it has an unpaired surrogate at index {index}. Pass binary data as bytes.");
 }

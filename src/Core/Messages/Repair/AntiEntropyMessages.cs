@@ -2,19 +2,19 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-// Messages by which two replicas find and repair differences. Lanes send them in pieces, so that they do not delay the messages that clients wait
-// for (LaneOutbox).
+// Anti-entropy messages, with which two replicas find and repair differences. Lanes send them in chunks so that they do not delay client
+// traffic (see LaneOutbox).
 
 /// <summary>
-/// A request of an exchange between two replicas, about one partition that the receiver owns. The receiver refuses with a
-/// <see cref="ReplicaRefusal"/>: <see cref="RefusalReason.TreeNotReady"/>, <see cref="RefusalReason.NotComparable"/>, or
-/// <see cref="RefusalReason.StaleRing"/> if it does not own such a partition.
+/// An anti-entropy request for one partition that the receiver owns. The receiver may reject it with a <see cref="ReplicaRefusal"/>:
+/// <see cref="RefusalReason.TreeNotReady"/>, <see cref="RefusalReason.NotComparable"/>, or <see cref="RefusalReason.StaleRing"/> if it does
+/// not own the partition.
 /// </summary>
 /// <param name="Range">The partition.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
 
-/// <summary>A partition, as a range of leaves of the hash tree.</summary>
+/// <summary>A partition, expressed as a range of Merkle tree leaves.</summary>
 /// <param name="FromLeaf">The partition's first leaf.</param>
 /// <param name="UntilLeaf">The first leaf after the partition.</param>
 /// <param name="LeafBits">Binary logarithm of the number of leaves in the whole token space.</param>
@@ -22,69 +22,71 @@ public abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
 public readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint LeafBits);
 
 /// <summary>
-/// Asks for hashes of the tree. Answered by <see cref="TreeHashes"/>: both halves of the nodes' own hashes, or one half of the hashes of their
-/// descendants. One half nearly always shows a difference. If two nodes differ but all their descendants look equal by one half, the other half is
-/// asked for.
+/// Requests Merkle tree hashes. The response is <see cref="TreeHashes"/>, with either the full hashes of the tree nodes or half of each
+/// descendant's hash. One half almost always reveals a difference. If a tree node differs but all its descendants match on one half, the
+/// sender requests the other half.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Level">The level of the nodes. Leaves are level 0; each level above has a quarter as many nodes.</param>
-/// <param name="Nodes">The nodes' numbers on that level, ascending; so many that at most <see cref="MaximumHashes"/> are answered.</param>
-/// <param name="Depth">How many levels below the nodes the hashes are asked for; 0 for the nodes' own, at most <see cref="MaximumDepth"/>.</param>
+/// <param name="Nodes">Node indexes on that level, ascending. They must yield at most <see cref="MaximumHashes"/> hashes.</param>
+/// <param name="Depth">How many levels to descend, at most <see cref="MaximumDepth"/>; 0 for the nodes' own hashes.</param>
 /// <param name="IsUpperHalf">True for the upper 32 bits of the hashes, false for the lower; ignored for depth 0.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uint> Nodes, uint Depth, bool IsUpperHalf) : RepairRequest(Range)
+public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uint> Nodes, uint Depth, bool IsUpperHalf)
+    : RepairRequest(Range)
 {
-    /// <summary>Most half hashes in an answer.</summary>
+    /// <summary>The maximum number of half hashes in a response.</summary>
     public const int MaximumHashes = 8192;
 
-    /// <summary>Largest <see cref="Depth"/>.</summary>
+    /// <summary>The largest allowed <see cref="Depth"/>.</summary>
     public const int MaximumDepth = 2;
 
     /// <summary>
-    /// Half hashes in the answer for each node: both halves of its own hash, or one half for each of its 4 children or 16 grandchildren.
+    /// Half hashes in the response for each node: both halves of its own hash, or one half for each of its 4 children or 16 grandchildren.
     /// </summary>
     public static int HashesPerNode(int depth) => depth switch { 0 => 2, 1 => 4, _ => 16 };
 }
 
-/// <summary>Asks for the token and hash of every record in these leaves. Answered by <see cref="LeafEntries"/>.</summary>
+/// <summary>Requests the token and hash of every record in these leaves. The response is <see cref="LeafEntries"/>.</summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Leaves">The leaves, ascending; at most <see cref="MaximumLeaves"/>.</param>
-/// <param name="FromToken">Lower tokens are left out.</param>
-/// <param name="Limit">The answer ends after the token with which it reaches so many entries.</param>
+/// <param name="FromToken">The lowest token to include.</param>
+/// <param name="Limit">The response ends after the token at which it reaches this many entries.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, ulong FromToken, uint Limit) : RepairRequest(Range)
 {
-    /// <summary>Most leaves of a query.</summary>
+    /// <summary>The maximum number of leaves in a query.</summary>
     public const int MaximumLeaves = 1024;
 
-    /// <summary>Most entries that may be asked for.</summary>
+    /// <summary>The largest allowed <see cref="Limit"/>.</summary>
     public const int MaximumLimit = 3000;
 }
 
-/// <summary>Asks for records. Answered by <see cref="ReplicaRows"/>, in ascending order.</summary>
+/// <summary>Requests records. The response is <see cref="ReplicaRows"/>, in ascending order.</summary>
 /// <param name="Range">The partition.</param>
-/// <param name="Tokens">The tokens whose records are asked for; ascending, at most <see cref="MaximumTokens"/>.</param>
+/// <param name="Tokens">The tokens of the requested records, ascending; at most <see cref="MaximumTokens"/>.</param>
 /// <param name="After">Only rows after this row key; empty for all.</param>
-/// <param name="LimitBytes">The answer ends with the row that reaches this size.</param>
+/// <param name="LimitBytes">The response ends with the row that reaches this size.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens, ReadOnlyMemory<byte> After, uint LimitBytes)
     : RepairRequest(Range)
 {
     /// <summary>
-    /// The sender's purge number for the partition. The receiver adopts it before it reads, because the sender refuses records read under an older
-    /// one.
+    /// The sender's purge number for the partition. The receiver adopts it before reading, because the sender rejects records read under an
+    /// older one.
     /// </summary>
     public ulong PurgeNumber { get; init; }
 
-    /// <summary>Most tokens of a query.</summary>
+    /// <summary>The maximum number of tokens in a query.</summary>
     public const int MaximumTokens = 512;
 
-    /// <summary>Largest <see cref="LimitBytes"/>; a single row may be longer.</summary>
+    /// <summary>The largest allowed <see cref="LimitBytes"/>; a single row may be longer.</summary>
     public const int MaximumLimitBytes = 48 * 1024;
 }
 
 /// <summary>
-/// Sends records that the receiver lacks; the receiver merges them with its own. Answered by <see cref="ReplicaStored"/> when all are durable.
+/// Sends records that the receiver lacks; the receiver merges them with its own. The response is <see cref="ReplicaStored"/> when all are
+/// durable.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Rows">The records; at most <see cref="MaximumRows"/>.</param>
@@ -94,11 +96,11 @@ public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Ro
     /// <summary>The lowest purge number of the partition under which any of the records was read.</summary>
     public ulong PurgeNumber { get; init; }
 
-    /// <summary>Most rows of a push.</summary>
+    /// <summary>The maximum number of rows in a push.</summary>
     public const int MaximumRows = 1024;
 }
 
-/// <summary>Offers records by their hashes. Answered by <see cref="EntriesWanted"/>.</summary>
+/// <summary>Offers records by their hashes. The response is <see cref="EntriesWanted"/>.</summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Tokens">
 /// The token of each record, ascending; at most <see cref="LeafQuery.MaximumLimit"/>, plus records that share the last token.
@@ -108,13 +110,13 @@ public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Ro
 public sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes) : RepairRequest(Range);
 
 /// <summary>
-/// Asks for all records of a partition, page by page, for a node that is becoming an owner. Answered by <see cref="ReplicaRows"/>, in ascending
-/// order. The receiver refuses with <see cref="RefusalReason.StaleRing"/> until it uses the ring with the move. From then on it
-/// accepts only writes that are sent to the new owner too, so that none is missing there.
+/// Streams a partition, one page at a time, to a node that is becoming an owner. The response is <see cref="ReplicaRows"/>, in ascending
+/// order. The receiver rejects the request with <see cref="RefusalReason.StaleRing"/> until it uses the ring that contains the move. From
+/// then on it accepts only writes that are also sent to the new owner, so the new owner misses none.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="After">Only rows after this row key; empty for all.</param>
-/// <param name="LimitBytes">The answer ends with the row that reaches this size; bounded as in <see cref="RecordQuery"/>.</param>
+/// <param name="LimitBytes">The response ends with the row that reaches this size; bounded as in <see cref="RecordQuery"/>.</param>
 /// <param name="RingEpoch">The epoch of the ring in which the move began.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After, uint LimitBytes, long RingEpoch) : RepairRequest(Range)
@@ -123,10 +125,10 @@ public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After
     public ulong PurgeNumber { get; init; }
 }
 
-/// <summary>Half hashes of a hash tree.</summary>
+/// <summary>Half hashes from a Merkle tree.</summary>
 /// <param name="Hashes">
-/// In the order of the nodes asked for, or of the descendants of each. For nodes themselves, the lower half precedes the upper. The hash of an empty
-/// node is 0.
+/// In the order of the requested nodes or their descendants. For a node's own hash, the lower half precedes the upper half. The hash of an
+/// empty node is 0.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
@@ -135,7 +137,7 @@ public sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
 /// <param name="Tokens">The token of each record, ascending.</param>
 /// <param name="Hashes">The record's hash, for each token.</param>
 /// <param name="IsEnd">True if the leaves hold no more records.</param>
-/// <param name="NextToken">The token at which to continue; the answer is complete for all tokens below it.</param>
+/// <param name="NextToken">The token at which to continue; the response is complete for all tokens below it.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record LeafEntries(ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes, bool IsEnd, ulong NextToken) : ReplicaReply;
 

@@ -2,22 +2,23 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-// Messages of a purge, which removes the tombstones and expired records that all owners of a partition hold identically. Lanes treat them like
-// anti-entropy messages, and they name the partition in the same way, by its leaves.
+// Purge messages. A purge removes the tombstones and expired records that are identical on all owners of a partition. Lanes treat these
+// like anti-entropy messages, and both identify a partition by its Merkle tree leaves.
 
 /// <summary>Identifies the purge to which a command belongs.</summary>
 /// <param name="Number">The partition's purge number once the purge has begun.</param>
 /// <param name="Id">
-/// A random id, because two purges may choose the same number. 0 only before any member has raised its number (<see cref="PurgeList"/>).
+/// A random ID, because two purges may choose the same number. 0 only before any member has raised its number (<see cref="PurgeList"/>).
 /// </param>
 /// <param name="RingEpoch">The epoch of the ring that the purging node uses.</param>
-/// <param name="RingDigest">A digest of that ring's members and the partition's owners. A receiver with a different digest refuses.</param>
+/// <param name="RingDigest">A digest of that ring's members and the partition's owners. A receiver with a different digest rejects.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch, ulong RingDigest);
 
 /// <summary>
-/// A command of a purge. The receiver refuses with a <see cref="ReplicaRefusal"/>: <see cref="RefusalReason.StalePurge"/>, with its own number, if
-/// another purge has raised that as high already; <see cref="RefusalReason.StaleRing"/> if its ring has other members or owners.
+/// A purge command. The receiver may reject it with a <see cref="ReplicaRefusal"/>: <see cref="RefusalReason.StalePurge"/>, with its own
+/// number, if another purge has already reached this number, or <see cref="RefusalReason.StaleRing"/> if its ring has different members or
+/// owners.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
@@ -25,8 +26,8 @@ public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch
 public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : RepairRequest(Range);
 
 /// <summary>
-/// Asks a member, whether it is an owner or not, to raise the partition's purge number. Answered by <see cref="PurgeRaised"/> once the new number is
-/// durable, and so is everything that the member accepted under older numbers.
+/// Asks a member, owner or not, to raise the partition's purge number. The member responds with <see cref="PurgeRaised"/> once the new
+/// number and everything that it accepted under older numbers are durable.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
@@ -34,25 +35,25 @@ public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : Rep
 public sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
 
 /// <summary>
-/// Asks an owner for the hashes of the records that it could purge. Sent before the purge number is raised, with the id <see cref="BeforeRaising"/>,
-/// and again afterwards. Answered by <see cref="LeafEntries"/>.
+/// Asks an owner for the hashes of its purgeable records. Sent before the purge number is raised, with the ID <see cref="BeforeRaising"/>,
+/// and again afterward. The response is <see cref="LeafEntries"/>.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
-/// <param name="FromToken">Lower tokens are left out.</param>
+/// <param name="FromToken">The lowest token to include.</param>
 /// <param name="Limit">
-/// The answer ends after the token with which it reaches so many entries, or earlier; at most <see cref="LeafQuery.MaximumLimit"/>.
+/// The response ends no later than the token at which it reaches this many entries; at most <see cref="LeafQuery.MaximumLimit"/>.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong FromToken, uint Limit) : PurgeRequest(Range, Ticket)
 {
-    /// <summary>The id to use while no member has raised its purge number.</summary>
+    /// <summary>The ID to use while no member has raised its purge number.</summary>
     public const ulong BeforeRaising = 0;
 }
 
 /// <summary>
-/// Tells an owner to delete records for good. The owner deletes each one only if it still has the given hash, and all its versions are deleted or
-/// expired. Answered by <see cref="PurgeRemoved"/> once that is durable.
+/// Tells an owner to delete records permanently. The owner deletes a record only if it still has the given hash and all its versions are
+/// deleted or expired. It responds with <see cref="PurgeRemoved"/> once the result is durable.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
@@ -62,13 +63,14 @@ public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong From
 public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes)
     : PurgeRequest(Range, Ticket)
 {
-    /// <summary>Most records of a command.</summary>
+    /// <summary>The maximum number of records in a command.</summary>
     public const int MaximumRecords = 1024;
 }
 
 /// <summary>
-/// Tells an owner to prune records that all owners hold identically. It removes the vector entries of closed actors, also from all records that it
-/// receives from then on, and the list of repeated writes. Answered by <see cref="PurgeRemoved"/> once that is durable.
+/// Tells an owner to prune records that are identical on all owners. The owner removes the list of superseded retries and the vector
+/// entries of retired actors, and strips those entries from any record that it receives later. It responds with <see cref="PurgeRemoved"/>
+/// once the result is durable.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
@@ -76,7 +78,7 @@ public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, Immutabl
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, ImmutableArray<PrunedKey> Keys) : PurgeRequest(Range, Ticket)
 {
-    /// <summary>Most keys of a command.</summary>
+    /// <summary>The maximum number of keys in a command.</summary>
     public const int MaximumKeys = 64;
 }
 
@@ -88,7 +90,8 @@ public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, Immutable
 public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionActor> Actors);
 
 /// <summary>
-/// Tells a member that the purge has ended: all owners have purged, or it was abandoned before any did. Answered by <see cref="ReplicaStored"/>.
+/// Tells a member that the purge has ended: all owners have purged, or it was abandoned before any did. The response is
+/// <see cref="ReplicaStored"/>.
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
@@ -96,8 +99,8 @@ public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionAc
 public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
 
 /// <summary>
-/// A new member asks for the purge numbers of all partitions before it accepts any record. Answered by <see cref="PurgeNumbers"/>, or refused with
-/// <see cref="RefusalReason.StaleRing"/> by a member that has not persisted the new member's ring yet.
+/// Requests the purge numbers of all partitions, which a new member needs before it accepts any record. The response is
+/// <see cref="PurgeNumbers"/>, or <see cref="RefusalReason.StaleRing"/> from a member that has not yet persisted the new member's ring.
 /// </summary>
 /// <param name="Range">The whole token space, as one leaf.</param>
 /// <param name="RingEpoch">The epoch of the ring that the new member has joined.</param>
@@ -105,12 +108,14 @@ public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRe
 public sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : RepairRequest(Range);
 
 /// <summary>The member has raised its purge number durably.</summary>
-/// <param name="HoldsCopies">True if the member holds stray copies: records of the partition, which it does not own. They block the purge.</param>
+/// <param name="HoldsCopies">
+/// True if the member holds records of the partition without owning it. Such stray copies block the purge.
+/// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply;
 
 /// <summary>The owner has purged or pruned records.</summary>
-/// <param name="Count">How many; records that have changed in the meantime are skipped.</param>
+/// <param name="Count">The number of records affected. Records that changed in the meantime are skipped.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record PurgeRemoved(uint Count) : ReplicaReply;
 

@@ -1,9 +1,9 @@
 namespace AkkaKv.Protocol;
 
-// Messages about strong keys. Each such key is a register on whose value a majority of its owners agrees.
+// Paxos messages for strong keys. Each strong key is a register whose value is agreed by a majority of its owners.
 
 /// <summary>
-/// A coordinator's request to an owner of a strong key. Answered by <see cref="RegisterVote"/>, once that is synced, or by
+/// A coordinator's request to an owner of a strong key. The response is a <see cref="RegisterVote"/>, sent once the vote is synced, or a
 /// <see cref="ReplicaRefusal"/>.
 /// </summary>
 /// <param name="Key">The key.</param>
@@ -13,25 +13,27 @@ internal abstract record RegisterRequest(ReadOnlyMemory<byte> Key) : ReplicaRequ
     internal override Token? RowToken => Token.Of(Key.Span);
 }
 
-/// <summary>Asks for the promise to accept nothing with a lower ballot, and for the record.</summary>
+/// <summary>Paxos phase 1: requests the record and a promise to reject lower ballots.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Ballot">The ballot.</param>
 internal sealed record RegisterPrepare(ReadOnlyMemory<byte> Key, Ballot Ballot) : RegisterRequest(Key);
 
-/// <summary>Asks for the record, with promises that are not durable yet. A <see cref="ReplicaRead"/> does not show those.</summary>
+/// <summary>Requests the record, including promises that are not yet durable, which a <see cref="ReplicaRead"/> omits.</summary>
 /// <param name="Key">The key.</param>
 internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest(Key);
 
-/// <summary>Asks to accept a register.</summary>
+/// <summary>Paxos phase 2: asks the owner to accept a register.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Record">The encoded record that the owner holds from then on, with the ballot of the request.</param>
+/// <param name="Record">The encoded record to store, including the request's ballot.</param>
 internal sealed record RegisterAccept(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Record) : RegisterRequest(Key);
 
-/// <summary>An owner's answer to a <see cref="RegisterRequest"/>.</summary>
-/// <param name="IsGranted">True if the owner consents, and the effect is durable.</param>
+/// <summary>An owner's response to a <see cref="RegisterRequest"/>.</summary>
+/// <param name="IsGranted">True if the owner granted the request and the effect is durable.</param>
 /// <param name="Promised">The highest ballot that the owner has promised.</param>
 internal sealed record RegisterVote(bool IsGranted, Ballot Promised) : ReplicaReply
 {
-    /// <summary>The owner's encoded record, for a granted <see cref="RegisterPrepare"/> and a <see cref="RegisterQuery"/>; else empty.</summary>
+    /// <summary>
+    /// The owner's encoded record, for a granted <see cref="RegisterPrepare"/> and a <see cref="RegisterQuery"/>; otherwise empty.
+    /// </summary>
     public ReadOnlyMemory<byte> Record { get; init; }
 }
