@@ -7,11 +7,11 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The client in the services of an application.</summary>
+/// <summary>Registering the client with dependency injection.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class ClientInjectionTests(SharedCluster shared)
 {
-    /// <summary>An address at which nobody listens.</summary>
+    /// <summary>An address with no listener.</summary>
     private static readonly string Nobody = FormattableString.Invariant($"http://127.0.0.1:{LoopbackPorts.Reserve()}");
 
     [Fact]
@@ -48,13 +48,13 @@ public sealed class ClientInjectionTests(SharedCluster shared)
 
         Assert.Null(await services.GetRequiredKeyedService<IAkkaKvClient>("orders").GetAsync<string>("injected/none"));
         var health = await HealthAsync(services);
-        // Not unhealthy: nobody shall restart an application because its store is away.
+        // Degraded, not unhealthy: a cluster outage must not restart the application.
         Assert.Equal((HealthStatus.Healthy, HealthStatus.Degraded), (health.Entries["akkakv-orders"].Status, health.Entries["akkakv-away"].Status));
         Assert.NotEmpty(health.Entries["akkakv-away"].Description!);
     }
 
     [Fact]
-    public async Task Health_check_should_be_absent_where_the_configuration_says_so()
+    public async Task Health_check_should_be_omitted_when_disabled()
     {
         await using var services = Services(
             new() { ["ConnectionStrings:akkakv"] = Nobody, ["AkkaKv:Client:DisableHealthChecks"] = "true" },
@@ -63,7 +63,7 @@ public sealed class ClientInjectionTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Missing_address_or_client_should_be_named_with_the_remedy()
+    public async Task Missing_endpoint_or_client_should_be_reported_with_the_fix()
     {
         await using var nowhere = Services([], services => services.AddAkkaKvClient("kv"));
         var missing = Assert.Throws<InvalidOperationException>(() => nowhere.GetRequiredService<IAkkaKvClient>());

@@ -18,7 +18,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
 
     public Task InitializeAsync()
     {
-        // One contact: the others are learned from it.
+        // The client discovers the other nodes from one contact.
         var contact = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{shared.Cluster[0].Port}");
         _client = AkkaKvClient.Connect([contact], new AkkaKvClientOptions { Timeout = Eventually.Limit });
         return Task.CompletedTask;
@@ -51,7 +51,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Memory_that_was_passed_should_be_free_when_the_call_returns()
+    public async Task Caller_should_be_able_to_reuse_its_buffers_when_the_call_returns()
     {
         var (key, value) = ("client-memory"u8.ToArray(), "before"u8.ToArray());
         var put = Client.PutAsync(key, value, None);
@@ -62,7 +62,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Requests_beyond_every_bound_should_fail_as_overload_and_the_others_be_served()
+    public async Task Requests_over_the_limits_should_fail_as_overloaded_and_the_rest_succeed()
     {
         await using var client = AkkaKvClient.Connect(
             [string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{shared.Cluster[1].Port}")],
@@ -92,11 +92,11 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cache_entry_should_be_read_while_the_cluster_takes_no_writes()
+    public async Task Cache_entry_should_be_readable_during_a_write_outage()
     {
         await using var cluster = await TestCluster.StartAsync(2, "akkakv.cluster { expect = 2, replicas = 2, write-quorum = 2, read-quorum = 1 }");
         var contact = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{cluster[0].Port}");
-        // Nobody would wait for the write to fail.
+        // The read must not wait for the rewrite to fail.
         await using var client = AkkaKvClient.Connect([contact], new AkkaKvClientOptions { Timeout = 10 * Eventually.Limit });
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var cache = new AkkaKvDistributedCache(client, "sessions/", time);
@@ -116,7 +116,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cache_entry_should_expire_at_its_time_or_when_it_is_not_read()
+    public async Task Cache_entry_should_honor_absolute_and_sliding_expiration()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var cache = new AkkaKvDistributedCache(Client, "cache-expiry/", time);

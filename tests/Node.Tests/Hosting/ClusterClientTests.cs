@@ -14,7 +14,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
 
     public Task InitializeAsync()
     {
-        // One address, without http://, as people type it: the other nodes are learned from it.
+        // One address without a scheme, as users often type it. The client discovers the other nodes.
         _client = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [shared.Http.Address.Authority], Timeout = Eventually.Limit });
         return Task.CompletedTask;
     }
@@ -22,7 +22,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     public async Task DisposeAsync() => await Kv.DisposeAsync();
 
     [Fact]
-    public async Task Value_of_each_kind_should_come_back_as_it_was_stored()
+    public async Task Value_of_each_kind_should_round_trip()
     {
         await Kv.PutAsync("surface/text", "jöhn");
         await Kv.PutAsync("surface/bytes", new byte[] { 0, 255 });
@@ -35,14 +35,14 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(42, await Kv.GetAsync<long>("surface/number"));
         Assert.Equal(["a", "b"], (await Kv.GetAsync<User>("surface/user"))!.Tags);
 
-        // Other programs see text as text, and the rest as JSON.
+        // Other clients see strings as plain text and other types as JSON.
         Assert.Equal("jöhn", (await shared.Http.GetAsync("/kv/surface%2Ftext", ("Accept", "application/octet-stream"))).Text);
         var json = await shared.Http.GetAsync("/kv/surface%2Fuser", ("Accept", "application/octet-stream"));
         Assert.Equal(("application/json", "john"), (json.Header("Content-Type"), json.Json.GetProperty("Name").GetString()));
     }
 
     [Fact]
-    public async Task Key_without_a_value_should_read_as_default_and_take_an_added_value_once()
+    public async Task Missing_key_should_read_as_default_and_accept_only_the_first_add()
     {
         Assert.Null(await Kv.GetAsync<string>("surface/none"));
         Assert.Equal(0, await Kv.GetAsync<int>("surface/none"));
@@ -57,7 +57,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Conditional_write_should_go_by_the_etag_that_was_read()
+    public async Task Conditional_write_should_check_the_etag()
     {
         var none = await Kv.GetEntryAsync<string>("surface/etag");
         await Kv.PutAsync("surface/etag", "1", new() { IfMatch = none.ETag, TimeToLive = TimeSpan.FromHours(1) });
@@ -72,7 +72,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Concurrent_values_should_come_merged_or_the_last_one_written()
+    public async Task Siblings_should_be_merged_or_resolve_to_the_last_write()
     {
         var seen = (await Kv.PutAsync("surface/cart", new Cart([]))).Context;
         await Kv.PutAsync("surface/cart", new Cart(["pear"]), new() { Context = seen });
@@ -88,7 +88,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Updates_of_many_should_all_count_and_keep_the_expiry()
+    public async Task Concurrent_updates_should_all_apply_and_keep_the_expiry()
     {
         await Kv.PutAsync("surface/count", 0, new() { TimeToLive = TimeSpan.FromHours(1) });
         var expiry = (await Kv.GetEntryAsync<int>("surface/count")).ExpiresAt;
@@ -104,7 +104,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Update_should_begin_without_a_value_and_replace_concurrent_ones_by_their_merge()
+    public async Task Update_should_create_a_missing_key_and_merge_siblings()
     {
         Assert.Equal(["apple"], (await Kv.UpdateAsync<Cart>("surface/basket", cart => new((cart?.Items ?? []).Add("apple")))).Items);
         var seen = (await Kv.GetEntryAsync<Cart>("surface/basket")).Context;
@@ -119,7 +119,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task Many_values_should_be_stored_read_and_scanned_each_once()
     {
-        // The first key comes again at the end: its last value stays.
+        // The first key is repeated at the end, and its last value wins.
         var values = Enumerable.Range(0, 2500).Append(0).Select((number, place) => KeyValuePair.Create($"many/{number}", place));
         Assert.Equal(2501, await Kv.PutManyAsync(values));
         await Kv.PutAsync("many", "beside the prefix");
@@ -142,7 +142,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wrong_request_should_say_what_is_wrong_with_it()
+    public async Task Invalid_request_should_report_the_cause()
     {
         await Kv.PutAsync("surface/wrong", "{");
         var unreadable = await Assert.ThrowsAsync<AkkaKvException>(() => Kv.GetAsync<User>("surface/wrong"));

@@ -3,12 +3,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Conditions through the door of messages; those of HTTP are in <see cref="HttpConditionTests"/>.</summary>
+/// <summary>Conditional writes sent as messages. For HTTP, see <see cref="HttpConditionTests"/>.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class ConditionalWriteTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Stale_etag_or_version_should_be_refused_with_the_present_one_and_change_nothing()
+    public async Task Stale_etag_or_version_should_be_rejected_with_the_current_one()
     {
         var old = Assert.IsType<Written>(await AskAsync(0, new Put("if-stale", "1")));
         var current = Assert.IsType<Written>(await AskAsync(1, new Put("if-stale", "2")));
@@ -41,7 +41,7 @@ public sealed class ConditionalWriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Of_many_who_create_a_key_at_once_on_every_node_one_should_succeed()
+    public async Task Only_one_of_many_concurrent_creates_should_succeed()
     {
         for (var round = 0; round < 5; round++)
         {
@@ -58,7 +58,7 @@ public sealed class ConditionalWriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Repetition_of_a_conditional_write_should_not_fail_by_its_own_effect()
+    public async Task Retried_conditional_write_should_not_conflict_with_itself()
     {
         var put = new Put("if-again", "1")
         {

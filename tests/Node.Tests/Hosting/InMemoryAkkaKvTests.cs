@@ -7,12 +7,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The client in memory: that it does what nodes do, and what only it can.</summary>
+/// <summary>The in-memory client: its parity with real nodes, and its fault injection.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class InMemoryAkkaKvTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Carts_of_two_cut_off_writers_should_be_merged()
+    public async Task Carts_of_two_partitioned_writers_should_be_merged()
     {
         await using var kv = new InMemoryAkkaKv();
         await using (var other = kv.Partition())
@@ -24,7 +24,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Write_with_an_unknown_outcome_should_take_effect_once_when_it_is_repeated()
+    public async Task Write_with_an_unknown_outcome_should_take_effect_once_when_it_is_retried()
     {
         await using var kv = new InMemoryAkkaKv();
         foreach (var takesEffect in new[] { true, false })
@@ -39,7 +39,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Addition_with_an_unknown_outcome_should_count_once_when_it_is_repeated()
+    public async Task Addition_with_an_unknown_outcome_should_count_once_when_it_is_retried()
     {
         await using var kv = new InMemoryAkkaKv();
         Assert.Equal(5, await kv.AddAsync("visits", 5));
@@ -55,7 +55,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Value_should_expire_by_the_clock_of_the_test()
+    public async Task Value_should_expire_on_the_fake_clock()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(56));
         await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { TimeProvider = time });
@@ -69,7 +69,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Bulk_load_should_wait_out_a_short_trouble_and_stop_at_a_lasting_one()
+    public async Task Bulk_load_should_survive_a_brief_outage_and_fail_on_a_long_one()
     {
         var time = new FakeTimeProvider();
         await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { TimeProvider = time });
@@ -86,7 +86,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Type_without_generated_json_should_be_named_with_the_remedy()
+    public async Task Type_without_generated_json_should_be_reported_with_the_fix()
     {
         await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { Serializer = AkkaKvSerializer.Json(GeneratedJson.Default.Options) });
         await kv.PutAsync("user", new KnownUser("john"));
@@ -95,9 +95,9 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         Assert.Contains("[JsonSerializable(typeof(Cart))]", missing.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The same requests, some with contexts and ETags of earlier answers, give the same answers here and there.</summary>
+    /// <summary>The same requests, some using earlier contexts and ETags, get the same responses in memory and from a node.</summary>
     [Fact]
-    public async Task Store_in_memory_should_answer_as_nodes_do()
+    public async Task In_memory_store_should_respond_like_a_node()
     {
         var seed = Environment.GetEnvironmentVariable("AKKAKV_SEED") is { } given ? int.Parse(given, CultureInfo.InvariantCulture) : Random.Shared.Next();
         var random = new Random(seed);
@@ -109,7 +109,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         {
             var key = $"both/{seed}/{random.Next(3)}";
             var (choice, value) = (random.Next(8), $"value {step}");
-            // Another key's ETag may be the same by chance: it stands for the writes of one key.
+            // An ETag identifies the writes of one key, so two keys may happen to have the same one.
             var (earlier, kept) = (seen.Count == 0 ? null : seen[random.Next(seen.Count)], seen.LastOrDefault(one => one[0].Key == key));
             var answers = new List<string>();
             var entries = new List<AkkaKvEntry<string>>();
@@ -149,7 +149,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         }
     }
 
-    /// <summary>Lets the clock run until a task has ended.</summary>
+    /// <summary>Advances the clock until the task completes.</summary>
     private static async Task<T> PassingAsync<T>(FakeTimeProvider time, Task<T> task)
     {
         await Eventually.HoldsAsync(

@@ -26,7 +26,7 @@ public sealed class InsideTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task What_an_actor_puts_should_be_found_through_http()
+    public async Task Value_written_by_an_actor_should_be_readable_over_http()
     {
         var router = shared.Cluster[2].Running.ActorSystem.ActorSelection("/user/kv");
         Assert.IsType<Written>(await router.Ask<ClientReply>(new Put("from inside", "x"), Eventually.Limit));
@@ -53,7 +53,7 @@ public sealed class InsideTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Plain_host_should_fail_to_start_with_the_reason_where_the_directory_cannot_be_used()
+    public async Task Plain_host_should_report_an_unusable_data_directory()
     {
         using var directory = new TempDirectory();
         using (var host = HostOf(directory["node"], "first"))
@@ -89,7 +89,7 @@ public sealed class InsideTests(SharedCluster shared)
         return builder.Build();
     }
 
-    /// <summary>Any actor beside the node.</summary>
+    /// <summary>An application actor in the node's actor system.</summary>
     private sealed class Guest : ReceiveActor
     {
         private readonly Queue<ClientRequest> _requests =

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>How a holder keeps its lease and learns that it is lost, by the clock of the test.</summary>
+/// <summary>Lease renewal and loss, on a fake clock.</summary>
 public sealed class LeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
@@ -23,21 +23,21 @@ public sealed class LeaseTests : IAsyncDisposable
     public async ValueTask DisposeAsync() => await _kv.DisposeAsync();
 
     [Fact]
-    public async Task Lease_should_be_prolonged_until_it_is_given_back()
+    public async Task Lease_should_be_renewed_until_it_is_released()
     {
         await using (var lease = await _watched.AcquireAsync("lock", Duration))
         {
-            Assert.IsType<Acquired>(await _watched.Answers.ReadAsync());
+            Assert.IsType<Acquired>(await _watched.Responses.ReadAsync());
             // Longer than the duration.
             for (var third = 0; third < 5; third++)
             {
-                Assert.Equal(lease.FencingToken, Assert.IsType<Acquired>(await NextAnswerAsync()).FencingToken);
+                Assert.Equal(lease.FencingToken, Assert.IsType<Acquired>(await NextResponseAsync()).FencingToken);
                 Assert.True(lease.IsHeld);
                 Assert.Null(await _kv.TryAcquireAsync("lock", Duration));
             }
         }
 
-        Assert.IsType<Deleted>(await _watched.Answers.ReadAsync());
+        Assert.IsType<Deleted>(await _watched.Responses.ReadAsync());
         await using var next = await _kv.TryAcquireAsync("lock", Duration);
         Assert.Equal(2, next!.FencingToken);
     }
@@ -65,15 +65,15 @@ public sealed class LeaseTests : IAsyncDisposable
     public async Task Deleted_key_should_cost_its_holder_the_lease()
     {
         await using var lease = await _watched.AcquireAsync("lock", Duration);
-        Assert.IsType<Acquired>(await _watched.Answers.ReadAsync());
+        Assert.IsType<Acquired>(await _watched.Responses.ReadAsync());
         await _kv.DeleteAsync("lock");
-        Assert.IsType<PreconditionFailed>(await NextAnswerAsync());
+        Assert.IsType<PreconditionFailed>(await NextResponseAsync());
         await Eventually.HoldsAsync(() => lease.Lost.IsCancellationRequested, "the holder learns of it");
         Assert.False(lease.IsHeld);
     }
 
     [Fact]
-    public async Task Wait_for_a_lease_should_end_when_its_time_is_up_or_it_is_cancelled()
+    public async Task Wait_for_a_lease_should_end_on_timeout_or_cancellation()
     {
         await using var lease = await _kv.AcquireAsync("lock", TimeSpan.FromDays(1));
         using var stop = new CancellationTokenSource();
@@ -90,26 +90,28 @@ public sealed class LeaseTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
     }
 
-    /// <summary>Lets time pass until the lease asks again. It begins to wait behind the test's back, so one large step could come too early.</summary>
-    private async Task<ClientReply> NextAnswerAsync()
+    /// <summary>
+    /// Advances time until the next renewal. The lease starts its timer asynchronously, so one large step could precede it.
+    /// </summary>
+    private async Task<ClientReply> NextResponseAsync()
     {
-        var answer = _watched.Answers.ReadAsync().AsTask();
+        var answer = _watched.Responses.ReadAsync().AsTask();
         await Eventually.HoldsAsync(
             () =>
             {
                 if (!answer.IsCompleted) _time.Advance(TimeSpan.FromMilliseconds(100));
                 return answer.IsCompleted;
             },
-            "the lease asks to be prolonged");
+            "the lease asks to be renewed");
         return await answer;
     }
 
-    /// <summary>A client that tells the test what it was answered.</summary>
+    /// <summary>A client that records its responses for the test.</summary>
     private sealed class WatchedClient(IAkkaKvClient inner) : IAkkaKvClient
     {
         private readonly Channel<ClientReply> _answers = Channel.CreateUnbounded<ClientReply>();
 
-        public ChannelReader<ClientReply> Answers => _answers.Reader;
+        public ChannelReader<ClientReply> Responses => _answers.Reader;
 
         public bool IsCutOff { get; set; }
 

@@ -3,11 +3,11 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The port for Prometheus alone (<c>akkakv.metrics.port</c>).</summary>
+/// <summary>The dedicated Prometheus port (<c>akkakv.metrics.port</c>).</summary>
 public sealed class MetricsPortTests
 {
     [Fact]
-    public async Task Port_should_answer_with_the_metrics_and_with_nothing_else()
+    public async Task Port_should_serve_only_metrics()
     {
         var port = LoopbackPorts.Reserve();
         await using var cluster = await OneNode.StartAsync($"akkakv.metrics.port = {port}");

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A node in the host of an application, by options instead of settings.</summary>
+/// <summary>A node embedded in an application's host and configured with options.</summary>
 public sealed class OwnHostTests
 {
     [Fact]
@@ -47,7 +47,7 @@ public sealed class OwnHostTests
     }
 
     [Fact]
-    public async Task Actor_system_with_another_name_should_be_refused()
+    public async Task Actor_system_with_another_name_should_be_rejected()
     {
         using var directory = new TempDirectory();
         using var host = HostOf(services => services.AddAkka("shop", akka => akka.WithAkkaKvNode(Alone(directory))));
@@ -57,7 +57,7 @@ public sealed class OwnHostTests
     }
 
     [Fact]
-    public void Hocon_should_win_over_properties_and_wrong_values_be_named()
+    public void Hocon_should_override_properties_and_invalid_values_be_reported()
     {
         var settings = new AkkaKvNodeOptions { Name = "n1", Replicas = 2, SeedNodes = ["a:1", "b:2"], Hocon = "akkakv.cluster.replicas = 3" }.ToSettings();
         Assert.Equal(("n1", 3, 2), (settings.Name, settings.Cluster.Replicas, settings.Cluster.SeedNodes.Length));

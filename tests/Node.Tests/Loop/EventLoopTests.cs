@@ -2,11 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The order in which a loop does what it is handed, and that it never sleeps over any of it.</summary>
+/// <summary>The event loop runs work in order and never misses a wake-up.</summary>
 public sealed class EventLoopTests
 {
     [Fact]
-    public async Task What_ends_a_turn_should_come_behind_all_that_the_turn_brings_commits_before_sends()
+    public async Task Iteration_should_run_posted_work_then_commits_then_sends()
     {
         using var loop = new EventLoop("test");
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,7 +34,7 @@ public sealed class EventLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task What_is_due_later_should_wake_the_loop_in_its_order(bool hasEpoll)
+    public async Task Delayed_work_should_run_in_deadline_order(bool hasEpoll)
     {
         using var loop = hasEpoll ? new EventLoop("test") : new EventLoop("test", new SelectPoller());
         var done = new TaskCompletionSource<IReadOnlyList<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,10 +53,10 @@ public sealed class EventLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Nothing_should_be_slept_over(bool hasEpoll)
+    public async Task Loop_should_never_miss_a_wake_up(bool hasEpoll)
     {
         using var loop = hasEpoll ? new EventLoop("test") : new EventLoop("test", new SelectPoller());
-        // One after the other, so that the loop is about to sleep each time.
+        // Post sequentially, so that each item arrives as the loop is about to sleep.
         for (var i = 0; i < 20_000; i++)
         {
             var done = new TaskCompletionSource();

@@ -7,7 +7,7 @@ public class CacheEntryTests
     private const long Never = CacheEntry.Never;
 
     [Fact]
-    public void Entry_should_be_read_as_it_was_written_and_its_bytes_stay_what_they_are()
+    public void Entry_should_round_trip_with_a_fixed_encoding()
     {
         var entry = new CacheEntry(1, 0x0102030405060708, Never, 60_000, "x"u8.ToArray());
         Assert.Equal(
@@ -18,7 +18,7 @@ public class CacheEntryTests
     }
 
     [Fact]
-    public void Value_should_outlive_its_entry_by_a_little_and_stay_for_ever_where_that_does()
+    public void Ttl_should_slightly_exceed_the_expiration_if_there_is_one()
     {
         var key = "k"u8.ToArray();
         var sliding = CacheEntry.Set(now: 1000, latest: Never, window: 800, default);
@@ -31,14 +31,14 @@ public class CacheEntryTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_entry_should_be_none()
+    public void Invalid_bytes_should_decode_to_null()
     {
         Assert.Null(CacheEntry.Decode("john"u8.ToArray()));
         Assert.Null(CacheEntry.Decode(new byte[33]));
     }
 
     [Fact]
-    public void Absolute_expiry_should_be_the_end_whatever_is_read()
+    public void Reads_should_not_extend_the_absolute_expiration()
     {
         var entry = CacheEntry.Set(now: 1000, latest: 1500, window: 400, default);
         Assert.True(entry.IsThere(1449));
@@ -50,7 +50,7 @@ public class CacheEntryTests
     }
 
     [Fact]
-    public void Sliding_entry_should_never_go_before_its_window_and_rarely_be_written_again()
+    public void Sliding_entry_should_never_expire_early_and_rarely_be_rewritten()
     {
         var entry = CacheEntry.Set(now: 0, latest: Never, window: 800, default);
         var writes = 0;
@@ -68,7 +68,7 @@ public class CacheEntryTests
     }
 
     [Fact]
-    public void Entry_without_expiry_should_be_there_for_ever()
+    public void Entry_without_an_expiration_should_never_expire()
     {
         var entry = CacheEntry.Set(now: 0, latest: Never, window: 0, default);
         Assert.True(entry.IsThere(Never - 1));
@@ -77,7 +77,7 @@ public class CacheEntryTests
     }
 
     [Fact]
-    public void Of_concurrent_entries_the_last_set_should_be_shown_and_none_beside_a_removal()
+    public void Last_set_sibling_should_win_unless_one_is_a_removal()
     {
         var old = CacheEntry.Set(1, Never, 100, "old"u8.ToArray());
         var present = ClusterCache.Present(FoundOf(Value(old.Touched(50)), Value(CacheEntry.Set(2, Never, 0, "new"u8.ToArray())), Value(old)));

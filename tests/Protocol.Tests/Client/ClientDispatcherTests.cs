@@ -15,54 +15,54 @@ public class ClientDispatcherTests
         foreach (var (owner, node) in new[] { (0, A), (1, B), (0, A) })
         {
             var put = nodes.Put(owner, 2);
-            var asked = nodes.Next<Put>();
-            Assert.Equal(node, asked.Node);
-            nodes.Answer(asked, Done);
+            var outgoing = nodes.Next<Put>();
+            Assert.Equal(node, outgoing.Node);
+            nodes.Respond(outgoing, Done);
             Assert.IsType<Written>(FakeNodes.ReplyOf(put));
         }
     }
 
     [Fact]
-    public void Client_without_a_ring_should_ask_any_node()
+    public void Client_without_a_ring_should_use_any_node()
     {
         var nodes = new FakeNodes(Options, A, B);
         var put = nodes.Put(0, 2);
-        Assert.Empty(nodes.TakeAsked());
+        Assert.Empty(nodes.TakeSent());
         nodes.Welcome(B);
-        var asked = nodes.TakeAsked();
-        Assert.Equal([typeof(ClientRingQuery), typeof(Put)], asked.Select(one => one.Message.GetType()).OrderBy(type => type.Name));
-        nodes.Answer(asked.Single(one => one.Message is Put), Done);
+        var outgoing = nodes.TakeSent();
+        Assert.Equal([typeof(ClientRingQuery), typeof(Put)], outgoing.Select(one => one.Message.GetType()).OrderBy(type => type.Name));
+        nodes.Respond(outgoing.Single(one => one.Message is Put), Done);
         Assert.IsType<Written>(FakeNodes.ReplyOf(put));
     }
 
     [Fact]
-    public void Answer_that_names_a_newer_epoch_should_make_the_client_ask_for_that_ring()
+    public void Response_with_a_newer_epoch_should_refresh_the_ring()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         _ = nodes.Put(0, 2);
         nodes.Epoch = 2;
-        nodes.Answer(nodes.Next<Put>(), Done);
+        nodes.Respond(nodes.Next<Put>(), Done);
 
-        nodes.Answer(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(2, B, A));
+        nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(2, B, A));
         Assert.Equal(2, nodes.Dispatcher.Links.RingEpoch);
         _ = nodes.Put(0, 2);
         Assert.Equal(B, nodes.Next<Put>().Node);
     }
 
     [Fact]
-    public void Contact_that_owns_nothing_should_be_left_while_an_owner_is_linked()
+    public void Contact_that_owns_nothing_should_be_closed_once_an_owner_is_connected()
     {
         const string contact = "seed:4053";
         var nodes = new FakeNodes(Options, contact);
         nodes.Welcome(contact);
-        nodes.Answer(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, A, B));
+        nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, A, B));
         var put = nodes.Put(0, 2);
-        var asked = nodes.Next<Put>();
+        var outgoing = nodes.Next<Put>();
         nodes.Welcome(A);
 
-        // Not before it has answered what it was asked.
+        // The link stays open while it has requests in flight.
         nodes.Advance(TimeSpan.FromSeconds(1));
-        nodes.Answer(asked, Done);
+        nodes.Respond(outgoing, Done);
         Assert.IsType<Written>(FakeNodes.ReplyOf(put));
         nodes.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal([B], nodes.Hellos.Keys);
@@ -73,41 +73,41 @@ public class ClientDispatcherTests
     }
 
     [Fact]
-    public void Node_that_leaves_the_ring_should_be_left_and_what_it_had_sent_elsewhere()
+    public void Node_that_leaves_the_ring_should_be_closed_and_its_requests_rerouted()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         _ = nodes.Put(1, 2);
         var atB = nodes.Next<Put>();
         nodes.Epoch = 2;
         var get = nodes.Get(0, 2);
-        nodes.Answer(nodes.Next<Get>(), new NotFound(default));
+        nodes.Respond(nodes.Next<Get>(), new NotFound(default));
         Assert.IsType<NotFound>(FakeNodes.ReplyOf(get));
-        nodes.Answer(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(2, A));
+        nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(2, A));
 
         var again = nodes.Next<Put>();
         Assert.Equal((A, FakeNodes.IdOf(atB).AsRetry()), (again.Node, FakeNodes.IdOf(again)));
     }
 
     [Fact]
-    public void Write_whose_answer_is_lost_should_be_sent_to_the_next_owner_as_a_repetition_of_itself()
+    public void Write_whose_response_is_lost_should_be_retried_on_the_next_owner()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         var put = nodes.Put(0, 2);
         var first = nodes.Next<Put>();
         nodes.Advance(Options.AnswerLimit);
-        Assert.Empty(nodes.TakeAsked());
+        Assert.Empty(nodes.TakeSent());
         nodes.Advance(TimeSpan.FromMilliseconds(40));
 
         var again = nodes.Next<Put>();
         Assert.Equal((B, FakeNodes.IdOf(first).AsRetry()), (again.Node, FakeNodes.IdOf(again)));
-        nodes.Answer(first, new Overloaded(TimeSpan.Zero));
+        nodes.Respond(first, new Overloaded(TimeSpan.Zero));
         Assert.False(put.IsCompleted);
-        nodes.Answer(again, Done);
+        nodes.Respond(again, Done);
         Assert.IsType<Written>(FakeNodes.ReplyOf(put));
     }
 
     [Fact]
-    public void Write_of_a_lost_node_should_be_a_repetition_and_its_failure_elsewhere_unknown()
+    public void Failed_retry_after_a_lost_node_should_report_an_unknown_outcome()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         var put = nodes.Put(0, 2);
@@ -116,13 +116,13 @@ public class ClientDispatcherTests
         var again = nodes.Next<Put>();
         Assert.Equal((B, FakeNodes.IdOf(first).AsRetry()), (again.Node, FakeNodes.IdOf(again)));
 
-        // The first node may have written it, so it is not "not done".
-        nodes.Answer(again, new TooManySiblings(100));
+        // The first node may have applied the write, so the outcome is unknown.
+        nodes.Respond(again, new TooManySiblings(100));
         Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(put));
     }
 
     [Fact]
-    public void Refusal_should_be_tried_at_another_owner_after_a_back_off_and_is_no_repetition()
+    public void Rejected_write_should_back_off_and_go_to_another_owner_without_the_retry_flag()
     {
         RequestFailure[] refusals = [new NotReady("x"), new StaleRing(1), new Overloaded(TimeSpan.FromMilliseconds(50)), new NotEnoughReplicas(2, 1)];
         foreach (var refusal in refusals)
@@ -130,77 +130,77 @@ public class ClientDispatcherTests
             var nodes = FakeNodes.Linked(Options, A, B);
             var put = nodes.Put(0, 2);
             var first = nodes.Next<Put>();
-            nodes.Answer(first, refusal);
-            Assert.DoesNotContain(nodes.TakeAsked(), asked => asked.Message is Put);
+            nodes.Respond(first, refusal);
+            Assert.DoesNotContain(nodes.TakeSent(), outgoing => outgoing.Message is Put);
             nodes.Advance(TimeSpan.FromMilliseconds(60));
 
             var again = nodes.Next<Put>();
             Assert.Equal((B, FakeNodes.IdOf(first)), (again.Node, FakeNodes.IdOf(again)));
-            nodes.Answer(again, Done);
+            nodes.Respond(again, Done);
             Assert.IsType<Written>(FakeNodes.ReplyOf(put));
         }
     }
 
     [Fact]
-    public void Refusal_for_overload_should_be_told_at_once_when_the_retries_are_spent()
+    public void Overload_should_be_reported_immediately_when_the_retry_budget_is_spent()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         for (var count = 0; count < RetryBudget.Limit; count++)
         {
             var tried = nodes.Put(0, 2);
-            nodes.Answer(nodes.Next<Put>(), new Overloaded(TimeSpan.Zero));
+            nodes.Respond(nodes.Next<Put>(), new Overloaded(TimeSpan.Zero));
             Assert.False(tried.IsCompleted);
         }
 
         var put = nodes.Put(0, 2);
-        nodes.Answer(nodes.Next<Put>(), new Overloaded(TimeSpan.FromMilliseconds(70)));
+        nodes.Respond(nodes.Next<Put>(), new Overloaded(TimeSpan.FromMilliseconds(70)));
         Assert.Equal(TimeSpan.FromMilliseconds(70), Assert.IsType<Overloaded>(FakeNodes.ReplyOf(put)).RetryAfter);
     }
 
     [Fact]
-    public void Node_that_is_overloaded_should_be_left_alone_for_as_long_as_it_asks()
+    public void Overloaded_node_should_be_avoided_for_its_retry_after_time()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         _ = nodes.Put(0, 2);
-        nodes.Answer(nodes.Next<Put>(), new Overloaded(TimeSpan.FromMilliseconds(500)));
+        nodes.Respond(nodes.Next<Put>(), new Overloaded(TimeSpan.FromMilliseconds(500)));
         _ = nodes.Get(0, 2);
         Assert.Equal(B, nodes.Next<Get>().Node);
         nodes.Advance(TimeSpan.FromMilliseconds(520));
-        nodes.TakeAsked();
+        nodes.TakeSent();
         _ = nodes.Get(0, 2);
         Assert.Equal(A, nodes.Next<Get>().Node);
     }
 
     [Fact]
-    public void Definite_answer_should_not_be_asked_for_elsewhere()
+    public void Definite_response_should_not_be_retried()
     {
         RequestFailure[] definite = [new PreconditionFailed("", ""), new BadContext("x"), new RequestTimeout(1, 2), new TooManySiblings(100)];
         var nodes = FakeNodes.Linked(Options, A, B);
         foreach (var failure in definite)
         {
             var put = nodes.Put(0, 2);
-            nodes.Answer(nodes.Next<Put>(), failure);
+            nodes.Respond(nodes.Next<Put>(), failure);
             Assert.Equal(failure, FakeNodes.ReplyOf(put));
         }
     }
 
     [Fact]
-    public void Requests_beyond_the_bound_should_wait_until_one_is_answered()
+    public void Requests_over_the_in_flight_limit_should_wait_for_a_response()
     {
         var nodes = FakeNodes.Linked(Options with { RequestsInFlight = 2 }, A, B);
         for (var i = 0; i < 3; i++) _ = nodes.Put(0, 2);
-        var asked = nodes.TakeAsked();
-        Assert.Equal(2, asked.Count);
-        nodes.Answer(asked[1], Done);
+        var outgoing = nodes.TakeSent();
+        Assert.Equal(2, outgoing.Count);
+        nodes.Respond(outgoing[1], Done);
         nodes.Next<Put>();
     }
 
     [Fact]
     public void Requests_for_a_full_lane_should_wait_for_it_in_order_and_hold_up_no_others()
     {
-        // One frame under way, and one request behind it.
+        // One frame is in flight, and one request is queued behind it.
         var nodes = FakeNodes.Linked(Options with { Lane = new LaneSettings { WindowBytes = 1, QueueBytes = 150 } }, A, B);
-        nodes.MakeRoom(A);
+        nodes.AcknowledgeFrames(A);
         var ended = nodes.Put(0, 2, TimeSpan.FromMilliseconds(100));
         var (second, third) = (nodes.Get(0, 2), nodes.Put(0, 2));
         Assert.Equal(A, nodes.Next<Put>().Node);
@@ -209,11 +209,11 @@ public class ClientDispatcherTests
 
         nodes.Advance(TimeSpan.FromMilliseconds(100));
         Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(ended));
-        nodes.MakeRoom(A);
-        var asked = nodes.TakeAsked();
-        Assert.Equal([typeof(Get), typeof(Put)], asked.Select(one => one.Message.GetType()));
-        nodes.Answer(asked[0], new NotFound(default));
-        nodes.Answer(asked[1], Done);
+        nodes.AcknowledgeFrames(A);
+        var outgoing = nodes.TakeSent();
+        Assert.Equal([typeof(Get), typeof(Put)], outgoing.Select(one => one.Message.GetType()));
+        nodes.Respond(outgoing[0], new NotFound(default));
+        nodes.Respond(outgoing[1], Done);
         Assert.IsType<NotFound>(FakeNodes.ReplyOf(second));
         Assert.IsType<Written>(FakeNodes.ReplyOf(third));
     }
@@ -232,14 +232,14 @@ public class ClientDispatcherTests
     }
 
     [Fact]
-    public async Task Cancelled_request_should_free_its_place()
+    public async Task Canceled_request_should_free_its_slot()
     {
         var nodes = FakeNodes.Linked(Options with { RequestsInFlight = 1 }, A, B);
         using var cancellation = new CancellationTokenSource();
         var cancelled = nodes.Begin(new Get("k"), null, cancellation.Token);
-        nodes.TakeAsked();
+        nodes.TakeSent();
         _ = nodes.Get(0, 2);
-        Assert.Empty(nodes.TakeAsked());
+        Assert.Empty(nodes.TakeSent());
 
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
@@ -248,17 +248,17 @@ public class ClientDispatcherTests
     }
 
     [Fact]
-    public void Silent_node_should_be_lost_and_said_hello_to_again()
+    public void Silent_node_should_be_disconnected_and_reconnected()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
         _ = nodes.Put(0, 2);
-        nodes.TakeAsked();
+        nodes.TakeSent();
         nodes.Time.Advance(Options.SilenceLimit + TimeSpan.FromMilliseconds(1));
         nodes.Dispatcher.Tick();
-        Assert.Empty(nodes.TakeAsked());
+        Assert.Empty(nodes.TakeSent());
         nodes.Time.Advance(TimeSpan.FromSeconds(1));
         nodes.Dispatcher.Tick();
         nodes.Welcome(B);
-        Assert.Contains(nodes.TakeAsked(), asked => asked is { Node: B, Message: Put });
+        Assert.Contains(nodes.TakeSent(), outgoing => outgoing is { Node: B, Message: Put });
     }
 }

@@ -17,15 +17,15 @@ public sealed class ClusterLinksTests
     {
         Connect();
         Assert.Equal(Endpoint, Put().Node);
-        _nodes.AnswerBatch(Done);
+        _nodes.RespondToBatch(Done);
         _nodes.Welcome(A);
         var direct = Put();
         Assert.Equal(A, direct.Node);
 
         _nodes.Lose(A);
         _nodes.Advance(Moment);
-        _nodes.AnswerProbe();
-        var retry = _nodes.TakeAsked().Single(asked => asked.Message is Put);
+        _nodes.RespondToProbe();
+        var retry = _nodes.TakeSent().Single(sent => sent.Message is Put);
         Assert.Equal((Endpoint, FakeNodes.IdOf(direct).AsRetry()), (retry.Node, FakeNodes.IdOf(retry)));
     }
 
@@ -45,9 +45,9 @@ public sealed class ClusterLinksTests
         Connect();
         (_nodes.ClusterId, _nodes.Epoch) = (Guid.NewGuid(), 1);
         Put();
-        _nodes.AnswerBatch(Done);
+        _nodes.RespondToBatch(Done);
         _nodes.Next<ClientRingQuery>();
-        _nodes.AnswerBatch(FakeNodes.RingOf(1, B));
+        _nodes.RespondToBatch(FakeNodes.RingOf(1, B));
         _nodes.Welcome(B);
         Assert.Equal(B, Put().Node);
     }
@@ -60,7 +60,7 @@ public sealed class ClusterLinksTests
         _nodes.Welcome(A, B);
         _nodes.Lose(A);
         _nodes.Advance(TimeSpan.FromSeconds(1) + Moment);
-        _nodes.Answer(_nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, moved, B));
+        _nodes.Respond(_nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, moved, B));
         _nodes.Welcome(moved);
         Assert.Equal(moved, Put().Node);
     }
@@ -68,7 +68,7 @@ public sealed class ClusterLinksTests
     [Fact]
     public void Older_node_should_be_reached_over_its_lane()
     {
-        _nodes.AnswerProbe(new EndpointInfo(ClusterId: null, [A, B]));
+        _nodes.RespondToProbe(new EndpointInfo(ClusterId: null, [A, B]));
         _nodes.Advance(Moment);
         _nodes.Welcome(B);
         _nodes.Next<ClientRingQuery>();
@@ -84,11 +84,11 @@ public sealed class ClusterLinksTests
         Connect();
         var id = FakeNodes.IdOf(Put());
         var other = _nodes.Put(0, 2);
-        _nodes.TakeAsked();
+        _nodes.TakeSent();
         _nodes.EndBatch(new BatchResult.Failed("bad gateway", mayHaveExecuted));
         _nodes.Advance(Moment);
         Assert.Equal(mayHaveExecuted ? id.AsRetry() : id, FakeNodes.IdOf(_nodes.Next<Put>()));
-        _nodes.AnswerBatch(Done);
+        _nodes.RespondToBatch(Done);
         Assert.IsType<Written>(FakeNodes.ReplyOf(other));
     }
 
@@ -98,7 +98,7 @@ public sealed class ClusterLinksTests
         Connect();
         for (var count = 0; count < HttpLink.MaximumBatches + 100; count++) _ = _nodes.Put(0, 2);
         Assert.Equal(HttpLink.MaximumBatches, _nodes.Batches.Count);
-        for (var count = 0; count < HttpLink.MaximumBatches; count++) _nodes.AnswerBatch(Done);
+        for (var count = 0; count < HttpLink.MaximumBatches; count++) _nodes.RespondToBatch(Done);
         Assert.Equal([64, 36], _nodes.Batches.Select(batch => batch.Items.Count));
 
         _nodes.EndBatch(new BatchResult.TooLarge());
@@ -111,9 +111,9 @@ public sealed class ClusterLinksTests
     {
         Connect();
         for (var count = 0; count < 2000; count++) _ = _nodes.Put(0, 2);
-        for (var count = 0; count < HttpLink.MaximumBatches; count++) _nodes.AnswerBatch(Done);
+        for (var count = 0; count < HttpLink.MaximumBatches; count++) _nodes.RespondToBatch(Done);
         Assert.InRange(_nodes.Batches.Sum(batch => batch.Items.Count), 256, 270);
-        for (var count = _nodes.Batches.Count; count > 0; count--) _nodes.AnswerBatch(new Overloaded(TimeSpan.Zero));
+        for (var count = _nodes.Batches.Count; count > 0; count--) _nodes.RespondToBatch(new Overloaded(TimeSpan.Zero));
         Assert.Equal(128, _nodes.Batches.Sum(batch => batch.Items.Count));
     }
 
@@ -166,20 +166,20 @@ public sealed class ClusterLinksTests
 
     private void Connect()
     {
-        _nodes.AnswerProbe();
+        _nodes.RespondToProbe();
         _nodes.Next<ClientRingQuery>();
-        _nodes.AnswerBatch(FakeNodes.RingOf(_nodes.Epoch, A, B));
+        _nodes.RespondToBatch(FakeNodes.RingOf(_nodes.Epoch, A, B));
     }
 
     private void Recover()
     {
         _nodes.RefusesProbes = false;
         _nodes.Advance(Moment);
-        _nodes.AnswerProbe();
-        _nodes.AnswerBatch(Done);
+        _nodes.RespondToProbe();
+        _nodes.RespondToBatch(Done);
     }
 
-    private Asked Put()
+    private SentRequest Put()
     {
         _ = _nodes.Put(0, 2);
         return _nodes.Next<Put>();

@@ -3,14 +3,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>What the client sent for a request, decoded.</summary>
-internal sealed record Asked(string Node, ulong Number, IProtocolMessage Message);
+/// <summary>A decoded request that the client sent.</summary>
+internal sealed record SentRequest(string Node, ulong Number, IProtocolMessage Message);
 
-/// <summary>The nodes of a client in a test, which answers for them: no network, and a clock that stands still.</summary>
+/// <summary>Fake nodes for a client, with no network and a manual clock. The test responds on their behalf.</summary>
 internal sealed class FakeNodes : IClientPort
 {
     private readonly Dictionary<string, (ulong Session, LaneInbox Inbox, LaneOutbox Outbox)> _lanes = [];
-    private readonly List<Asked> _asked = [];
+    private readonly List<SentRequest> _sent = [];
     private ulong _writes;
 
     public FakeNodes(params string[] contacts)
@@ -34,7 +34,7 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>Members whose address the client cannot know.</summary>
     public Func<ClientRingMember, bool> IsUnknown { get; set; } = _ => false;
 
-    /// <summary>Hellos that nobody has welcomed.</summary>
+    /// <summary>Hellos that have no response yet.</summary>
     public Dictionary<string, LaneHello> Hellos { get; } = [];
 
     /// <summary>The cluster that nodes and endpoints report from now on.</summary>
@@ -52,7 +52,7 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>The epoch that the nodes put on their frames.</summary>
     public long Epoch { get; set; } = 1;
 
-    /// <summary>A ring in which each of as many partitions as nodes has the next node as its first owner, and the others behind.</summary>
+    /// <summary>A ring with one partition per node, in which each node is the first owner of one partition.</summary>
     public static ClientRing RingOf(long epoch, params string[] nodes) => new(
         epoch,
         [.. nodes.Select((node, place) => new ClientRingMember(
@@ -60,7 +60,7 @@ internal sealed class FakeNodes : IClientPort
         [.. Enumerable.Range(0, nodes.Length).Select(partition => new ClientPartition(
             [.. Enumerable.Range(0, nodes.Length).Select(place => (partition + place) % nodes.Length)]))]);
 
-    /// <summary>Nodes answer the hello.</summary>
+    /// <summary>Accepts the hellos sent to these nodes.</summary>
     public void Welcome(params string[] nodes)
     {
         foreach (var node in nodes)
@@ -76,17 +76,17 @@ internal sealed class FakeNodes : IClientPort
         }
     }
 
-    /// <summary>Nodes are linked, and the client knows the ring of them.</summary>
+    /// <summary>Connects the client to these nodes and gives it their ring.</summary>
     public static FakeNodes Linked(AkkaKvClientOptions options, params string[] nodes)
     {
         var all = new FakeNodes(options, nodes[0]);
         all.Welcome(nodes[0]);
-        all.Answer(all.Next<ClientRingQuery>(), RingOf(1, nodes));
+        all.Respond(all.Next<ClientRingQuery>(), RingOf(1, nodes));
         all.Welcome(nodes[1..]);
         return all;
     }
 
-    /// <summary>A put of a key whose first owner, of so many partitions, is the one at a place.</summary>
+    /// <summary>A put for a key in the given partition.</summary>
     public Task<ClientReply?> Put(int firstOwner, int partitions, TimeSpan? timeout = null)
     {
         var key = KeyOf(firstOwner, partitions);
@@ -106,35 +106,35 @@ internal sealed class FakeNodes : IClientPort
         return inFlight.Task;
     }
 
-    /// <summary>The one message of a kind that was sent since the last look; fails if there was none or another.</summary>
-    public Asked Next<T>()
+    /// <summary>The only message sent since the last call. Fails unless there is exactly one and it has this type.</summary>
+    public SentRequest Next<T>()
     {
-        var asked = Assert.Single(TakeAsked());
-        Assert.IsType<T>(asked.Message);
-        return asked;
+        var sent = Assert.Single(TakeSent());
+        Assert.IsType<T>(sent.Message);
+        return sent;
     }
 
-    /// <summary>What was sent since the last look.</summary>
-    public IReadOnlyList<Asked> TakeAsked()
+    /// <summary>The requests sent since the last call.</summary>
+    public IReadOnlyList<SentRequest> TakeSent()
     {
-        var asked = _asked.ToList();
-        _asked.Clear();
-        return asked;
+        var sent = _sent.ToList();
+        _sent.Clear();
+        return sent;
     }
 
-    /// <summary>A node answers.</summary>
-    public void Answer(Asked asked, ClientReply reply)
+    /// <summary>Sends a node's response.</summary>
+    public void Respond(SentRequest sent, ClientReply reply)
     {
-        var (_, _, outbox) = _lanes[asked.Node];
-        Assert.True(outbox.TryEnqueue(asked.Number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply), long.MaxValue));
+        var (_, _, outbox) = _lanes[sent.Node];
+        Assert.True(outbox.TryEnqueue(sent.Number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply), long.MaxValue));
         Do(() => Dispatcher.Received(outbox.NextFrame(0, Epoch, default)!));
     }
 
-    public void AnswerProbe(EndpointInfo? info = null) =>
+    public void RespondToProbe(EndpointInfo? info = null) =>
         Do(() => Dispatcher.Links.Probed(Probes.Dequeue(), info ?? new EndpointInfo(ClusterId, []), Dispatcher.Now));
 
     /// <summary>Responds to all requests of the oldest batch.</summary>
-    public void AnswerBatch(ClientReply reply)
+    public void RespondToBatch(ClientReply reply)
     {
         var (link, items) = Batches.Peek();
         foreach (var item in items)
@@ -148,16 +148,16 @@ internal sealed class FakeNodes : IClientPort
         Do(() => Dispatcher.BatchEnded(link, items, result));
     }
 
-    /// <summary>A node has taken everything that was sent to it.</summary>
-    public void MakeRoom(string node) => Do(() => Dispatcher.Acknowledged(new LaneAck(_lanes[node].Session, ulong.MaxValue)));
+    /// <summary>Acknowledges all frames sent to a node.</summary>
+    public void AcknowledgeFrames(string node) => Do(() => Dispatcher.Acknowledged(new LaneAck(_lanes[node].Session, ulong.MaxValue)));
 
-    /// <summary>A node forgets the client: its process is another one.</summary>
+    /// <summary>Simulates a node restart, which loses the client's session.</summary>
     public void Lose(string node) =>
         Do(() => Dispatcher.Links.Refused(new LaneRefused(_lanes[node].Session, "the session is not known"), Dispatcher.Now));
 
     public void Advance(TimeSpan time)
     {
-        // As an actor's timer would, with signs of life of the nodes that are linked.
+        // Tick as the loop's timer would, with heartbeats from the connected nodes.
         for (var left = time; left > TimeSpan.Zero; left -= TimeSpan.FromMilliseconds(20))
         {
             Time.Advance(TimeSpan.FromMilliseconds(20));
@@ -168,22 +168,22 @@ internal sealed class FakeNodes : IClientPort
         }
     }
 
-    /// <summary>A turn of the client's loop.</summary>
+    /// <summary>Runs one iteration of the client's loop.</summary>
     private void Do(Action step)
     {
         step();
         Dispatcher.Pump();
     }
 
-    /// <summary>What a request was answered; fails if it was not.</summary>
+    /// <summary>A request's response. Fails if there is none.</summary>
     public static ClientReply ReplyOf(Task<ClientReply?> request)
     {
         Assert.True(request.IsCompleted, "the request is not answered");
         return request.GetAwaiter().GetResult()!;
     }
 
-    /// <summary>A write id as it arrived.</summary>
-    public static WriteId IdOf(Asked asked) => ((WriteRequest)asked.Message).WriteId!.Value;
+    /// <summary>The write ID that the node received.</summary>
+    public static WriteId IdOf(SentRequest sent) => ((WriteRequest)sent.Message).WriteId!.Value;
 
     public string? AddressOf(ClientRingMember member) => IsUnknown(member) ? null : $"{member.Host}:{member.Port}";
 
@@ -193,7 +193,7 @@ internal sealed class FakeNodes : IClientPort
     {
         if (message is not LaneFrame frame) return;
         _lanes[link.Address].Inbox.Accept(frame, out var items);
-        foreach (var item in items) _asked.Add(new Asked(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));
+        foreach (var item in items) _sent.Add(new SentRequest(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));
         _lanes[link.Address].Outbox.Acknowledge(frame.Session, ulong.MaxValue);
     }
 
@@ -202,7 +202,7 @@ internal sealed class FakeNodes : IClientPort
     public void Post(HttpLink link, IReadOnlyList<LaneItem> batch)
     {
         Batches.Enqueue((link, batch));
-        _asked.AddRange(batch.Select(item => new Asked(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body))));
+        _sent.AddRange(batch.Select(item => new SentRequest(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body))));
     }
 
     public void Complete(PendingRequest request, ClientReply reply) => request.Complete(reply);

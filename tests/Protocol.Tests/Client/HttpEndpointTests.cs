@@ -20,7 +20,7 @@ public sealed class HttpEndpointTests
     [InlineData("http://ann:12/hunter@host")]
     [InlineData("http://ann:hunter#two@host")]
     [InlineData("host:8080,password=hunter")]
-    public void Invalid_address_should_be_refused_without_showing_its_password(string address) =>
+    public void Invalid_address_should_be_rejected_without_showing_its_password(string address) =>
         Assert.DoesNotContain(
             "hunter", Assert.Throws<ArgumentException>(() => HttpEndpoint.Parse([address])).Message, StringComparison.Ordinal);
 

@@ -19,14 +19,14 @@ public sealed class RetryBudgetTests
     }
 
     [Fact]
-    public void A_few_a_second_should_be_there_whatever_succeeds()
+    public void Budget_should_refill_over_time_without_successes()
     {
         SpendAll(now: 0);
         Assert.Equal(30, SpendAll(now: 3_000));
     }
 
     [Fact]
-    public void What_is_not_spent_should_be_kept_up_to_the_limit()
+    public void Unused_retries_should_accumulate_up_to_the_limit()
     {
         Assert.True(_budget.TrySpend(0));
         for (var done = 0; done < 100 * RetryBudget.Limit; done++) _budget.Earn();

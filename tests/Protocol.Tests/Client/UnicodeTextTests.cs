@@ -2,10 +2,10 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>Two strings that are no text would become the same bytes: none of them becomes any.</summary>
+/// <summary>Invalid Unicode strings are rejected, because distinct ones would encode to the same bytes.</summary>
 public sealed class UnicodeTextTests
 {
-    public static TheoryData<Action<string>> Doors => new()
+    public static TheoryData<Action<string>> Apis => new()
     {
         text => _ = new Put(text, "value"),
         text => _ = new Put("key", text),
@@ -17,16 +17,16 @@ public sealed class UnicodeTextTests
     };
 
     [Theory]
-    [MemberData(nameof(Doors))]
-    public void Request_should_refuse_half_of_a_surrogate_pair_and_take_a_whole_one(Action<string> door)
+    [MemberData(nameof(Apis))]
+    public void Request_should_reject_an_unpaired_surrogate_and_accept_a_pair(Action<string> api)
     {
         foreach (var text in (string[])["u\uD800", "\uDC00", "a\uDBFFb", "\uDC00\uD800"])
-            Assert.Contains("not valid Unicode", Assert.Throws<ArgumentException>(() => door(text)).Message, StringComparison.Ordinal);
-        foreach (var text in (string[])["", "é", "\uFFFD", "\U0001F600"]) door(text);
+            Assert.Contains("not valid Unicode", Assert.Throws<ArgumentException>(() => api(text)).Message, StringComparison.Ordinal);
+        foreach (var text in (string[])["", "é", "\uFFFD", "\U0001F600"]) api(text);
     }
 
     [Fact]
-    public async Task Client_and_cache_should_refuse_half_of_a_surrogate_pair()
+    public async Task Client_and_cache_should_reject_an_unpaired_surrogate()
     {
         await using var client = AkkaKvClient.Connect($"127.0.0.1:{LoopbackPorts.Reserve()}");
         var cache = new AkkaKvDistributedCache(client, "web/");

@@ -22,7 +22,7 @@ public sealed class UpdateQueueTests
     }
 
     [Fact]
-    public async Task Throwing_cancelled_and_oversized_updates_should_fail_alone()
+    public async Task Throwing_canceled_and_oversized_updates_should_fail_alone()
     {
         await using var kv = CreateClient();
         using var cancellation = new CancellationTokenSource();
@@ -42,7 +42,7 @@ public sealed class UpdateQueueTests
     }
 
     [Fact]
-    public async Task Full_queue_should_refuse_at_once_and_a_timed_out_update_should_never_be_written()
+    public async Task Full_queue_should_reject_at_once_and_a_timed_out_update_should_never_be_written()
     {
         await using var kv = new GatedClient(new AkkaKvOptions { TimeProvider = _time, RequestsInFlight = 1, RequestsWaiting = 1 });
         var (inFlight, waiting) = (IncrementAsync(kv), IncrementAsync(kv));

@@ -28,23 +28,23 @@ public sealed class WriteRetryTests
     {
         const ulong Stamp = 1UL << 60;
         var put = Send(new Put("key", "v"));
-        _nodes.Answer(_nodes.Next<Put>(), new StaleWrite(Stamp));
+        _nodes.Respond(_nodes.Next<Put>(), new StaleWrite(Stamp));
         var second = _nodes.Next<Put>();
         Assert.True(FakeNodes.IdOf(second) is { IsRetry: false, Number: > Stamp });
 
         _nodes.Lose(second.Node);
-        _nodes.Answer(_nodes.Next<Put>(), new StaleWrite(2 * Stamp));
+        _nodes.Respond(_nodes.Next<Put>(), new StaleWrite(2 * Stamp));
         Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(put));
     }
 
     [Fact]
-    public void Retried_lease_request_should_keep_its_id_and_return_the_refusal()
+    public void Retried_lease_request_should_keep_its_id_and_return_the_rejection()
     {
         var acquire = Send(new Acquire("key", Guid.NewGuid(), TimeSpan.FromSeconds(1)));
         var first = _nodes.Next<Acquire>();
         _nodes.Lose(first.Node);
         var retry = _nodes.Next<Acquire>();
-        _nodes.Answer(retry, new LeaseHeld("other", TimeSpan.FromSeconds(1)));
+        _nodes.Respond(retry, new LeaseHeld("other", TimeSpan.FromSeconds(1)));
 
         Assert.Equal(FakeNodes.IdOf(first).AsRetry(), FakeNodes.IdOf(retry));
         Assert.IsType<LeaseHeld>(FakeNodes.ReplyOf(acquire));

@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>A random run of one direction of a lane over a network that delays, loses, and is connected anew.</summary>
+/// <summary>A randomized run of one direction of a lane, over a network with delays, losses and reconnections.</summary>
 internal sealed class LaneRun
 {
     private static readonly LaneSettings Settings = new() { WindowBytes = 256 * 1024, QueueBytes = 4 * 1024 * 1024 };
@@ -30,7 +30,7 @@ internal sealed class LaneRun
         EnqueueTiny, EnqueueSmall, EnqueueLarge, EnqueueUrgent, Send, SendMany, Deliver, Lose, TakeAcks, Wait, Heartbeat, ChangeRing, Reconnect, Close,
     }
 
-    /// <summary>Mostly ordinary traffic; losses and reconnections are rare, so that much is under way when they come.</summary>
+    /// <summary>Mostly ordinary traffic. Losses and reconnections are rare, so that many messages are in flight when they occur.</summary>
     public static Gen<LaneRun> Runs { get; } = Gen.Select(
         Gen.Frequency(
             (20, Gen.Enum<Act>()),
@@ -39,7 +39,7 @@ internal sealed class LaneRun
             (20, Gen.Const(Act.TakeAcks))),
         Gen.Int[0, 2 * 1024 * 1024]).List[1, 200].Select(acts => new LaneRun(acts));
 
-    /// <summary>Runs it; throws where a promise is broken.</summary>
+    /// <summary>Runs the steps and throws if a guarantee is violated.</summary>
     public void Check()
     {
         Reconnect();
@@ -50,7 +50,7 @@ internal sealed class LaneRun
             Assert.InRange(_inFlight.Values.Sum(), 0, Settings.WindowBytes + Settings.FrameBytes);
         }
 
-        // From here on the network behaves, so all that was not lost before arrives, and the queue ends empty.
+        // The network is reliable from here on, so every message not yet lost arrives and the queue drains.
         if (!_outbox.IsOpen) Reconnect();
         do
         {
@@ -126,7 +126,7 @@ internal sealed class LaneRun
     private void Enqueue(int bytes, long deadline)
     {
         var number = ++_number;
-        // Most go by the ring at hand, some by the one before, some by any.
+        // Most messages use the current ring, some the previous one, and some do not specify one.
         var ringEpoch = number % 16 == 0 ? long.MaxValue : _ringEpoch - (number % 7 == 0 ? 1 : 0);
         if (_outbox.TryEnqueue(number, MessageKind.ReplicaStore, Body(number, bytes), deadline, ringEpoch)) _taken.Add(number, (bytes, deadline, ringEpoch));
     }
@@ -182,7 +182,7 @@ internal sealed class LaneRun
         }
     }
 
-    /// <summary>What was in a frame that never arrives may be lost with it.</summary>
+    /// <summary>The messages in a lost frame are allowed to be missing.</summary>
     private void Excuse(LaneFrame frame)
     {
         foreach (var item in frame.Items) _excused.Add(item.Number);
@@ -196,7 +196,7 @@ internal sealed class LaneRun
         _outbox.Open(_session);
     }
 
-    /// <summary>Bytes that tell which message they belong to, and where.</summary>
+    /// <summary>Bytes that identify their message and offset.</summary>
     private static byte[] Body(ulong number, int bytes)
     {
         var body = new byte[bytes];

@@ -4,15 +4,15 @@ namespace AkkaKv.Protocol.Tests;
 
 public class LaneTests
 {
-    /// <summary>Akka drops what is larger than 128,000 bytes in silence; this leaves room for its envelope.</summary>
+    /// <summary>Akka silently drops messages larger than 128,000 bytes. This leaves space for its envelope.</summary>
     private const int SafeFrameBytes = 100_000;
 
     private readonly LaneOutbox _outbox = new(new LaneSettings());
     private readonly LaneInbox _inbox = new();
 
-    /// <summary>Replicas may merge more than each of them takes.</summary>
+    /// <summary>A merged record can exceed the size that each replica accepts.</summary>
     [Fact]
-    public void Merged_record_should_reach_a_peer_that_takes_it_and_leave_room_for_others()
+    public void Merged_record_should_reach_a_supporting_peer_without_filling_the_queue()
     {
         var body = new byte[LaneInbox.MaximumMergedBytes];
         body[^1] = 7;
@@ -37,11 +37,11 @@ public class LaneTests
     }
 
     [Fact]
-    public void Every_message_taken_arrives_whole_at_most_once_and_in_time() =>
+    public void Every_queued_message_arrives_intact_at_most_once_and_in_time() =>
         LaneRun.Runs.Sample(run => run.Check(), iter: 200);
 
     [Fact]
-    public void A_closed_lane_takes_nothing()
+    public void A_closed_lane_accepts_no_messages()
     {
         Assert.False(Enqueue(1, 10));
         _outbox.Open(7);
@@ -54,7 +54,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_message_that_is_half_under_way_when_the_lane_closes_counts_as_waiting()
+    public void A_partly_sent_message_counts_as_unsent_when_the_lane_closes()
     {
         _outbox.Open(7);
         Enqueue(1, 100_000);
@@ -63,7 +63,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_message_that_the_other_side_would_not_put_together_is_not_taken()
+    public void A_message_too_large_to_reassemble_is_rejected()
     {
         var outbox = new LaneOutbox(new LaneSettings { QueueBytes = int.MaxValue });
         outbox.Open(1);
@@ -72,7 +72,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void Anti_entropy_goes_one_message_a_frame_however_small_it_is_and_holds_nobody_up()
+    public void Anti_entropy_sends_one_message_per_frame_and_delays_no_other_traffic()
     {
         _outbox.Open(7);
         _inbox.Open(7);
@@ -87,7 +87,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_frame_ends_where_the_next_message_was_made_by_another_ring()
+    public void A_different_ring_epoch_starts_a_new_frame()
     {
         _outbox.Open(7);
         long[] madeBy = [4, 4, 5, 5, 4, long.MaxValue];
@@ -99,7 +99,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void Anti_entropy_by_another_ring_holds_small_messages_up_for_one_frame()
+    public void Anti_entropy_with_another_ring_epoch_delays_small_messages_by_one_frame()
     {
         _outbox.Open(7);
         for (ulong number = 1; number <= 4; number++) _outbox.TryEnqueue(number, MessageKind.TreeHashes, new byte[100], long.MaxValue, ringEpoch: 5);
@@ -119,13 +119,13 @@ public class LaneTests
         Assert.Single(NextFrame()!.Items);
         for (ulong number = 2; number <= 41; number++) Enqueue(number, 500);
 
-        // 40 messages of 500 bytes are less than the half of a frame that the large one leaves.
+        // 40 messages of 500 bytes fit in the half frame that the large message leaves free.
         var frame = NextFrame()!;
         Assert.Equal(Enumerable.Range(1, 41).Select(i => (ulong)i), frame.Items.Select(item => item.Number));
     }
 
     [Fact]
-    public void However_many_small_ones_there_are_a_large_one_goes_on()
+    public void Small_messages_do_not_starve_a_large_one()
     {
         _outbox.Open(7);
         _inbox.Open(7);
@@ -160,7 +160,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void Acknowledgements_of_another_session_give_no_room()
+    public void Acknowledgments_from_another_session_do_not_open_the_window()
     {
         _outbox.Open(7);
         for (ulong number = 1; number <= 1_000; number++) Enqueue(number, 1_000);
@@ -173,7 +173,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_frame_before_any_session_or_of_another_one_is_not_taken()
+    public void A_frame_outside_the_current_session_is_ignored()
     {
         Assert.Null(_inbox.Accept(new LaneFrame(0, 1, [], 1, default), out _));
         _inbox.Open(7);
@@ -183,7 +183,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void Pieces_that_do_not_fit_together_make_no_message()
+    public void Mismatched_chunks_are_dropped()
     {
         _inbox.Open(7);
         ulong sequence = 0;
@@ -196,7 +196,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_far_deadline_is_cut_to_what_the_wire_can_carry()
+    public void A_distant_deadline_is_clamped_to_the_wire_format()
     {
         _outbox.Open(7);
         Assert.True(_outbox.TryEnqueue(1, MessageKind.Get, new byte[1], long.MaxValue - 1));
@@ -204,14 +204,14 @@ public class LaneTests
     }
 
     [Fact]
-    public void Settings_by_which_frames_would_be_lost_are_refused()
+    public void Settings_that_would_lose_frames_are_rejected()
     {
         foreach (var bytes in new[] { 0, LaneSettings.MinimumFrameBytes - 1, LaneSettings.MaximumFrameBytes + 1 })
             Assert.Throws<ArgumentOutOfRangeException>(() => new LaneOutbox(new LaneSettings { FrameBytes = bytes }));
         Assert.Throws<ArgumentOutOfRangeException>(() => new LaneOutbox(new LaneSettings { FrameItems = 0 }));
     }
 
-    /// <summary>All numbers at their longest, bodies of any size, and no bound on the number of items.</summary>
+    /// <summary>Uses the longest encoding of every number, bodies of any size, and no item limit.</summary>
     [Fact]
     public void No_frame_is_ever_too_large_for_Akka() => Gen.Select(
         Gen.Int[LaneSettings.MinimumFrameBytes, LaneSettings.MaximumFrameBytes],

@@ -9,7 +9,7 @@ using Hyperion;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>The control serializer, and ways around its list of types.</summary>
+/// <summary>The control serializer, including input that tries to bypass its list of allowed types.</summary>
 public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictSystem>
 {
     private static readonly RingQuery Query = new(new MemberCard("n1", 1, "localhost", 8101, "dc1", "r1", 1));
@@ -39,7 +39,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void Settings_that_an_application_gives_Hyperion_change_nothing_on_the_wire()
+    public void Application_Hyperion_settings_do_not_affect_the_wire_format()
     {
         var setup = HyperionSerializerSetup.Empty.WithPreserveObjectReference(true).WithVersionTolerance(false);
         using var system = ActorSystem.Create("own", ActorSystemSetup.Create(setup));
@@ -47,7 +47,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void A_type_outside_the_list_is_refused_on_sending()
+    public void A_type_outside_the_list_is_rejected_on_sending()
     {
         Assert.Throws<SerializationException>(() => _serializer.ToBinary(new FileInfo("/etc/passwd")));
         Assert.Throws<SerializationException>(() => _serializer.ToBinary(new List<object> { Query }));
@@ -56,7 +56,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void Whatever_another_Hyperion_wrote_is_refused_on_receiving()
+    public void Output_of_an_unrestricted_Hyperion_is_rejected()
     {
         AssertRefused(Foreign(new FileInfo("/tmp/x")));
         AssertRefused(Foreign(new List<object> { Query, new FileInfo("/tmp/x") }));
@@ -70,9 +70,9 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
         AssertRefused(Foreign(Query));
     }
 
-    /// <summary>By its full name, with or without versioned fields, at the top, in a field, and as the element of an array.</summary>
+    /// <summary>Sends the type by full name, with and without versioned fields: as the root, a field and an array element.</summary>
     [Fact]
-    public void Nothing_of_a_planted_type_is_constructed()
+    public void An_unlisted_type_is_never_constructed()
     {
         foreach (var type in new[] { typeof(Planted), typeof(PlantedCollection) })
         {
@@ -94,7 +94,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void A_type_as_a_value_is_refused()
+    public void A_type_as_a_value_is_rejected()
     {
         foreach (var name in NamesOf(typeof(Planted)))
         {
@@ -107,7 +107,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void Lengths_that_are_not_there_are_refused_before_anything_is_allocated()
+    public void Oversized_lengths_are_rejected_before_allocation()
     {
         byte[] twoGigabytes = [0xFF, 0xFF, 0xFF, 0x7F];
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -119,20 +119,20 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1024 * 1024);
     }
 
-    /// <summary>Every field may hold any object by Hyperion's rules, so a message could hold itself until the stack ends, and the process.</summary>
+    /// <summary>Hyperion allows any object in any field, so nested messages could overflow the stack and crash the process.</summary>
     [Fact]
-    public void Messages_nested_in_messages_are_refused()
+    public void Messages_nested_in_messages_are_rejected()
     {
         AssertRefused([.. Enumerable.Repeat(KnownType(2), 40_000).SelectMany(bytes => bytes)]);
         AssertRefused([.. Enumerable.Repeat((byte)252, 100_000)]);
     }
 
     [Fact]
-    public void A_listed_type_that_is_no_message_is_refused() =>
+    public void A_listed_type_that_is_not_a_message_is_rejected() =>
         AssertRefused(_serializer.ToBinary(Query)[3..]);
 
     [Fact]
-    public void A_message_with_a_missing_part_is_refused()
+    public void A_message_with_a_missing_part_is_rejected()
     {
         AssertRefused([.. KnownType(2), 0]);
         AssertRefused([.. KnownType(9), 0]);
@@ -140,7 +140,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void Every_truncation_and_addition_is_refused()
+    public void Every_truncation_and_addition_is_rejected()
     {
         var bytes = _serializer.ToBinary(Query);
         for (var length = 0; length < bytes.Length; length++) AssertRefused(bytes[..length]);
@@ -148,7 +148,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     }
 
     [Fact]
-    public void Garbage_and_damage_give_a_control_message_or_a_serialization_exception() =>
+    public void Garbage_and_corruption_give_a_control_message_or_a_serialization_exception() =>
         Gen.Select(RandomMessages.Any<IControlMessage>(), Gen.Int[0, int.MaxValue], Gen.Byte, Gen.Byte.Array[0, 60]).Sample(
             (message, at, damage, garbage) =>
             {
@@ -173,7 +173,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
     private static string[] NamesOf(Type type) =>
         [type.AssemblyQualifiedName!, $"{type.FullName}, {type.Assembly.GetName().Name}", type.FullName!];
 
-    /// <summary>What a Hyperion without any list makes of an object.</summary>
+    /// <summary>Serializes an object with an unrestricted Hyperion.</summary>
     private static byte[] Foreign(object value)
     {
         var hyperion = new Serializer(new SerializerOptions(
@@ -194,7 +194,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
         }
         catch (SerializationException)
         {
-            // What it is meant to be.
+            // Expected for invalid input.
         }
     }
 
@@ -207,7 +207,7 @@ public class ControlSerializerTests(StrictSystem strict) : IClassFixture<StrictS
         public static void Spring() => HasSprung = true;
     }
 
-    /// <summary>Says when anything of it came to be, were it only the type.</summary>
+    /// <summary>Records whether the type was initialized or instantiated.</summary>
     private sealed class Planted
     {
         static Planted() => Trap.HasSprung = true;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>
-/// The messages that are written by hand, by way of the types that are generated from <c>akkakv.proto</c>: what the bytes have to be.
+/// Reference codecs for the hand-written ones, using the types generated from <c>akkakv.proto</c>.
 /// </summary>
 internal static class GeneratedLanes
 {
@@ -81,7 +81,7 @@ internal static class GeneratedLanes
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 }
 
-/// <summary>Records by way of the generated types.</summary>
+/// <summary>The reference codec for records.</summary>
 internal static class GeneratedRecords
 {
     /// <summary>Encodes a record.</summary>
@@ -162,7 +162,7 @@ internal static class GeneratedRecords
         return wire;
     }
 
-    /// <summary>What the writer of a dot had seen of an actor where nothing is concurrent with the write: all but the write.</summary>
+    /// <summary>An actor's counter in the past of a write with no concurrent versions: everything except the write itself.</summary>
     private static ulong UsualPast(VectorEntry entry, Dot written) =>
         entry.Actor == written.Actor ? written.Counter - 1 : entry.Counter;
 
@@ -199,7 +199,7 @@ internal static class GeneratedRecords
     };
 }
 
-/// <summary>The messages between owners of strong keys as the types generated from the schema write and read them.</summary>
+/// <summary>The reference codec for strong key messages.</summary>
 internal static class GeneratedRegisters
 {
     public static Wire.RegisterRequest ToWire(RegisterRequest request)

@@ -5,11 +5,11 @@ using Google.Protobuf;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>
-/// The bytes of disk and wire, as they are for ever: what was written once is read as the same, and is written the same again.
+/// The disk and wire formats are frozen: each golden file must decode to its sample, and each sample must encode to its file.
 /// </summary>
 /// <remarks>
-/// The files are hex, 32 bytes a line. A missing one is written by a run with <c>AKKAKV_WRITE_GOLDEN=1</c>, and belongs into the commit
-/// that adds its sample; a file that is there is never written again.
+/// The files are hex, 32 bytes per line. A run with <c>AKKAKV_WRITE_GOLDEN=1</c> creates missing files and never overwrites existing ones.
+/// Commit a new file together with its sample.
 /// </remarks>
 public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
 {
@@ -25,7 +25,7 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void Messages_are_what_they_were(string name)
+    public void Messages_are_unchanged(string name)
     {
         var message = Samples.Messages[name];
         Check(name, ProtocolCodec.Encode(message), bytes =>
@@ -34,7 +34,7 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
 
     [Theory]
     [MemberData(nameof(ControlMessages))]
-    public void Control_messages_are_what_they_were(string name)
+    public void Control_messages_are_unchanged(string name)
     {
         var message = Samples.ControlMessages[name];
         var serializer = strict.Serialization.FindSerializerFor(message);
@@ -44,7 +44,7 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Records_are_what_they_were(string name)
+    public void Records_are_unchanged(string name)
     {
         var record = Samples.Records[name];
         Check(name, RecordCodec.Encode(record), bytes => Assert.Equal(record, RecordCodec.Decode(bytes)));
@@ -52,13 +52,13 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
 
     /// <summary>Hints, trees and digest reads compare hashes that other nodes, and other releases, have computed.</summary>
     [Fact]
-    public void Hashes_are_what_they_were() => Check(
+    public void Hashes_are_unchanged() => Check(
         "record-hashes-v1",
         [.. Samples.Records.Values.SelectMany(record => new[] { record.Hash("name"u8), record.VersionsHash() }).SelectMany(BitConverter.GetBytes)],
         _ => { });
 
     [Fact]
-    public void The_shell_of_an_expired_record_is_what_it_was()
+    public void An_expired_record_without_its_value_is_unchanged()
     {
         Check("record-shell-v1", RecordCodec.Encode(Samples.Shell), bytes => Assert.Equal(Samples.Shell, RecordCodec.Decode(bytes)));
         Assert.True(Samples.Shell.Siblings[0].Value.IsEmpty);
@@ -66,16 +66,16 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
     }
 
     [Fact]
-    public void A_ring_with_conflict_rules_is_what_it_was() => Check(
+    public void A_ring_with_conflict_rules_is_unchanged() => Check(
         "ring-document-conflicts-v1", RingCodec.Encode(Samples.RingWithConflictRules), bytes =>
             Assert.Equal(Structure.Of(Samples.RingWithConflictRules), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void The_ring_is_what_it_was() => Check("ring-document-v1", RingCodec.Encode(Samples.Ring), bytes =>
+    public void The_ring_is_unchanged() => Check("ring-document-v1", RingCodec.Encode(Samples.Ring), bytes =>
         Assert.Equal(Structure.Of(Samples.Ring), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void A_recovered_ring_is_what_it_was()
+    public void A_recovered_ring_is_unchanged()
     {
         var ring = Samples.RingWithMoves.Needing(NodeFeature.StrongRecovery) with
         {
@@ -87,34 +87,34 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
     }
 
     [Fact]
-    public void A_ring_with_moves_is_what_it_was() => Check(
+    public void A_ring_with_moves_is_unchanged() => Check(
         "ring-document-moves-v1", RingCodec.Encode(Samples.RingWithMoves), bytes =>
             Assert.Equal(Structure.Of(Samples.RingWithMoves), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void A_ring_of_partitions_that_are_to_be_joined_is_what_it_was() => Check(
+    public void A_ring_with_a_partition_merge_is_unchanged() => Check(
         "ring-document-fewer-partitions-v1", RingCodec.Encode(Samples.RingToBeJoined), bytes =>
             Assert.Equal(Structure.Of(Samples.RingToBeJoined), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void A_ring_that_needs_features_is_what_it_was() => Check(
+    public void A_ring_that_needs_features_is_unchanged() => Check(
         "ring-document-features-v1", RingCodec.Encode(Samples.RingWithFeatures), bytes =>
             Assert.Equal(Structure.Of(Samples.RingWithFeatures), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void The_ring_of_several_data_centres_is_what_it_was() => Check(
+    public void The_ring_of_several_data_centers_is_unchanged() => Check(
         "ring-document-data-centers-v1", RingCodec.Encode(Samples.RingOfTwo), bytes =>
             Assert.Equal(Structure.Of(Samples.RingOfTwo), Structure.Of(RingCodec.Decode(bytes))));
 
     [Fact]
-    public void The_context_token_is_what_it_was() => Check("context-token-v1", Seal.Seal(Samples.Context).ToArray(), bytes =>
+    public void The_context_token_is_unchanged() => Check("context-token-v1", Seal.Seal(Samples.Context).ToArray(), bytes =>
     {
         Assert.Equal(ContextVerdict.Genuine, Seal.Open(bytes, Samples.Context.KeyToken, out var context));
         Assert.Equal(Samples.Context, context);
     });
 
     [Fact]
-    public void A_nodes_own_files_are_what_they_were()
+    public void A_nodes_own_files_are_unchanged()
     {
         Check("node-identity-v1", Samples.Identity.ToByteArray(), bytes => Assert.Equal(Samples.Identity, Wire.NodeIdentity.Parser.ParseFrom(bytes)));
         Check("node-identity-in-store-v1", Samples.IdentityInStore.ToByteArray(), bytes =>

@@ -4,12 +4,11 @@ using Google.Protobuf;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>
-/// What is written and read by hand is what the types generated from the schema write and read: the same bytes, and of any bytes the same
-/// message or the same refusal.
+/// The hand-written codecs match the generated types: they write the same bytes, and they accept and reject the same input.
 /// </summary>
 /// <remarks>
-/// One thing is laxer by hand, and no random bytes come across it: messages and groups are counted together towards the depth of 100 by the
-/// generated types, groups alone by hand.
+/// One difference, which random input does not reach: the generated types count both messages and groups toward the nesting limit of 100,
+/// while the hand-written reader counts only groups.
 /// </remarks>
 public class HandWrittenCodecTests
 {
@@ -36,7 +35,7 @@ public class HandWrittenCodecTests
         (typeof(Get), m => ClientCodec.ToWire((Get)m), b => ClientCodec.FromWire(Wire.Get.Parser.ParseFrom(b))),
     ];
 
-    /// <summary>Fields of every layout under numbers that no message has, a group within a group among them.</summary>
+    /// <summary>Unknown fields of every wire type, including nested groups.</summary>
     private static readonly byte[] UnknownFields =
     [
         0xC0, 0x3E, 0x96, 0x01, // 1000, a number
@@ -50,13 +49,13 @@ public class HandWrittenCodecTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void Messages_should_be_the_bytes_of_the_generated_types(int place) => Messages(place).Sample(
+    public void Messages_should_encode_like_the_generated_types(int place) => Messages(place).Sample(
         message => Assert.Equal(Written[place].Write(message).ToByteArray(), ProtocolCodec.Encode(message)),
         iter: 1_000);
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void Whole_cut_damaged_and_doubled_messages_should_be_read_as_by_the_generated_types(int place) =>
+    public void Intact_truncated_corrupt_and_duplicated_messages_should_decode_like_the_generated_types(int place) =>
         Gen.Select(Messages(place), Messages(place), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
             (message, other, at, damage) =>
             {
@@ -69,7 +68,7 @@ public class HandWrittenCodecTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void Random_bytes_should_be_read_as_by_the_generated_types(int place) =>
+    public void Random_bytes_should_decode_like_the_generated_types(int place) =>
         RandomFields.Sample(bytes => SameMessage(place, bytes), iter: 20_000);
 
     [Theory]
@@ -81,7 +80,7 @@ public class HandWrittenCodecTests
     });
 
     [Fact]
-    public void Records_should_be_the_bytes_of_the_generated_types() => RecordHistory.Runs(24).Sample(
+    public void Records_should_encode_like_the_generated_types() => RecordHistory.Runs(24).Sample(
         run =>
         {
             foreach (var state in run.Reached) Assert.Equal(GeneratedRecords.Encode(state.Record), RecordCodec.Encode(state.Record));
@@ -89,7 +88,7 @@ public class HandWrittenCodecTests
         iter: 1_000);
 
     [Fact]
-    public void Whole_cut_damaged_and_doubled_records_should_be_read_as_by_the_generated_types() =>
+    public void Intact_truncated_corrupt_and_duplicated_records_should_decode_like_the_generated_types() =>
         Gen.Select(RecordHistory.Runs(12), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
             (run, at, damage) =>
             {
@@ -106,9 +105,9 @@ public class HandWrittenCodecTests
             iter: 1_000);
 
     [Fact]
-    public void Random_bytes_should_be_records_as_by_the_generated_types() => RandomFields.Sample(SameRecord, iter: 50_000);
+    public void Random_record_bytes_should_decode_like_the_generated_types() => RandomFields.Sample(SameRecord, iter: 50_000);
 
-    /// <summary>Bytes, of which many look like the fields of small numbers.</summary>
+    /// <summary>Random bytes, biased toward valid tags with low field numbers.</summary>
     private static Gen<byte[]> RandomFields => Gen.OneOf(
         Gen.Byte.Array[0, 64],
         Gen.OneOf(Gen.Byte[0, 3], Gen.Byte[8, 66], Gen.Byte).Array[0, 64]);

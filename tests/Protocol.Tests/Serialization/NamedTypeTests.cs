@@ -6,7 +6,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>Types that an application gives a name, and no others.</summary>
+/// <summary>Only types that the application has registered by name are serialized.</summary>
 public sealed class NamedTypeTests : IDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("types", """
@@ -42,7 +42,7 @@ public sealed class NamedTypeTests : IDisposable
     }
 
     [Fact]
-    public void Type_below_a_named_one_should_be_kept_where_the_named_one_declares_it()
+    public void Derived_type_should_be_kept_if_the_registered_type_declares_it()
     {
         ShopEvent paid = new Paid(4);
         Assert.Equal("shop.event", _serializer.Manifest(paid));
@@ -51,7 +51,7 @@ public sealed class NamedTypeTests : IDisposable
     }
 
     [Fact]
-    public void Type_that_would_not_come_back_whole_should_be_refused_before_it_is_stored()
+    public void Type_that_would_lose_data_should_be_rejected_before_it_is_stored()
     {
         // A first object with default values must not exempt later ones from the check.
         Assert.NotEmpty(_serializer.ToBinary(Lossy.With(0)));
@@ -60,7 +60,7 @@ public sealed class NamedTypeTests : IDisposable
     }
 
     [Fact]
-    public void Name_of_a_type_should_make_none()
+    public void Clr_type_name_should_not_be_deserialized()
     {
         foreach (var name in (string[])["", "nobody", typeof(Moved).AssemblyQualifiedName!, "System.IO.FileInfo"])
             Assert.Contains("is not a name", Assert.Throws<SerializationException>(() => _serializer.FromBinary("{}"u8.ToArray(), name)).Message, StringComparison.Ordinal);
@@ -70,7 +70,7 @@ public sealed class NamedTypeTests : IDisposable
     [Theory]
     [InlineData("a = \"Shop.Nothing, Shop\"", "a names 'Shop.Nothing, Shop', but that type was not found")]
     [InlineData("a = \"System.Version\", b = \"System.Version\"", "System.Version 2 names")]
-    public void Configuration_that_cannot_be_meant_should_be_refused(string types, string why) => Assert.Contains(
+    public void Invalid_configuration_should_be_rejected(string types, string why) => Assert.Contains(
         why, Assert.Throws<ConfigurationException>(() => NamedTypes.From(ConfigurationFactory.ParseString($"{NamedTypes.Path} {{ {types} }}"))).Message,
         StringComparison.Ordinal);
 
@@ -92,7 +92,7 @@ public sealed class NamedTypeTests : IDisposable
         public static Lossy With(int amount) => new() { _amount = amount };
     }
 
-    /// <summary>Prints another number each time; nothing is lost with it.</summary>
+    /// <summary>Has a property that changes on every read, which is not data loss.</summary>
     public sealed class Timed
     {
         private static int _reads;

@@ -30,7 +30,7 @@ public class ProtocolCodecTests
             .SelectMany(type => Enumerable.Range(1, 20).Select(seed => (IProtocolMessage)RandomMessages.Of(type, new Random(seed))))
             .Select(ProtocolCodec.KindOf).Distinct().Order());
 
-    /// <summary>These numbers are on the wire: a line is added for a new message, none is ever changed.</summary>
+    /// <summary>These numbers are part of the wire format. Add a line for a new message, but never change one.</summary>
     [Fact]
     public void Kinds_are_frozen() => Assert.Equal(
         """
@@ -78,7 +78,7 @@ public class ProtocolCodecTests
         .Sample((number, garbage) => OnlyInvalidData(() => ProtocolCodec.Decode((MessageKind)number, garbage)), iter: 20_000);
 
     [Fact]
-    public void Truncated_and_damaged_messages_are_messages_or_invalid_data() =>
+    public void Truncated_and_corrupt_messages_are_messages_or_invalid_data() =>
         Gen.Select(RandomMessages.Any<IProtocolMessage>(), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
             (message, at, damage) =>
             {
@@ -102,7 +102,7 @@ public class ProtocolCodecTests
     public void An_unknown_kind_is_invalid_data() => Assert.Throws<InvalidDataException>(() => ProtocolCodec.Decode((MessageKind)999, new byte[3]));
 
     [Fact]
-    public void Damaged_records_are_records_or_invalid_data() => Gen.Select(RecordHistory.Runs(12), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
+    public void Corrupt_records_are_records_or_invalid_data() => Gen.Select(RecordHistory.Runs(12), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
         (run, at, damage) =>
         {
             foreach (var state in run.Reached)
@@ -116,7 +116,7 @@ public class ProtocolCodecTests
         iter: 2_000);
 
     [Fact]
-    public void Garbage_is_no_record_and_no_ring() => Gen.Byte.Array[0, 64].Sample(
+    public void Garbage_is_not_a_record_or_a_ring() => Gen.Byte.Array[0, 64].Sample(
         garbage =>
         {
             OnlyInvalidData(() => RecordCodec.Decode(garbage));
@@ -125,7 +125,7 @@ public class ProtocolCodecTests
         iter: 20_000);
 
     [Fact]
-    public void Places_beyond_the_vector_are_no_record()
+    public void An_index_beyond_the_vector_is_invalid()
     {
         var id = RecordCodec.ToWire(new WriteId(Versions.SomeClient, 1));
         foreach (var place in new[] { 1u, uint.MaxValue })
@@ -153,14 +153,14 @@ public class ProtocolCodecTests
         var ring = RingCodec.Decode(bytes);
         Assert.Equal(bytes, RingCodec.Encode(ring));
 
-        // Whoever changes it has not heard of them, and hands them on.
+        // A release that does not recognize the fields must preserve them when it changes the ring.
         var next = Wire.RingDocument.Parser.ParseFrom(RingCodec.Encode(ring with { Epoch = 4, Members = ring.Members.SetItem(1, ring.Members[1] with { Weight = 9 }) }));
         (wire.Epoch, wire.Members[1].Weight) = (4, 9);
         Assert.Equal(wire, next);
     }
 
     [Fact]
-    public void A_time_that_is_left_is_never_rounded_to_none_and_never_runs_over()
+    public void Remaining_time_never_rounds_to_zero_or_overflows()
     {
         Assert.Equal(TimeSpan.FromMilliseconds(1), Sent(TimeSpan.FromTicks(1)));
         Assert.Equal(TimeSpan.FromMilliseconds(uint.MaxValue), Sent(TimeSpan.MaxValue));
@@ -188,7 +188,7 @@ public class ProtocolCodecTests
         }
         catch (InvalidDataException)
         {
-            // What it is meant to be.
+            // Expected for invalid input.
         }
     }
 }

@@ -34,7 +34,7 @@ public class ProtocolSerializerTests(StrictSystem strict) : IClassFixture<Strict
             }
             catch (SerializationException)
             {
-                // What it is meant to be.
+                // Expected for invalid input.
             }
         },
         iter: 10_000);
@@ -52,14 +52,14 @@ public class ProtocolSerializerTests(StrictSystem strict) : IClassFixture<Strict
         Assert.Throws<SerializationException>(() => _serializer.FromBinary([], manifest));
 
     [Fact]
-    public void A_type_that_no_binding_names_is_refused_where_it_is_sent()
+    public void A_type_without_a_binding_is_rejected_by_the_sender()
     {
         Assert.Throws<SerializationException>(() => strict.Serialization.FindSerializerFor(new NobodyBoundThis("x")));
         Assert.Throws<SerializationException>(() => strict.Serialization.FindSerializerFor(new List<object>()));
     }
 
     [Fact]
-    public void A_message_without_a_schema_is_refused_where_it_is_sent()
+    public void A_message_without_a_schema_is_rejected_where_it_is_sent()
     {
         var stranger = new Stranger();
         var serializer = (SerializerWithStringManifest)strict.Serialization.FindSerializerFor(stranger);

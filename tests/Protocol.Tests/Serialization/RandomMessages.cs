@@ -4,10 +4,10 @@ using CsCheck;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>Messages of every type there is, with random content; a new type or member is in without a line here.</summary>
+/// <summary>Generates random messages of every type. New types and members are found by reflection.</summary>
 internal static class RandomMessages
 {
-    /// <summary>Every concrete type that carries a marker interface.</summary>
+    /// <summary>Every concrete type that implements a marker interface.</summary>
     public static IReadOnlyList<Type> TypesOf(Type marker) =>
         [.. marker.Assembly.GetTypes().Where(type => type.IsAssignableTo(marker) && !type.IsAbstract).OrderBy(type => type.Name, StringComparer.Ordinal)];
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol.Tests;
 public class RequestEncoderTests
 {
     [Fact]
-    public void Plain_put_should_be_the_bytes_of_the_codec() =>
+    public void Plain_put_should_match_the_codec() =>
         Gen.Select(Gen.Byte.Array[1, 300], Gen.Byte.Array[0, 300], Gen.OneOf(Gen.ULong, Gen.ULong[0, 300])).Sample((key, value, number) =>
         {
             var id = new WriteId(Guid.NewGuid(), number);
@@ -13,6 +13,6 @@ public class RequestEncoderTests
         });
 
     [Fact]
-    public void Plain_get_should_be_the_bytes_of_the_codec() =>
+    public void Plain_get_should_match_the_codec() =>
         Gen.Byte.Array[1, 300].Sample(key => Assert.Equal(ProtocolCodec.Encode(new Get(key)), RequestEncoder.Get(key)));
 }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>The objects of the golden files, by the names of these. One is added for a new message or field; none is ever changed.</summary>
+/// <summary>The objects in the golden files, by file name. Add one for a new message or field, but never change one.</summary>
 internal static class Samples
 {
     private static readonly Guid Cluster = Guid.Parse("00112233445566778899aabbccddeeff");
@@ -15,7 +15,7 @@ internal static class Samples
     private static readonly LaneHello Hello = new(Cluster, Replica, "n1", 0x1122_3344_5566_7788, 3, 4);
     private static readonly MemberCard Card = new("n1", 0xA1B2_C3D4_E5F6_0718, "10.0.0.1", 8101, "dc1", "r1", 1);
 
-    /// <summary>As it lies on disk.</summary>
+    /// <summary>Records in the disk format.</summary>
     public static Dictionary<string, Record> Records { get; } = new()
     {
         ["record-one-sibling-v1"] = Versions.OneSibling(),
@@ -23,10 +23,10 @@ internal static class Samples
         ["record-superseded-retry-v1"] = Versions.SupersededRetry(),
     };
 
-    /// <summary>What is left of an expired record; it hashes as it did with its value.</summary>
+    /// <summary>An expired record without its value. Its hash is unchanged.</summary>
     public static Record Shell { get; } = Versions.OneSibling().WithoutValuesExpiredBy(1_700_000_000_000);
 
-    /// <summary>As it goes over the wire; at least one of every type.</summary>
+    /// <summary>At least one wire message of every type.</summary>
     public static Dictionary<string, IProtocolMessage> Messages { get; } = new()
     {
         ["put-v1"] = new Put("name", "john")
@@ -198,7 +198,7 @@ internal static class Samples
         ["entries-wanted-v1"] = new EntriesWanted([1, 2]),
     };
 
-    /// <summary>As Hyperion writes it.</summary>
+    /// <summary>Control messages, which Hyperion serializes.</summary>
     public static Dictionary<string, IControlMessage> ControlMessages { get; } = new()
     {
         ["ring-query-v1"] = new RingQuery(Card),
@@ -240,12 +240,12 @@ internal static class Samples
         ContextKey = [.. Enumerable.Range(0, 32).Select(i => (byte)i)],
     };
 
-    /// <summary>The same with two data centres.</summary>
+    /// <summary>A ring with two data centers.</summary>
     public static RingDocument RingOfTwo { get; } = Ring with { DataCenters = [new DataCenterReplicas("dc1", 1), new DataCenterReplicas("dc2", 1)] };
 
     public static RingDocument RingToBeJoined { get; } = Ring with { PartitionsWanted = 1 };
 
-    /// <summary>One of the features is of a later release.</summary>
+    /// <summary>One of the features belongs to a later release.</summary>
     public static RingDocument RingWithFeatures { get; } = Ring with { Features = [NodeFeature.WantedReplicas, (NodeFeature)1000] };
 
     public static RingDocument RingWithConflictRules { get; } = Ring with
@@ -257,7 +257,7 @@ internal static class Samples
         ],
     };
 
-    /// <summary>n4 takes the place of n2, which is lost; the first partition waits for it, the second one is there.</summary>
+    /// <summary>n4 replaces the lost n2. The first partition's move is pending, and the second has moved.</summary>
     public static RingDocument RingWithMoves { get; } = Ring with
     {
         Epoch = 9,

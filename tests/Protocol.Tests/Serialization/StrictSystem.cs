@@ -3,7 +3,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>An actor system that knows the two serializers and sends nothing that neither of them is bound to.</summary>
+/// <summary>An actor system with the two serializers and no fallback serializer.</summary>
 public sealed class StrictSystem : IDisposable
 {
     private const string Settings = """

@@ -6,8 +6,8 @@ using System.Text;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>
-/// Messages in print, down to the last byte. Records compare memory and arrays by reference, so tests compare this, which also shows
-/// where two differ.
+/// Formats a message in full. Records compare memory and arrays by reference, so tests compare this text instead, which also shows where
+/// two messages differ.
 /// </summary>
 internal static class Structure
 {
@@ -57,7 +57,7 @@ internal static class Structure
         }
     }
 
-    /// <summary>What a value is made of: what it was constructed from and what can be set.</summary>
+    /// <summary>A value's data members: its constructor parameters and settable properties.</summary>
     public static IEnumerable<PropertyInfo> Parts(Type type)
     {
         var constructed = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.Name).ToHashSet();

@@ -19,7 +19,7 @@ public class ContextSealTests
         Versions.Vector(new Dot(new VersionActor(Replicas[0], 1), 7), new Dot(new VersionActor(Replicas[2], 3), 300)), Token.Of([1, 2, 3]), 5);
 
     [Fact]
-    public void A_context_of_up_to_200_entries_comes_back_as_it_was_and_fits_in_4_KB() => Contexts.Sample(context =>
+    public void A_context_of_up_to_200_entries_round_trips_and_fits_in_4_KB() => Contexts.Sample(context =>
     {
         var token = Seal.Seal(context);
         return token.Length <= ContextSeal.MaximumBytes
@@ -64,7 +64,7 @@ public class ContextSealTests
     }
 
     [Fact]
-    public void A_context_of_another_key_is_told_so()
+    public void A_context_for_another_key_is_identified()
     {
         Assert.Equal(ContextVerdict.OtherKey, Seal.Open(Seal.Seal(Some), Token.Of([1, 2, 4]), out var opened));
         Assert.Empty(opened.Vector.Entries);
@@ -75,7 +75,7 @@ public class ContextSealTests
         Assert.Equal(ContextVerdict.Forged, new ContextSeal(new byte[32], Replicas).Open(Seal.Seal(Some), Some.KeyToken, out _));
 
     [Fact]
-    public void A_replica_that_the_ring_at_hand_does_not_list_yet_is_a_newer_ring() =>
+    public void An_unlisted_replica_indicates_a_newer_ring() =>
         Assert.Equal(ContextVerdict.NewerRing, new ContextSeal(ClusterKey, Replicas[..2]).Open(Seal.Seal(Some), Some.KeyToken, out _));
 
     [Fact]

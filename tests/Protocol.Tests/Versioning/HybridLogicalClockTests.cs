@@ -18,7 +18,7 @@ public class HybridLogicalClockTests
     [Fact]
     public void It_stays_monotone_when_the_physical_clock_falls_back()
     {
-        // FakeTimeProvider refuses to go back, so the clock under test gets one that does not.
+        // FakeTimeProvider cannot move backward, so this test uses its own provider.
         var time = new SettableTime(Start);
         var clock = new HybridLogicalClock(time);
         var before = clock.Next();
@@ -62,14 +62,14 @@ public class HybridLogicalClockTests
     }
 
     [Fact]
-    public void A_stamp_of_the_past_is_taken_and_changes_nothing()
+    public void A_past_timestamp_is_accepted_and_changes_nothing()
     {
         var before = _clock.Next();
         Assert.True(_clock.Observe(HybridTimestamp.Of(1)));
         Assert.Equal(before.Next(), _clock.Next());
     }
 
-    /// <summary>Whatever is shown to it and however time passes, stamps rise, and never lead by more than a second and their own count.</summary>
+    /// <summary>For any observations and clock changes, timestamps increase and lead by at most a second plus their count.</summary>
     [Fact]
     public void Stamps_rise_and_stay_near_the_physical_clock() =>
         Gen.Select(Gen.Int[0, 3], Gen.Int[-3000, 3000]).List[1, 200].Sample(steps =>

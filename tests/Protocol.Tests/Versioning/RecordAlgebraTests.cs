@@ -2,7 +2,7 @@ using CsCheck;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>The laws of <see cref="Record"/>, over everything that replicas, clients, retries, losses and late messages can bring about.</summary>
+/// <summary>The algebraic laws of <see cref="Record"/>, over random histories with retries, data loss and late messages.</summary>
 public class RecordAlgebraTests
 {
     private const int Steps = 24;
@@ -34,7 +34,7 @@ public class RecordAlgebraTests
         iter: 8_000);
 
     [Fact]
-    public void Plain_record_that_supersedes_another_is_what_merging_leaves_of_both()
+    public void A_superseding_plain_record_equals_the_merge()
     {
         var overwrites = 0;
         RecordHistory.Runs(Steps).SelectMany(run => Pick(run, 2).Select(picked => (run, picked))).Sample(
@@ -87,18 +87,18 @@ public class RecordAlgebraTests
         },
         iter: 3_000);
 
-    /// <summary>A digest read is answered by it, without a record being made.</summary>
+    /// <summary>Digest reads use this hash to avoid decoding the record.</summary>
     [Fact]
-    public void The_hash_out_of_the_bytes_is_that_of_the_record() => RecordHistory.Runs(Steps).Sample(
+    public void The_hash_of_the_encoded_bytes_equals_the_record_hash() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state => RecordHashReader.Hash(RecordCodec.Encode(state.Record), "k"u8) == state.Record.Hash("k"u8)), iter: 3_000);
 
     [Fact]
-    public void A_vector_knows_what_it_is_behind_a_write() => RecordHistory.Runs(Steps).Sample(
+    public void IsWith_agrees_with_With() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state => state.Record.Siblings.All(sibling =>
             state.Record.Vector.IsWith(sibling.Past, sibling.Dot) == state.Record.Vector.Equals(sibling.Past.With(sibling.Dot)))),
         iter: 3_000);
 
-    /// <summary>Trees, hints and digest reads of replicas that have compacted and of those that have not must not find a difference.</summary>
+    /// <summary>Merkle trees, hints and digest reads must find no difference between compacted and uncompacted replicas.</summary>
     [Fact]
     public void Dropping_expired_values_changes_neither_hash_nor_what_supersedes_what() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state =>
@@ -111,7 +111,7 @@ public class RecordAlgebraTests
         iter: 3_000);
 
     [Fact]
-    public void The_last_write_is_the_same_wherever_and_in_whatever_order_records_met() => RecordHistory.Runs(Steps).Sample(
+    public void The_last_write_does_not_depend_on_merge_order() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state =>
         {
             var winner = state.Record.Resolve(ConflictPolicy.LastWriteWins).Versions.Single().Dot;
@@ -123,7 +123,7 @@ public class RecordAlgebraTests
         iter: 3_000);
 
     [Fact]
-    public void The_last_write_is_shown_under_all_that_was_seen() => RecordHistory.Runs(Steps).Sample(
+    public void The_last_write_is_returned_with_the_full_vector() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state =>
         {
             var shown = state.Record.Resolve(ConflictPolicy.LastWriteWins);
@@ -139,7 +139,7 @@ public class RecordAlgebraTests
         iter: 1_000);
 
     [Fact]
-    public void No_bytes_keep_the_search_for_expiries_from_ending() => Gen.Byte.Array[0, 64].Sample(
+    public void The_expiry_search_terminates_on_any_input() => Gen.Byte.Array[0, 64].Sample(
         garbage => _ = RecordExpiry.EarliestOf(garbage), iter: 20_000);
 
     [Fact]

@@ -3,12 +3,12 @@ using CsCheck;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>
-/// One run of a few replicas and clients over one key, and beside every record what an independent model says of it: causal pasts as
-/// plain sets of dots, no vectors.
+/// A random history of one key across a few replicas and clients. Each record is paired with an independent model that represents causal
+/// pasts as plain sets of dots instead of vectors.
 /// </summary>
 /// <remarks>
-/// The replicas do what the rules ask of them (a new epoch after a loss, dots of the current epoch never lost otherwise); anything may
-/// happen to messages: old records are delivered late, twice, or never. Every record that ever existed is in <see cref="Reached"/>.
+/// Replicas follow the protocol: they start a new epoch after data loss, and otherwise never lose dots of the current epoch. The network
+/// may deliver records late, twice or never. <see cref="Reached"/> contains every record that ever existed.
 /// </remarks>
 internal sealed class RecordHistory
 {
@@ -30,13 +30,13 @@ internal sealed class RecordHistory
         Read, Put, PutBlindly, Delete, DeleteBlindly, Retry, Send, SendOld, Sync, Crash, HandOffAndForget, DropExpired,
     }
 
-    /// <summary>Every record that existed at any replica or on the way, with its model.</summary>
+    /// <summary>Every record that existed on a replica or in flight, with its model.</summary>
     public IReadOnlyList<State> Reached => _reached;
 
-    /// <summary>What the replicas hold at the end.</summary>
+    /// <summary>The replicas' final records.</summary>
     public IEnumerable<State> Final => _replicas.Where(replica => replica.Held is not null).Select(replica => replica.Held!);
 
-    /// <summary>Runs of up to so many steps: of all that can happen, or of blind writes that are repeated everywhere.</summary>
+    /// <summary>Generates histories of up to this many steps, with either all kinds of steps or only retried blind writes.</summary>
     public static Gen<RecordHistory> Runs(int steps) => Gen.OneOf(
         Runs(Gen.Enum<Act>(), steps),
         Runs(Gen.Int[0, 6].Select(i => i switch { 0 or 1 => Act.PutBlindly, 2 => Act.Send, _ => Act.Retry }), steps));
@@ -110,7 +110,7 @@ internal sealed class RecordHistory
         var (past, pastDots) = request.IsBlind && held is not null ? (held.Record.Vector, held.History) : request.Seen;
         RaiseIfLost(replica, past);
         var dot = new Dot(replica.Actor, (held?.Record.Vector.CounterOf(replica.Actor) ?? 0) + 1);
-        // Stamps repeat, as those of two replicas may. A write that is repeated at another replica gets an expiry of its own there.
+        // Timestamps may collide, as they can across replicas. A write retried on another replica gets its own expiry time there.
         var version = Versions.Of(dot, request.Id, ++_stamp / 3, request.IsTombstone) with
         {
             ExpiresAtUnixMilliseconds = request.Expires && !request.IsTombstone ? (long)_stamp % 4 : null,
@@ -141,7 +141,7 @@ internal sealed class RecordHistory
         _reached.Add(state);
     }
 
-    /// <summary>Whatever speaks of a dot of the current epoch that the store does not hold proves a loss.</summary>
+    /// <summary>Any reference to a dot of the current epoch that the store lacks proves data loss.</summary>
     private static void RaiseIfLost(Replica replica, VersionVector told)
     {
         if (told.CounterOf(replica.Actor) > (replica.Held?.Record.Vector.CounterOf(replica.Actor) ?? 0)) replica.Epoch++;
@@ -151,17 +151,17 @@ internal sealed class RecordHistory
     internal sealed record Event(Dot Dot, WriteId Id, HashSet<Dot> Past);
 
     /// <summary>A record and its model.</summary>
-    /// <param name="Record">What is tested.</param>
-    /// <param name="History">All dots that it has seen or heard of.</param>
-    /// <param name="Delivered">All writes that ever came into it.</param>
+    /// <param name="Record">The record under test.</param>
+    /// <param name="History">All dots that it has seen, directly or in a write's past.</param>
+    /// <param name="Delivered">All writes that were merged into it.</param>
     internal sealed record State(Record Record, HashSet<Dot> History, HashSet<Event> Delivered)
     {
         /// <summary>The writes that no other write's past contains.</summary>
         public IEnumerable<Event> Maximal => Delivered.Where(e => !Delivered.Any(other => other.Past.Contains(e.Dot)));
 
         /// <summary>
-        /// What a reader is shown: of the maximal writes those that no other one supersedes by having seen a repeated copy of them (two
-        /// that did so to each other both stand), each once, under its lowest dot.
+        /// The versions that a reader sees: the maximal writes, except those superseded through a retried copy. Two writes that supersede
+        /// each other both remain. Each write appears once, with its lowest dot.
         /// </summary>
         public IEnumerable<Dot> Shown
         {
@@ -202,7 +202,7 @@ internal sealed class RecordHistory
             [.. left.History, .. right.History],
             [.. left.Delivered, .. right.Delivered]);
 
-        /// <summary>True if the write has an effect here already: a copy of it stands, or a repeated one has been superseded.</summary>
+        /// <summary>True if the write was already applied here: a copy is a sibling, or a retried copy was superseded.</summary>
         public bool Knows(WriteId id) =>
             Maximal.Any(e => e.Id.IsSameWriteAs(id))
             || Delivered.Any(e => e.Id.IsRetry && e.Id.IsSameWriteAs(id));

@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol.Tests;
 public class SmallTypeTests
 {
     [Fact]
-    public void A_write_id_comes_back_from_its_text() => Gen.Select(Gen.Guid, Gen.ULong, Gen.Bool).Sample((source, number, isRetry) =>
+    public void A_write_id_round_trips_through_text() => Gen.Select(Gen.Guid, Gen.ULong, Gen.Bool).Sample((source, number, isRetry) =>
     {
         var id = new WriteId(source, number, isRetry);
         return WriteId.TryParse(id.ToString(), out var parsed) && parsed == id;
@@ -21,7 +21,7 @@ public class SmallTypeTests
     [InlineData("11111111111111111111111111111111- 1")]
     [InlineData("11111111111111111111111111111111-1;again")]
     [InlineData("11111111-1111-1111-1111-111111111111-1")]
-    public void Anything_else_is_no_write_id(string? text) => Assert.False(WriteId.TryParse(text, out _));
+    public void Other_text_is_not_a_write_id(string? text) => Assert.False(WriteId.TryParse(text, out _));
 
     [Fact]
     public void Write_ids_of_one_source_are_distinct_under_concurrent_use()
@@ -45,7 +45,7 @@ public class SmallTypeTests
     }
 
     [Fact]
-    public void A_replica_id_comes_back_from_its_text() =>
+    public void A_replica_id_round_trips_through_text() =>
         Gen.ULong.Sample(value => ReplicaId.Parse(new ReplicaId(value).ToString()) == new ReplicaId(value));
 
     [Theory]
@@ -55,7 +55,7 @@ public class SmallTypeTests
     [InlineData("all", -2, "all")]
     [InlineData("local-quorum", -3, "local-quorum")]
     [InlineData("each-quorum", -4, "each-quorum")]
-    public void A_consistency_is_read_from_text_under_a_code_that_is_on_the_wire(string text, int code, string printed)
+    public void A_consistency_level_parses_to_its_wire_code(string text, int code, string printed)
     {
         Assert.True(Consistency.TryParse(text, out var consistency));
         Assert.Equal(new Consistency(code), consistency);
@@ -71,12 +71,12 @@ public class SmallTypeTests
     [InlineData("two")]
     [InlineData(" 1")]
     [InlineData("99999999999")]
-    public void Anything_else_is_no_consistency(string? text) => Assert.False(Consistency.TryParse(text, out _));
+    public void Other_text_is_not_a_consistency_level(string? text) => Assert.False(Consistency.TryParse(text, out _));
 
     [Fact]
     public void A_consistency_of_a_newer_release_is_not_known() => Assert.False(new Consistency(-5).IsKnown);
 
-    /// <summary>The place of every key depends on it: another hash is another cluster.</summary>
+    /// <summary>The token determines where every key is stored, so the hash must never change.</summary>
     [Fact]
     public void The_token_of_a_key_is_frozen()
     {

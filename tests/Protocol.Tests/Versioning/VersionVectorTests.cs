@@ -21,7 +21,7 @@ public class VersionVectorTests
     public void Descends_is_transitive() => Gen.Select(Vectors, Vectors, Vectors).Sample(
         (a, b, c) =>
         {
-            // Chains are rare among random vectors, so one is made too.
+            // Random vectors rarely form a chain, so also construct one.
             var (ab, abc) = (a.Merge(b), a.Merge(b).Merge(c));
             return abc.Descends(ab) && ab.Descends(a) && abc.Descends(a) && (!(a.Descends(b) && b.Descends(c)) || a.Descends(c));
         });

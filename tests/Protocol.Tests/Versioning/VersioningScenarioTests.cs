@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>Runs that broke simpler designs, on bare records: what a replica holds after each step.</summary>
+/// <summary>Scenarios that break simpler versioning designs, tested directly on records.</summary>
 public class VersioningScenarioTests
 {
     private static readonly byte[] Key = [1, 2, 3];
@@ -56,7 +56,7 @@ public class VersioningScenarioTests
         AssertShows(Record.Merge(handedOff, again), "first", "second");
     }
 
-    /// <summary>A replica that lost a record gets its own old one back by repair, and takes a write.</summary>
+    /// <summary>A replica that lost a record gets an old copy back through repair, and then coordinates a write.</summary>
     [Fact]
     public void returned_copy_is_not_incremented()
     {
@@ -130,7 +130,7 @@ public class VersioningScenarioTests
     }
 
     [Fact]
-    public void A_retry_is_no_second_write_where_the_first_one_is_held()
+    public void A_retry_has_no_effect_on_a_replica_that_has_the_write()
     {
         var id = NextId();
         var held = Record.Merge(Put(null, Versions.Sx, "v1", id: id), Put(null, Versions.Sy, "other"));
@@ -160,15 +160,15 @@ public class VersioningScenarioTests
         AssertShows(Record.Merge(atA, deleted), "(deleted)");
         AssertShows(Record.Merge(deleted, atA), "(deleted)");
 
-        // Also where the delete went to a replica that did not hold the retry; its copy comes in whatever order.
+        // The same holds if the delete went to a replica without the retry, whatever order the copies arrive in.
         var deletedAtC = Delete(null, Versions.Sz, atB.Vector);
         AssertShows(Record.Merge(Record.Merge(atA, deletedAtC), atB), "(deleted)");
         AssertShows(Record.Merge(atA, Record.Merge(deletedAtC, atB)), "(deleted)");
     }
 
-    /// <summary>w1 is repeated behind w2 at one replica, w2 behind w1 at the other; a third write is concurrent with both.</summary>
+    /// <summary>w1 is retried after w2 on one replica, and w2 after w1 on the other. A third write is concurrent with both.</summary>
     [Fact]
-    public void Two_writes_repeated_behind_each_other_both_stand()
+    public void Two_writes_retried_after_each_other_both_survive()
     {
         var (w1, w2) = (NextId().AsRetry(), NextId().AsRetry());
         var atA = Put(Put(null, Versions.Sx, "w1", id: w1), Versions.Sx, "w2", id: w2);
@@ -181,7 +181,7 @@ public class VersioningScenarioTests
     }
 
     [Fact]
-    public void Three_writes_repeated_behind_each_other_in_a_ring_all_stand()
+    public void Three_writes_retried_after_each_other_in_a_cycle_all_survive()
     {
         var (w1, w2, w3) = (NextId().AsRetry(), NextId().AsRetry(), NextId().AsRetry());
         var atA = Put(Put(null, Versions.Sx, "w1", id: w1), Versions.Sx, "w2", id: w2);
@@ -234,7 +234,7 @@ public class VersioningScenarioTests
     }
 
     [Fact]
-    public void A_record_whose_vector_does_not_cover_its_siblings_is_refused()
+    public void A_record_whose_vector_does_not_cover_its_siblings_is_rejected()
     {
         var sibling = Versions.Of(Versions.Dot(Versions.Sx, 2), NextId(), "v");
         Assert.Throws<ArgumentException>(() => new Record(Versions.Vector(Versions.Dot(Versions.Sx, 1)), [sibling]));
@@ -251,7 +251,7 @@ public class VersioningScenarioTests
 
     private WriteId NextId() => new(Versions.SomeClient, ++_number);
 
-    /// <summary>A put without context supersedes what its replica holds, one with a context what that context has seen.</summary>
+    /// <summary>A put supersedes the versions in its context or, without one, all versions on its replica.</summary>
     private Record Put(Record? held, ReplicaId replica, string value, VersionVector? context = null, WriteId? id = null, uint epoch = 1) =>
         Write(held, replica, value, context, id, epoch, isTombstone: false);
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>Short words for the replicas, dots, vectors and versions of tests.</summary>
+/// <summary>Shorthand for replicas, dots, vectors and versions in tests.</summary>
 internal static class Versions
 {
     public static ReplicaId Sx { get; } = new(1);
