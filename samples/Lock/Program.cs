@@ -9,11 +9,11 @@ static class Bank
 {
     private static long _highest;
 
-    // A holder whose time is up may not know it. So the bank refuses every token that is lower than one that it has seen.
+    // A holder may not know that its lease has expired, so the bank rejects any token lower than the highest it has seen.
     public static Task ChargeAsync(long fencingToken, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        if (fencingToken < _highest) throw new InvalidOperationException("Somebody else has the lock by now.");
+        if (fencingToken < _highest) throw new InvalidOperationException("Another client has acquired the lock.");
         _highest = fencingToken;
         Console.WriteLine($"Charged with token {fencingToken}");
         return Task.CompletedTask;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using AkkaKv;
 
 await using var kv = AkkaKvCluster.Connect(args is [var address] ? address : "http://127.0.0.1:8081");
-// Two at once: neither is lost, also where a cut network lets both write.
+// Neither concurrent update is lost, even if they are made on different sides of a network partition.
 await Task.WhenAll(
     kv.UpdateAsync<Cart>("cart/7", cart => (cart ?? new([])).Add("apple")),
     kv.UpdateAsync<Cart>("cart/7", cart => (cart ?? new([])).Add("pear")));

@@ -11,7 +11,8 @@ var port = builder.Configuration.GetValue("port", 4100);
 builder.Services.AddAkkaKvClient("kv").AddAkka("shop", akka => akka.WithRemoting("127.0.0.1", port)
     .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{port}"] })
     .WithAkkaKvPersistence(journal => journal.AddEvent<ItemAdded>("item-added", tag: "order"))
-    .WithShardRegion<Order>("order", id => Props.Create(() => new Order(id)), HashCodeMessageExtractor.Create(50, m => ((AddItem)m).Order), new ShardOptions())
+    .WithShardRegion<Order>(
+        "order", id => Props.Create(() => new Order(id)), HashCodeMessageExtractor.Create(50, m => ((AddItem)m).Order), new ShardOptions())
     .WithActors((_, registry) => registry.Get<Order>().Tell(new AddItem("7", "apple"))));
 builder.Build().Run();
 
@@ -19,7 +20,7 @@ record AddItem(string Order, string Item);
 
 record ItemAdded(string Item);
 
-/// <summary>Has one more apple after each start: its events are in the cluster.</summary>
+/// <summary>Gains one apple each time the program runs, because its events are stored in the cluster.</summary>
 sealed class Order : ReceivePersistentActor
 {
     private readonly List<string> _items = [];

@@ -6,15 +6,16 @@ using Akka.Streams.Dsl;
 using AkkaKv;
 using AkkaKv.Hosting;
 
-// Prints each event of samples/Orders once, also if it is stopped and started again.
+// Prints the events from samples/Orders. The offset is stored after each event, so a restart resumes where it stopped.
 var builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddAkkaKvClient("kv").AddAkka("shop", akka => akka.WithAkkaKvPersistence(journal => journal.AddEvent<ItemAdded>("item-added")));
+builder.Services.AddAkkaKvClient("kv")
+    .AddAkka("shop", akka => akka.WithAkkaKvPersistence(journal => journal.AddEvent<ItemAdded>("item-added")));
 using var host = builder.Build();
 await host.StartAsync();
 var (system, kv) = (host.Services.GetRequiredService<ActorSystem>(), host.Services.GetRequiredService<IAkkaKvClient>());
 var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
 var done = await kv.GetAsync<long>("projection/orders");
-Console.WriteLine($"Going on after {done}");
+Console.WriteLine($"Resuming after offset {done}");
 await journal.EventsByTag("order", Offset.Sequence(done)).SelectAsync(1, async e =>
 {
     Console.WriteLine($"{e.PersistenceId}: {e.Event}");

@@ -9,7 +9,10 @@ using AkkaKv.Protocol;
 
 namespace Shop;
 
-/// <summary>How often each item was sold, up to an offset. Both are one value, so an event counts once, however many servers count.</summary>
+/// <summary>
+/// Sales per item, up to a journal offset. The counts and the offset are stored as one value, so each event is counted once even if several
+/// servers run the projection.
+/// </summary>
 internal sealed record Sales(long Offset, ImmutableSortedDictionary<string, int> Counts) : IMergeable<Sales>
 {
     public const string Key = "sales";
@@ -23,7 +26,7 @@ internal sealed record Sales(long Offset, ImmutableSortedDictionary<string, int>
     public Sales Merge(Sales other) => other.Offset > Offset ? other : this;
 }
 
-/// <summary>Follows the events of all orders.</summary>
+/// <summary>Projects all order events into the sales counts.</summary>
 internal sealed class Bestsellers(ActorSystem system, IAkkaKvClient kv, ILogger<Bestsellers> log) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -35,13 +38,14 @@ internal sealed class Bestsellers(ActorSystem system, IAkkaKvClient kv, ILogger<
             {
                 var done = (await kv.GetAsync<Sales>(Sales.Key, stoppingToken))?.Offset ?? 0;
                 await journal.EventsByTag(Order.Tag, Offset.Sequence(done))
-                    .SelectAsync(1, e => kv.UpdateAsync<Sales>(Sales.Key, sales => (sales ?? Sales.None).Add(((Sequence)e.Offset).Value, (OrderPlaced)e.Event), stoppingToken))
+                    .SelectAsync(1, e => kv.UpdateAsync<Sales>(
+                        Sales.Key, sales => (sales ?? Sales.None).Add(((Sequence)e.Offset).Value, (OrderPlaced)e.Event), stoppingToken))
                     .RunWith(Sink.Ignore<Sales>(), system.Materializer())
                     .WaitAsync(stoppingToken);
             }
             catch (AkkaKvException e)
             {
-                log.LogWarning("The bestsellers wait for the cluster: {Reason}", e.Message);
+                log.LogWarning("The bestseller projection failed and will be retried: {Reason}", e.Message);
                 await Task.Delay(TimeSpan.FromSeconds(1), stoppingToken);
             }
         }

@@ -3,7 +3,7 @@ using AkkaKv;
 
 namespace Shop;
 
-/// <summary>What a visitor wants, even if two servers wrote at once while they could not reach each other.</summary>
+/// <summary>A visitor's cart. Concurrent versions are merged, so no item is lost during a network partition.</summary>
 internal sealed record Cart(ImmutableSortedSet<string> Items) : IMergeable<Cart>
 {
     public static Cart Empty { get; } = new([]);

@@ -12,10 +12,10 @@ internal sealed record PlaceOrder(string Id, string[] Items) : IOrderMessage;
 
 internal sealed record GetOrder(string Id) : IOrderMessage;
 
-/// <summary>The event of an order, and the answer to both messages; without items if the order was not placed.</summary>
+/// <summary>The order's event, and the response to both messages. It has no items if the order has not been placed.</summary>
 internal sealed record OrderPlaced(string[] Items);
 
-/// <summary>One order. It runs on one server of the shop at a time, and its event is in AkkaKv.</summary>
+/// <summary>One order. It runs on one shop server at a time and persists its event in AkkaKv.</summary>
 internal sealed class Order : ReceivePersistentActor
 {
     public const string Tag = "order";

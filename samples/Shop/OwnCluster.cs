@@ -2,7 +2,7 @@ using AkkaKv.Node;
 
 namespace Shop;
 
-/// <summary>A cluster of one node in this process, so that the shop runs by itself.</summary>
+/// <summary>An embedded single-node cluster, so that the shop needs no external server.</summary>
 internal static class OwnCluster
 {
     public static async Task<AkkaKvNode> StartAsync(IConfiguration configuration)

@@ -14,9 +14,10 @@ internal static class Page
         <h1>Shop</h1>
         {string.Concat(Items.Select(item => $"<form method=post action='/cart/{item}'><button>Add {item}</button></form>\n"))}
         <h2>Cart</h2>
-        <p>{(cart.Items.IsEmpty ? "It is empty." : WebUtility.HtmlEncode(string.Join(", ", cart.Items)))}</p>
+        <p>{(cart.Items.IsEmpty ? "Your cart is empty." : WebUtility.HtmlEncode(string.Join(", ", cart.Items)))}</p>
         <form method=post action="/order"><button>Order</button></form>
         <h2>Bestsellers</h2>
-        <ol>{string.Concat(sales.Counts.OrderByDescending(sold => sold.Value).Select(sold => $"<li>{WebUtility.HtmlEncode(sold.Key)}: {sold.Value}</li>"))}</ol>
+        <ol>{string.Concat(sales.Counts.OrderByDescending(sold => sold.Value)
+            .Select(sold => $"<li>{WebUtility.HtmlEncode(sold.Key)}: {sold.Value}</li>"))}</ol>
         """;
 }

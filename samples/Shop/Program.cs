@@ -8,10 +8,10 @@ using AkkaKv.Hosting;
 using AkkaKv.Node;
 using Shop;
 
-// Carts and sessions are values in AkkaKv, orders are persistent actors, and the bestsellers follow the orders' events.
+// Carts and sessions are AkkaKv values, orders are persistent actors, and the bestseller list is a projection of order events.
 var builder = WebApplication.CreateBuilder(args);
 
-// Without the address of a cluster the shop starts one of a single node, here in its own process.
+// Without a connection string, start an embedded single-node cluster.
 await using var node = builder.Configuration.GetConnectionString("kv") is null ? await OwnCluster.StartAsync(builder.Configuration) : null;
 if (node is not null) builder.Configuration["ConnectionStrings:kv"] = node.HttpAddress.ToString();
 
@@ -20,15 +20,20 @@ builder.Services.AddAkkaKvClient("kv").AddAkkaKvDistributedCache("session/").Add
 builder.Services.AddAkka("shop", akka => akka.WithRemoting("127.0.0.1", port)
     .WithClustering(new ClusterOptions { SeedNodes = [builder.Configuration.GetValue("seed", $"akka.tcp://shop@127.0.0.1:{port}")!] })
     .WithAkkaKvPersistence(journal => journal.AddEvent<OrderPlaced>("order-placed", tag: Order.Tag))
-    .WithShardRegion<Order>("order", id => Props.Create(() => new Order(id)), HashCodeMessageExtractor.Create(50, message => ((IOrderMessage)message).Id), new ShardOptions()));
+    .WithShardRegion<Order>(
+        "order",
+        id => Props.Create(() => new Order(id)),
+        HashCodeMessageExtractor.Create(50, message => ((IOrderMessage)message).Id),
+        new ShardOptions()));
 
 var app = builder.Build();
 app.UseSession();
 app.MapGet("/", async (HttpContext http, IAkkaKvClient kv, CancellationToken stop) => Results.Content(
-    Page.Of(await kv.GetAsync<Cart>(CartOf(http), stop) ?? Cart.Empty, await kv.GetAsync<Sales>(Sales.Key, stop) ?? Sales.None), "text/html"));
+    Page.Of(await kv.GetAsync<Cart>(CartOf(http), stop) ?? Cart.Empty, await kv.GetAsync<Sales>(Sales.Key, stop) ?? Sales.None),
+    "text/html"));
 app.MapPost("/cart/{item}", async (string item, HttpContext http, IAkkaKvClient kv, CancellationToken stop) =>
 {
-    if (!Page.Items.Contains(item)) return Results.NotFound($"There is no {item}.");
+    if (!Page.Items.Contains(item)) return Results.NotFound($"Unknown item: {item}.");
     await kv.UpdateAsync<Cart>(CartOf(http), cart => (cart ?? Cart.Empty).Add(item), stop);
     return Results.Redirect("/");
 });
@@ -36,7 +41,7 @@ app.MapPost("/order", async (HttpContext http, IAkkaKvClient kv, IRequiredActor<
 {
     var key = CartOf(http);
     if (await kv.GetAsync<Cart>(key, stop) is not { Items.Count: > 0 } cart) return Results.BadRequest("The cart is empty.");
-    // The order has the number of the cart: sent twice, it is placed once.
+    // The order uses the cart's ID, which makes a repeated submission idempotent.
     var id = key["cart/".Length..];
     await orders.ActorRef.Ask<OrderPlaced>(new PlaceOrder(id, [.. cart.Items]), TimeSpan.FromSeconds(20), stop);
     http.Session.Remove("cart");
@@ -46,10 +51,10 @@ app.MapPost("/order", async (HttpContext http, IAkkaKvClient kv, IRequiredActor<
 app.MapGet("/orders/{id}", async (string id, IRequiredActor<Order> orders, CancellationToken stop) =>
     await orders.ActorRef.Ask<OrderPlaced>(new GetOrder(id), TimeSpan.FromSeconds(20), stop) is { Items.Length: > 0 } order
         ? Results.Text($"Order {id}: {string.Join(", ", order.Items)}")
-        : Results.NotFound("There is no such order."));
+        : Results.NotFound("Order not found."));
 await app.RunAsync();
 
-// The key of the visitor's cart, which the session remembers.
+// Returns the key of the visitor's cart, which is stored in the session.
 static string CartOf(HttpContext http)
 {
     if (http.Session.GetString("cart") is { } known) return known;

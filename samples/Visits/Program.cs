@@ -1,4 +1,4 @@
-// A session that every server of the application sees, because it is in the cluster.
+// Sessions are stored in the cluster, so all application servers share them.
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkkaKvClient("kv").AddAkkaKvDistributedCache("web/").AddSession();
 var app = builder.Build();

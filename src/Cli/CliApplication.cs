@@ -6,7 +6,7 @@ namespace AkkaKv.Cli;
 /// <summary>The `akkakv` command with its subcommands.</summary>
 internal static class CliApplication
 {
-    /// <summary>Begins the line on standard error that reports a failure.</summary>
+    /// <summary>The prefix of error messages on standard error.</summary>
     public const string FaultPrefix = "akkakv: ";
 
     public static async Task<ExitCode> RunAsync(IReadOnlyList<string> args, Terminal terminal)

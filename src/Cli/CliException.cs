@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>A command has failed. The message says what happened, and <see cref="NextStep"/> what the user can do about it.</summary>
+/// <summary>A command failure. The message gives the cause, and <see cref="NextStep"/> tells the user what to do.</summary>
 internal sealed class CliException : Exception
 {
     public CliException(ExitCode exitCode, string message, string? nextStep = null, string error = "Failed")
@@ -13,19 +13,17 @@ internal sealed class CliException : Exception
 
     public static CliException Usage(string message, string? nextStep = null) => new(ExitCode.Usage, message, nextStep, "Usage");
 
-    /// <summary>A server has sent an answer that no node sends.</summary>
+    /// <summary>A server sent a malformed response.</summary>
     public static CliException BadResponse(Uri server, FormatException fault) => new(
         ExitCode.Failed,
         $"{server.Authority} sent a response that akkakv cannot read: {fault.Message}",
-        "Is it an AkkaKv node of this version?",
+        "Is it an AkkaKv node running a compatible version?",
         "BadAnswer");
 
     public ExitCode ExitCode { get; }
 
     public string? NextStep { get; }
 
-    /// <summary>
-    /// The name of the failure, for programs; the server's own name for it, such as <c>NotEnoughReplicas</c>, if a server has answered.
-    /// </summary>
+    /// <summary>The machine-readable error code. If a server responded, this is its code, such as <c>NotEnoughReplicas</c>.</summary>
     public string Error { get; }
 }

@@ -4,7 +4,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Says on standard error what has failed and what to do about it, for people or, with --json, for programs.</summary>
+/// <summary>Prints an error and its next step to standard error, as text or, with --json, as JSON.</summary>
 internal static class ErrorReport
 {
     /// <summary>Reports a failure, and returns the exit code for it.</summary>
@@ -27,7 +27,7 @@ internal static class ErrorReport
         return explained.ExitCode;
     }
 
-    /// <summary>The failures that a user can do something about; null for anything else, which is a bug and keeps its stack trace.</summary>
+    /// <summary>Converts errors that the user can fix. Returns null for a bug, which is printed with its stack trace.</summary>
     private static CliException? Explain(Exception fault, Terminal terminal) => fault switch
     {
         CliException explained => explained,

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>A stream that is only written to. A subclass says what happens to the bytes.</summary>
+/// <summary>The base class for write-only streams.</summary>
 internal abstract class OutputStream : Stream
 {
     public override bool CanRead => false;

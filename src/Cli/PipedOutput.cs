@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Nobody reads the output any more, as when it goes to <c>head</c>. The command ends, and says nothing.</summary>
+/// <summary>The reader closed the output pipe, as <c>head</c> does. The command exits silently.</summary>
 internal sealed class OutputClosedException : Exception;
 
 /// <summary>
-/// Standard output into a pipe or file. .NET ignores the signal that ends other programs when their reader has gone, and drops what they write from
-/// then on: <c>akkakv export | head</c> would read the whole cluster. This stream notices it.
+/// Redirected standard output that detects a closed pipe. .NET ignores SIGPIPE and discards further output, so <c>akkakv export | head</c>
+/// would otherwise read the whole cluster.
 /// </summary>
 internal sealed partial class PipedOutput(Stream output) : OutputStream
 {
@@ -17,14 +17,14 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
     /// <summary>POLLERR and POLLHUP: the other end is closed.</summary>
     private const short Closed = 0x08 | 0x10;
 
-    /// <summary>Set by commands whose work is not their output: a node does not end with the reader of its log.</summary>
+    /// <summary>True if the command should continue after the pipe closes. A node must not stop when its log reader exits.</summary>
     public bool IsOptional { get; set; }
 
-    /// <summary>Completes when the reader has gone.</summary>
+    /// <summary>Completes when the reader closes the pipe.</summary>
     public static Task WhenClosedAsync()
     {
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        // It may wait until the process ends.
+        // Use a background thread, because the wait may last until the process exits.
         new Thread(() =>
         {
             if (IsClosed(Forever)) closed.SetResult();
@@ -41,7 +41,7 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
 
     public override void Flush() => output.Flush();
 
-    /// <summary>Without events to wait for, poll reports only the end.</summary>
+    /// <summary>With no events requested, poll reports only errors and hangups.</summary>
     private static bool IsClosed(int timeoutMilliseconds)
     {
         var descriptor = new PollDescriptor { Descriptor = StandardOutput };

@@ -4,8 +4,8 @@ using Spectre.Console.Rendering;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Makes untrusted text safe for a terminal. Control characters, and characters that change the direction of writing, are replaced by escapes like
-/// <c>\u001B</c>, which have the same meaning inside JSON. Line feeds and tabs stay.
+/// Makes untrusted text safe for a terminal. Control and bidirectional override characters are replaced with escapes such as <c>\u001B</c>,
+/// which are also valid in JSON. Line feeds and tabs are kept.
 /// </summary>
 internal static class ReadableText
 {
@@ -23,12 +23,10 @@ internal static class ReadableText
         return readable.ToString();
     }
 
-    /// <summary>
-    /// True for control characters, including those from U+0080 on, line and paragraph separators, and characters that change the direction of
-    /// writing.
-    /// </summary>
+    /// <summary>True for C0 and C1 control characters, line and paragraph separators, and bidirectional controls.</summary>
     private static bool IsOrder(char letter) =>
-        (char.IsControl(letter) && letter is not ('\n' or '\t')) || letter is '\u2028' or '\u2029' or (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');
+        (char.IsControl(letter) && letter is not ('\n' or '\t'))
+        || letter is '\u2028' or '\u2029' or (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');
 }
 
 /// <summary>A stream to a terminal that makes all text safe (<see cref="ReadableText"/>).</summary>
@@ -46,7 +44,7 @@ internal sealed class ReadableStream(Stream screen) : OutputStream
     public override void Flush() => screen.Flush();
 }
 
-/// <summary>Makes the text in tables and other drawings safe, but keeps the control codes that the drawing itself needs.</summary>
+/// <summary>Escapes the text in tables and other widgets, but keeps the control codes that rendering needs.</summary>
 internal sealed class ReadableDrawing : IRenderHook
 {
     public IEnumerable<IRenderable> Process(RenderOptions options, IEnumerable<IRenderable> renderables) =>
@@ -57,6 +55,7 @@ internal sealed class ReadableDrawing : IRenderHook
         public Measurement Measure(RenderOptions options, int maxWidth) => inner.Measure(options, maxWidth);
 
         public IEnumerable<Segment> Render(RenderOptions options, int maxWidth) => inner.Render(options, maxWidth)
-            .Select(segment => segment.IsControlCode || segment.IsLineBreak ? segment : new Segment(ReadableText.Of(segment.Text), segment.Style));
+            .Select(segment =>
+                segment.IsControlCode || segment.IsLineBreak ? segment : new Segment(ReadableText.Of(segment.Text), segment.Style));
     }
 }

@@ -3,8 +3,7 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Ctrl-C and SIGTERM as one cancellation token. The first signal asks the command to stop cleanly; a second one ends the process at
-/// once.
+/// Maps Ctrl-C and SIGTERM to a cancellation token. The first signal requests a graceful stop; the second terminates the process.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -14,12 +13,12 @@ internal sealed class StopSignals : IDisposable
     public CancellationToken Token => _requested.Token;
 
     /// <summary>
-    /// Set in a node that runs under <c>akkakv dev</c>. A terminal sends Ctrl-C to the whole process group, but only the parent decides when its nodes
-    /// stop.
+    /// Set in a node that runs under <c>akkakv dev</c>. A terminal sends Ctrl-C to the whole process group, but only the parent decides
+    /// when its nodes stop.
     /// </summary>
     public bool IgnoreInterrupt { get; set; }
 
-    /// <summary>Set while <c>akkakv lock</c> forwards signals to its command. No signal stops this process then.</summary>
+    /// <summary>Set while <c>akkakv lock</c> forwards signals to its command, so that they do not stop this process.</summary>
     public bool IsForwarding { get; set; }
 
     public static StopSignals Listen()

@@ -5,9 +5,9 @@ using Spectre.Console;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// The environment of a command: the three standard streams, environment variables, the clock, and the signals that stop it. Commands never use
-/// <see cref="Console"/> directly, so that tests can run them and read their output. Results go to <see cref="Output"/>, as bytes, because values are
-/// bytes. Progress, hints and errors go to <see cref="Error"/>. If a stream is a terminal, stored data cannot send control characters to it
+/// A command's environment: standard streams, environment variables, clock and stop signals. Commands never use <see cref="Console"/>
+/// directly, so tests can run them and capture their output. Results go to <see cref="Output"/> as bytes, because values can be binary.
+/// Progress, notices and errors go to <see cref="Error"/>. Control characters in stored data are escaped on a terminal
 /// (<see cref="ReadableText"/>).
 /// </summary>
 internal sealed record Terminal
@@ -22,13 +22,13 @@ internal sealed record Terminal
 
     public required TextWriter Error { get; init; }
 
-    /// <summary>Whether a person types the input. Otherwise it is a pipe or a file.</summary>
+    /// <summary>True if the input is interactive rather than a pipe or a file.</summary>
     public bool InputIsTerminal { get; init; }
 
     /// <summary>The pipe or file behind <see cref="Output"/>; null if it is a terminal.</summary>
     public PipedOutput? Pipe { get; private init; }
 
-    /// <summary>The terminal behind <see cref="Output"/>, for tables and other drawings; null if it is not a terminal.</summary>
+    /// <summary>The unfiltered terminal stream behind <see cref="Output"/>, for tables and widgets; null if output is redirected.</summary>
     public Stream? OutputScreen { private get; init; }
 
     /// <summary>The terminal behind <see cref="Error"/>; null if it is not a terminal.</summary>
@@ -45,10 +45,10 @@ internal sealed record Terminal
 
     public Func<string, string?> Environment { get; init; } = _ => null;
 
-    /// <summary>All environment variables, for the settings of a node.</summary>
+    /// <summary>All environment variables, for node settings.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The name by which the user has started this program.</summary>
+    /// <summary>The name that the user typed to start this program.</summary>
     public string Program { get; init; } = "akkakv";
 
     /// <summary>Returns the original bytes of the command line; null if the system does not provide them.</summary>
@@ -78,10 +78,10 @@ internal sealed record Terminal
         };
     }
 
-    /// <summary>Tells people something on standard error, and what they can do.</summary>
+    /// <summary>Prints a message and an optional next step to standard error.</summary>
     public void Warn(string message, string? nextStep = null)
     {
-        // Further lines of the same message stand below its first one.
+        // Align continuation lines with the first line.
         var indentation = new string(' ', CliApplication.FaultPrefix.Length);
         Error.WriteLine(CliApplication.FaultPrefix + message.Replace("\n", "\n" + indentation, StringComparison.Ordinal));
         if (nextStep is not null)
@@ -99,7 +99,7 @@ internal sealed record Terminal
     }
 
     /// <summary>
-    /// A console for tables and live displays on standard output. If that is not a terminal, the console is plain, and wide enough for every column.
+    /// A console for tables and live displays on standard output. Redirected output is unstyled and wide enough for every column.
     /// </summary>
     public IAnsiConsole OutputConsole() => CreateConsole(Utf8Writer(OutputScreen ?? Output), OutputIsTerminal);
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Formats sizes and times for people.</summary>
+/// <summary>Formats sizes and times for display.</summary>
 internal static class Units
 {
     private static readonly string[] Sizes = ["B", "KB", "MB", "GB", "TB", "PB"];

@@ -1,11 +1,11 @@
 // The HTTP API of the node that served this page. The console contacts no other host.
 
-/** The node may stand behind a proxy, below a path of its own. */
+/** The node may be behind a proxy that adds a path prefix. */
 const ROOT = new URL('.', location.href);
 const TIMEOUT = 15_000;
 const TOKEN = 'akkakv-admin-token';
 
-/** The node has answered, and refuses. The message names the next step. */
+/** The node returned an error response. The message includes the next step. */
 export class Refusal extends Error {
   constructor(status, { error, message }) {
     super(message ?? `The node returned HTTP ${status}.`);
@@ -14,23 +14,23 @@ export class Refusal extends Error {
   }
 }
 
-/** There is no answer. A write may have taken effect. */
+/** No response arrived. A write may still have taken effect. */
 export class Silence extends Error {
   constructor() {
     super('The node is not responding.');
   }
 }
 
-/** The token is kept until the tab is closed. It goes as a header, which no page of another site can make a browser send. */
+/** The token is kept until the tab closes. It is sent in a custom header, which cross-site requests cannot set. */
 export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
 export const setToken = token => sessionStorage.setItem(TOKEN, token);
 export const dropToken = () => sessionStorage.removeItem(TOKEN);
 
-/** Sends a request. Returns the answer if its status is one of those expected, and throws a Refusal or Silence otherwise. */
+/** Sends a request and returns the response. Throws Refusal for an unexpected status, or Silence if there is no response. */
 async function send(method, path, { query = {}, headers = {}, body, signal, timeout = TIMEOUT, expect = [200, 204] } = {}) {
-  // Without the dot, "kv:get" would be an address with a scheme of its own.
+  // Without the leading dot, "kv:get" would be parsed as a URL with the scheme "kv".
   const url = new URL(`./${path}`, ROOT);
-  // Not URLSearchParams: a node reads a plus as a plus, not as a space.
+  // URLSearchParams encodes a space as a plus, but a node reads a plus literally.
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
   // Not Authorization: the browser may need that header for a proxy's basic authentication.
   if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, 'X-AkkaKv-Token': sessionStorage.getItem(TOKEN) };
@@ -52,7 +52,7 @@ const texts = query => Object.fromEntries(Object.entries(query).map(([name, valu
 const ask = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
 const order = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
 
-/** How the cluster is, with what each member says of itself. While there is no ring, the answer names what the node waits for. */
+/** The cluster status, including each member's statistics. Until the ring forms, it says what the node is waiting for. */
 export async function status(figures) {
   const answer = await send('GET', 'cluster/status', { query: { figures }, timeout: 5000, expect: [200, 503] });
   const status = await answer.json();
@@ -62,29 +62,29 @@ export async function status(figures) {
 
 export const ring = () => ask('cluster/ring', { form: 'short' });
 
-/** What has happened lately, as the node saw it; the latest first. */
+/** The recent events that this node observed, newest first. */
 export const events = async () => (await ask('cluster/events')).events;
 
 export const plan = () => ask('cluster/plan', { ring: true });
 export const stage = (edit, parameters) => order(`cluster/plan:${edit}`, { ...parameters, ring: true });
 
-/** The members vote, and the node gives up after fifteen seconds without a majority. */
+/** The members vote on a change, and the node times out after 15 seconds without a majority. */
 const VOTE = 2 * TIMEOUT;
 export const commit = () => order('cluster/commit', {}, VOTE);
 export const cancelMoves = () => order('cluster/moves:cancel', {}, VOTE);
 
-/** Keys are bytes. One that is text is written as text, any other as base64. */
+/** Keys are bytes. Text keys are represented as text, and binary keys as base64. */
 const keyOf = row => row.key64 === undefined ? { text: row.key } : { base64: row.key64 };
 export const nameOf = key => key.text ?? `base64 ${key.base64}`;
 
-/** Tells keys apart. Two may have the same name: one may be called as the bytes of the other are written. */
+/** A unique ID for a key. Display names can collide, because a text key may look like the name of a binary key. */
 export const idOf = key => key === null ? '' : JSON.stringify([key.text, key.base64]);
 const encoded = key => key.text !== undefined ? text(key.text) : [...atob(key.base64)].map(byte => `%${hex(byte.charCodeAt(0))}`).join('');
 const hex = byte => byte.toString(16).padStart(2, '0');
 
 export const explain = async key => (await send('GET', 'cluster/explain', { query: { key: encoded(key) } })).json();
 
-/** A page of keys, each with the number of its versions, and the cursor of the next page; null behind the last. */
+/** Returns a page of keys with their version counts, and the next page's cursor (null after the last page). */
 export async function list(prefix, cursor, signal) {
   const answer = await send('GET', 'kv', { query: { prefix: prefix ? text(prefix) : null, values: false, cursor, limit: 1000 }, signal });
   const lines = (await answer.text()).split('\n').filter(line => line !== '');
@@ -92,7 +92,7 @@ export async function list(prefix, cursor, signal) {
   return { rows, cursor: answer.headers.get('X-AkkaKv-Cursor') };
 }
 
-/** The versions of a key, and the context with which a write supersedes exactly them. Unlike GET, this route tells the content types, too. */
+/** Returns a key's versions and the context that supersedes exactly those. Unlike GET, this route includes content types. */
 export async function read(key) {
   const name = key.text === undefined ? { key64: key.base64 } : { key: key.text };
   const answer = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ keys: [name] }) });
@@ -101,7 +101,7 @@ export async function read(key) {
   return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context };
 }
 
-/** Writes bytes in the place of what was read. Returns the new version. (For a string, the browser would name a content type of its own.) */
+/** Replaces the versions that were read and returns the new version. Takes bytes, because fetch adds a content type for a string. */
 export async function write(key, value, { context, contentType, ttl }) {
   const headers = { ...contentType && { 'Content-Type': contentType }, ...context && { 'X-AkkaKv-Context': context } };
   const answer = await send('PUT', 'kv', { query: { key: encoded(key), ttl }, headers, body: value });

@@ -21,10 +21,10 @@ export class ChangesPage {
   #plan = null;
   #loaded = Promise.resolve();
 
-  /** The ring with the moves of the plan, or with those under way. */
+  /** The ring with the planned moves, or with the moves in progress. */
   #ring = live.ring;
 
-  /** The copies that were to move when this page first saw them. */
+  /** The most pending replica moves that this page has seen, which is the total for the progress bar. */
   #mostArrivals = 0;
   #view = 'moves';
   #sentence = h('div');
@@ -58,13 +58,13 @@ export class ChangesPage {
     this.#load(api.plan).then(() => this.go(parameters));
   }
 
-  /** Proposes what fits the node that the address names. */
+  /** Suggests a change for the node in the URL. */
   go({ node }) {
     if (node && this.#plan) this.#form.propose(node);
   }
 
   update() {
-    // Somebody has changed the ring, or its moves have come further, or the first request had no answer.
+    // Reload if the ring changed, its moves progressed, or the first request failed.
     if (isAnswering() && live.ring.epoch !== this.#plan?.ringEpoch) this.#load(api.plan);
   }
 
@@ -82,7 +82,7 @@ export class ChangesPage {
     return this.#loaded;
   }
 
-  /** Takes the plan that a request answers. A refusal says why, and leaves the plan as it is. */
+  /** Shows the plan that a request returns. If the request fails, shows the error and keeps the current plan. */
   async #take(ask) {
     try {
       this.#plan = await ask();
@@ -120,7 +120,7 @@ export class ChangesPage {
   #drawRing() {
     const { isMoving } = this.#ring;
     const view = isMoving ? this.#view : 'now';
-    // The list of members only grows, so the places of those that are away are the same in every ring.
+    // The member list is append-only, so member indexes are the same in every ring.
     this.#ringView.draw(this.#ring, { view, away: awayNow(), near: near() });
     patch(this.#legend, (SIGNS[view] ?? SIGNS.other).map(([sign, text]) => h('span', {}, h('i', { class: `sign ${sign}` }), text)));
     this.#views.hidden = !isMoving;

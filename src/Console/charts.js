@@ -1,11 +1,11 @@
-// Lines from zero. The scale changes only when it must, so that a line which moves means a load which moves.
+// Line charts with a zero baseline. The scale changes only when necessary, so movement in a line reflects a change in load.
 
 import { h, svg } from './dom.js';
 import { number } from './format.js';
 
 const STEPS = [1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10];
 
-/** The top of a scale: a round number that stays while it fits. */
+/** The upper bound of a chart: a round number that is kept while the data fits. */
 export class Scale {
   #top = 0;
 
@@ -21,18 +21,19 @@ function roundUp(value) {
   return power * (STEPS.find(step => step * power >= value) ?? 10);
 }
 
-/** @param points Places from 0 to 1 with their values; null where there is none. */
+/** @param points Each has an x from 0 to 1 and a y, which is null for missing data. */
 export function line(points, top, className) {
   const shown = points.filter(point => point.x >= 0);
   const at = ({ x, y }) => `${(x * 100).toFixed(2)} ${(97 - y / top * 94).toFixed(2)}`;
-  const path = shown.map((point, place) => point.y === null ? '' : (place > 0 && shown[place - 1].y !== null ? 'L' : 'M') + at(point)).join('');
+  const command = index => index > 0 && shown[index - 1].y !== null ? 'L' : 'M';
+  const path = shown.map((point, index) => point.y === null ? '' : command(index) + at(point)).join('');
   const [first, last] = [shown.find(point => point.y !== null), shown.findLast(point => point.y !== null)];
   return svg('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', class: className, 'aria-hidden': 'true' },
     svg('path', { class: 'area', d: first ? `${path}L${last.x * 100} 100L${first.x * 100} 100Z` : '' }),
     svg('path', { d: path }));
 }
 
-/** A figure with its name, its unit and its last minutes. */
+/** A metric with its label, unit and recent history. */
 export function chart(label, unit, points, scale) {
   const top = scale.fit(points);
   const last = points.at(-1)?.y ?? null;

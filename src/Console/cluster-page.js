@@ -53,7 +53,7 @@ export class ClusterPage {
     this.go(parameters);
   }
 
-  /** Opens the row of the member that the address names. */
+  /** Expands the row of the member in the URL. */
   go({ node = '' }) {
     this.#table.chosen = node;
     this.update();
@@ -105,9 +105,10 @@ export class ClusterPage {
     if (this.#health === null) return [];
     const { refusing, spare } = this.#health;
     const isSupposed = this.#supposed !== '';
+    const tolerated = `more node failure${spare === 1 ? '' : 's'} tolerated${isSupposed ? '; all keys still available' : ''}`;
     const [figure, className, caption] = refusing > 0
       ? [refusing, 'bad', `of ${number(live.ring.partitions)} partitions unavailable`]
-      : [spare, spare === 0 ? 'warn' : '', `more node failure${spare === 1 ? '' : 's'} tolerated${isSupposed ? '; all keys still available' : ''}`];
+      : [spare, spare === 0 ? 'warn' : '', tolerated];
     return [
       isSupposed && h('div', { class: 'title' }, `Without ${this.#supposed.replace(/^\w+ /, '')}`),
       h('div', { class: `big ${className}` }, number(figure)),

@@ -1,9 +1,9 @@
-// Builds elements. All text becomes text nodes, so what users store is never read as markup.
+// DOM helpers. All text is inserted as text nodes, so stored data is never interpreted as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
 const PROPERTIES = new Set(['value', 'checked', 'disabled', 'hidden']);
 
-/** An HTML element. Attributes that begin with "on" are listeners; those without a value are left out, and so are empty children. */
+/** Creates an HTML element. Attributes that start with "on" are event listeners. Null attributes and empty children are omitted. */
 export const h = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
 
 export const svg = (tag, attributes, ...children) => fill(document.createElementNS(SVG, tag), attributes, children);
@@ -22,12 +22,12 @@ function fill(element, attributes, children) {
 
 const present = children => children.flat(Infinity).filter(child => child != null && child !== false && child !== '');
 
-/** Replaces what an element holds. */
+/** Replaces an element's children. */
 export const show = (element, ...children) => element.replaceChildren(...present(children));
 
 /**
- * Makes an element read as if it held the given children, and changes no more than differs. So a refresh takes away neither focus nor selection, and
- * a screen reader hears only news. For content without listeners: those belong to an element around it.
+ * Updates an element to match the given children with minimal changes. A refresh therefore keeps focus and selection, and screen readers
+ * announce only what changed. Listeners on the children are not copied, so attach them to an ancestor.
  */
 export function patch(element, ...children) {
   const wanted = present(children).map(child => child instanceof Node ? child : document.createTextNode(child));
@@ -56,14 +56,18 @@ const ICONS = {
   trouble: ['M6.3 1.8h7.4l4.5 4.5v7.4l-4.5 4.5H6.3l-4.5-4.5V6.3z', 'M7 7l6 6M13 7l-6 6'],
 };
 
-/** A picture beside a sentence that says the same: well, note, care or trouble. */
+/** A decorative status icon: well, note, care or trouble. */
 export const icon = kind =>
   svg('svg', { viewBox: '0 0 20 20', class: `icon ${kind}`, 'aria-hidden': 'true' }, ICONS[kind].map(d => svg('path', { d })));
 
-/** Asks before something that cannot be taken back. Resolves to true if the reader agrees. */
+/** Asks the user to confirm an irreversible action. Resolves to true if confirmed. */
 export function confirmed(question, explanation, verb) {
   return new Promise(resolve => {
-    const dialog = h('dialog', { 'aria-labelledby': 'question', onclose: () => { dialog.remove(); resolve(dialog.returnValue === 'yes'); } },
+    const onclose = () => {
+      dialog.remove();
+      resolve(dialog.returnValue === 'yes');
+    };
+    const dialog = h('dialog', { 'aria-labelledby': 'question', onclose },
       h('h2', { id: 'question' }, question),
       h('p', { class: 'dim' }, explanation),
       h('form', { method: 'dialog', class: 'row' },
@@ -74,5 +78,5 @@ export function confirmed(question, explanation, verb) {
   });
 }
 
-/** Tells in passing what has been done, to eyes and to screen readers. */
+/** Shows a status message, which screen readers also announce. */
 export const say = text => show(document.getElementById('said'), text);

@@ -3,7 +3,7 @@
 import { h, patch } from './dom.js';
 import { live } from './live.js';
 
-/** What can be staged: the fields that it takes, and what the node is told. */
+/** The changes that can be staged, with their form fields and request parameters. */
 const EDITS = {
   join: { text: 'Add node', fields: ['waiting'], parameters: ({ waiting }) => ({ node: waiting }) },
   leave: { text: 'Decommission node', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
@@ -31,7 +31,7 @@ export class EditForm {
     lost: h('label', { class: 'row' }, this.#isLost, 'its data is permanently lost'),
   };
 
-  /** @param onStage Called with the kind of an edit and its parameters. @param onFault Called with what keeps it from being staged. */
+  /** @param onStage Called with an edit's kind and parameters. @param onFault Called with a validation error. */
   constructor(onStage, onFault) {
     const stage = event => {
       event.preventDefault();
@@ -40,31 +40,33 @@ export class EditForm {
       if (fields.includes('waiting') && waiting.value === '') {
         onFault('No nodes are waiting to join. Start a new node with the seed nodes of this cluster and it will appear here.');
       } else {
-        onStage(this.#kind.value, parameters({ member: member.value, waiting: waiting.value, weight: weight.value, isLost: this.#isLost.checked }));
+        const values = { member: member.value, waiting: waiting.value, weight: weight.value, isLost: this.#isLost.checked };
+        onStage(this.#kind.value, parameters(values));
       }
     };
-    // It is shown when there is something to choose from.
-    this.element = h('form', { class: 'row stage', hidden: true, onsubmit: stage }, this.#kind, Object.values(this.#fields), h('button', {}, 'Stage'));
+    // The form stays hidden until its options are loaded.
+    this.element = h('form', { class: 'row stage', hidden: true, onsubmit: stage },
+      this.#kind, Object.values(this.#fields), h('button', {}, 'Stage'));
   }
 
-  /** Offers the members of the ring, and the nodes that wait outside of it. */
+  /** Fills the menus with the ring's members and the nodes waiting to join. */
   offer(waiting) {
     this.#waiting = waiting;
     this.#fit(false);
     this.element.hidden = false;
   }
 
-  /** Proposes what fits a node: to let it in, to replace it if it is away, or to change its weight. */
+  /** Preselects a change for a node: add it if it is waiting, replace it if it is down, or otherwise change its weight. */
   propose(node) {
     const isWaiting = this.#waiting.includes(node);
-    // It may be staged already, or gone.
+    // The node may already be staged or removed.
     if (!isWaiting && live.ring.placeOf(node) < 0) return;
     this.#kind.value = isWaiting ? 'join' : standingOf(node) === 'up' ? 'weight' : 'replace';
     this.#fields[isWaiting ? 'waiting' : 'member'].value = node;
     this.#fit(true);
   }
 
-  /** Shows the fields of the chosen kind. @param isNew True if the reader has chosen another kind or node. */
+  /** Shows the fields for the selected change. @param isNew True if the user selected another change or node. */
   #fit(isNew) {
     choices(this.#fields.member, live.ring.present.map(({ name }) => name));
     choices(this.#fields.waiting, this.#waiting);
@@ -73,9 +75,10 @@ export class EditForm {
   }
 }
 
-/** Offers names, and keeps the one that is chosen if it is still among them. */
+/** Replaces a menu's options, keeping the selection if it is still available. */
 function choices(select, names) {
   const chosen = select.value;
-  patch(select, names.length === 0 ? h('option', { value: '' }, 'no nodes waiting') : names.map(name => h('option', { value: name }, name)));
+  const option = (value, text = value) => h('option', { value }, text);
+  patch(select, names.length === 0 ? option('', 'no nodes waiting') : names.map(name => option(name)));
   if (names.includes(chosen)) select.value = chosen;
 }

@@ -13,7 +13,8 @@ export function showFindings(status) {
     icon(kind),
     h('h2', {}, what),
     details && h('p', {}, details),
-    h('div', { class: 'next' }, nextStep, link ? h('a', { href: link.href }, link.text) : command && h('code', { class: 'command' }, command))));
+    h('div', { class: 'next' },
+      nextStep, link ? h('a', { href: link.href }, link.text) : command && h('code', { class: 'command' }, command))));
 }
 
 const findingsOf = status => status.allFindings.map(finding => ({
@@ -32,7 +33,9 @@ function ownWords({ kind, subject }, status) {
   if (!kind.startsWith('member-') || !member?.since) return {};
   const since = `since ${time(member.since)} UTC`;
   const details = waitingFor(subject, status);
-  if (kind === 'member-suspected') return { what: `${status.node} has not reached ${subject} ${since} (not confirmed by other nodes)`, details };
+  if (kind === 'member-suspected') {
+    return { what: `${status.node} has not reached ${subject} ${since} (not confirmed by other nodes)`, details };
+  }
   const witnesses = member.witnesses?.length > 0 ? ` (reported by ${some(member.witnesses)})` : '';
   return {
     what: `${subject} has been down ${since}${witnesses}`,

@@ -1,4 +1,4 @@
-// Numbers, times and lists as people read them. Decimals are fixed, so that columns stand still.
+// Formats numbers, times and lists. Decimal places are fixed so that columns do not shift.
 
 export const number = (value, decimals = 0) =>
   value.toLocaleString('en-US', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
@@ -15,7 +15,7 @@ export function bytes(amount) {
 
 export const list = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 
-/** The same for many words: the first of them, and how many others there are. */
+/** Like list, but abbreviates a long list to its first item and a count. */
 export const some = words => words.length <= 3 ? list(words) : `${words[0]} and ${number(words.length - 1)} others`;
 
 /** The time of day in UTC, with the date if it was another day. */
@@ -27,5 +27,5 @@ export function time(moment) {
 export const duration = seconds =>
   seconds < 90 ? `${number(Math.ceil(seconds))} s` : seconds < 5400 ? `${number(seconds / 60)} min` : `${number(seconds / 3600)} h`;
 
-/** Compares names as people order them: n2 before n10. */
+/** Compares names in natural order: n2 before n10. */
 export const byName = (one, other) => one.localeCompare(other, 'en', { numeric: true });

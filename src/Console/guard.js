@@ -1,16 +1,16 @@
-// Controls that change something. While the reader may not, they are off, and the reason stands below them.
+// Disables controls that make changes when changes are not possible, and shows the reason below them.
 
 import { h, patch } from './dom.js';
 import { whyNoChange } from './live.js';
 
-/** Puts controls under guard. */
+/** Wraps controls in a fieldset that is disabled when changes are not possible. */
 export function guarded(...controls) {
   const set = h('fieldset', { class: 'guarded' }, controls, h('p', { class: 'dim' }));
   guard(set);
   return set;
 }
 
-/** Turns the guarded controls of a page on or off, as the cluster is now. */
+/** Enables or disables a page's guarded controls according to the current status. */
 export const guardAll = page => page.querySelectorAll('.guarded').forEach(guard);
 
 function guard(set) {

@@ -1,12 +1,12 @@
-// The load of the last minutes, for all members at the same moments.
+// Recent load samples, aligned in time across all members.
 
 const SPAN = 4 * 60_000;
 
 export class History {
-  /** The oldest first. Each frame has the figures of the members that answered, by name. */
+  /** Oldest first. Each frame maps the members that responded to their statistics. */
   #frames = [];
 
-  /** Adds what the members say in a status. */
+  /** Adds the member statistics from a status response. */
   take(status, now) {
     const told = status.members.filter(member => member.figures);
     if (told.some(member => member.figures.history)) this.#frames = past(told, now);
@@ -19,7 +19,7 @@ export class History {
     while (this.#frames[0].at < now - SPAN) this.#frames.shift();
   }
 
-  /** A line through all frames: for each a place from 0 to 1 in the time shown, and a value; null where no member answered. */
+  /** Returns one point per frame. x is the time, scaled from 0 to 1, and y is null if no member responded. */
   line(names, combine) {
     const end = this.#frames.at(-1)?.at ?? 0;
     return this.#frames.map(({ at, members }) => {
@@ -32,7 +32,7 @@ export class History {
 export const sum = figure => figures => figures.reduce((total, each) => total + figure(each), 0);
 export const greatest = figure => figures => Math.max(...figures.map(figure));
 
-/** Frames from the points that the members have kept. They are a few seconds apart, and the latest is as old as that at most. */
+/** Builds frames from the members' stored samples. They are a few seconds apart, and the latest is at most one interval old. */
 function past(members, now) {
   const frames = [];
   for (const { name, figures: { history } } of members) {

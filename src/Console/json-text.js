@@ -1,4 +1,5 @@
-// JSON as text. Parsing it would round large numbers and drop repeated names, and what somebody saves must be what they saw.
+// Manipulates JSON as text. Parsing would round large numbers and drop duplicate names, so saving would change the value.
+// compact, indent and parts expect valid JSON.
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
@@ -11,13 +12,13 @@ export function isJson(text) {
   }
 }
 
-/** True for an object or a list, which is worth being shown as JSON whatever its type says. */
+/** True for an object or array, which is displayed as JSON regardless of its content type. */
 export const isStructure = text => /^\s*[[{]/.test(text) && isJson(text);
 
-/** Without any space between its parts. REQUIRES: valid JSON. */
+/** Removes all whitespace between tokens. */
 export const compact = text => text.match(TOKEN).join('');
 
-/** A line for each part. REQUIRES: valid JSON. */
+/** Puts each property or item on its own line. */
 export function indent(text) {
   const tokens = text.match(TOKEN);
   let depth = 0;
@@ -40,7 +41,7 @@ export function indent(text) {
   return out;
 }
 
-/** The parts of an object or a list at its first level, each as text: pairs of name and value, or values. REQUIRES: valid JSON. */
+/** Returns the top-level [name, value] pairs of an object or array as text. Array items have a null name. */
 function parts(text) {
   const found = [];
   let [depth, name, value] = [0, null, ''];
@@ -57,7 +58,7 @@ function parts(text) {
   return value === '' ? found : [...found, [name, value]];
 }
 
-/** The fields of an object as text, by name; null if the text is no object, or one that has a name twice. */
+/** Returns an object's fields as text, by name. Returns null if the text is not an object or has duplicate names. */
 export function fieldsOf(text) {
   if (!/^\s*{/.test(text) || !isJson(text)) return null;
   const pairs = parts(text);
@@ -65,8 +66,8 @@ export function fieldsOf(text) {
   return fields.size === pairs.length ? fields : null;
 }
 
-/** The items of a list as text; null if the text is no list. */
+/** Returns an array's items as text, or null if the text is not an array. */
 export const itemsOf = text => /^\s*\[/.test(text) ? parts(text).map(([, value]) => value) : null;
 
-/** An object from fields as text. */
+/** Builds the JSON text of an object from its fields. */
 export const objectOf = fields => `{${[...fields].map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(',')}}`;

@@ -14,7 +14,7 @@ export class KeyList {
   #prefix = null;
   #chosen = '';
 
-  /** The keys that were read, each with the number of its versions. */
+  /** The loaded keys, each with its version count. */
   #rows = [];
 
   /** The cursor of the next page; null after the last page. */
@@ -40,7 +40,7 @@ export class KeyList {
       h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list, this.#more);
   }
 
-  /** Shows the keys that begin with a prefix, and marks the one that is open. @param chosen Its id. */
+  /** Lists the keys with a prefix and highlights the selected key. @param chosen The selected key's ID. */
   show(prefix, chosen) {
     this.#chosen = chosen;
     if (prefix === this.#prefix) {
@@ -61,7 +61,7 @@ export class KeyList {
     }
   }
 
-  /** Notes how many versions a key has after a change, so that the keys need not be read again. */
+  /** Updates a key's version count after a change, without reloading the list. */
   note(changed, versions) {
     this.#rows = this.#rows.filter(({ key }) => api.idOf(key) !== api.idOf(changed));
     if (versions > 0 && (changed.text ?? '').startsWith(this.#prefix)) this.#rows.push({ key: changed, versions });

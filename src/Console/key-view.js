@@ -1,4 +1,4 @@
-// One key: its value, its versions, and what each of its owners holds.
+// Shows one key: its value, its versions and the state of each replica.
 
 import * as api from './api.js';
 import { confirmed, h, patch, say, show } from './dom.js';
@@ -24,7 +24,7 @@ export class KeyView {
   #onChange;
   #found = null;
 
-  /** What the owners hold, or why that is not known. */
+  /** The explain response, or the reason that it is unavailable. */
   #explained = null;
   #obstacle = '';
   #ringView = null;
@@ -34,7 +34,7 @@ export class KeyView {
   #body = h('div');
   #side = h('div');
 
-  /** @param onChange Called when the key was written or deleted, with the number of its versions. */
+  /** @param onChange Called with the key's version count after a write or delete. */
   constructor(key, onChange) {
     [this.#key, this.#onChange] = [key, onChange];
     show(this.#title, api.nameOf(key));
@@ -104,18 +104,20 @@ export class KeyView {
     ].filter(Boolean);
   }
 
-  /** Edits the value, or the first one of a key that has none. */
+  /** Opens the editor for an existing or new value. */
   #edit() {
     const id = api.idOf(this.#key);
     const { found, typed } = drafts.get(id) ?? { found: this.#found };
     const [version] = found.versions;
     const { text, restore } = version ? draftOf(version) : { text: '', restore: value => value };
     const field = h('textarea', {
-      rows: 16, 'aria-label': 'Value', spellcheck: 'false', value: typed ?? text, oninput: () => drafts.set(id, { found, typed: field.value }),
+      rows: 16, 'aria-label': 'Value', spellcheck: 'false', value: typed ?? text,
+      oninput: () => drafts.set(id, { found, typed: field.value }),
     });
     const save = () => this.#change(async () => {
       const value = new TextEncoder().encode(restore(field.value));
-      const written = await api.write(this.#key, value, { ...found, contentType: version?.contentType, ttl: secondsUntil(version?.expiresAt) });
+      const options = { ...found, contentType: version?.contentType, ttl: secondsUntil(version?.expiresAt) };
+      const written = await api.write(this.#key, value, options);
       drafts.delete(id);
       return `Saved as version ${written}.`;
     });
@@ -199,12 +201,13 @@ export class KeyView {
       h('div', {},
         h('table', {},
           h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Replica'), h('th', { scope: 'col' }, 'Version'))),
-          h('tbody', {}, ownersOf(this.#explained).map((owner, place) => holding(owner, h('span', { class: 'badge' }, place + 1), ' ', owner.name)),
+          h('tbody', {},
+            ownersOf(this.#explained).map((owner, index) => holding(owner, h('span', { class: 'badge' }, index + 1), ' ', owner.name)),
             others.map(other => holding(other, other.name, h('span', { class: 'dim' }, ' (fallback)'))))),
         h('p', { class: 'dim after' }, `Partition ${partition}, token `, h('span', { class: 'mono' }, token))));
   }
 
-  /** Follows the cluster: the ring may be known only now, and members go and come. */
+  /** Refreshes the ring, which may have loaded late or changed membership. */
   update() {
     if (!live.ring || !this.#explained) return;
     if (this.#ringView) this.#ringView.draw(live.ring, { away: awayNow() });
@@ -222,7 +225,7 @@ function agreement(explained) {
     : 'Replicas are out of sync until the next repair';
 }
 
-/** A row that tells what a replica holds. */
+/** A table row with one replica's state. */
 function holding({ state, vector, reason }, ...name) {
   const [className, text] = state === 'held' ? ['mono', vector]
     : state === 'nothing' ? ['dim', 'no data']

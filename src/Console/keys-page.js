@@ -17,14 +17,14 @@ export class KeysPage {
     this.go(parameters);
   }
 
-  /** Follows the address: which keys are listed, and which one is open. */
+  /** Applies the prefix and selected key from the URL. */
   go({ prefix = '', key, base64 }) {
     const chosen = base64 !== undefined ? { base64 } : key !== undefined ? { text: key } : null;
     this.#list.show(prefix, idOf(chosen));
     this.element.classList.toggle('open', chosen !== null);
     if (idOf(chosen) === this.#shown) return;
     this.#shown = idOf(chosen);
-    // On a phone the key takes the place of the list.
+    // On a phone, the key replaces the list.
     if (matchMedia('(max-width: 800px)').matches) scrollTo(0, 0);
     this.#view = chosen && new KeyView(chosen, versions => this.#list.note(chosen, versions));
     show(this.#detail, chosen

@@ -7,20 +7,20 @@ import { Ring } from './ring.js';
 const INTERVAL = 2000;
 const MISSES = 2;
 
-/** What is known now. Pages read it, and only this module writes it. */
+/** The latest cluster state. Pages read it, and only this module writes it. */
 export const live = {
   status: null,
   ring: null,
   history: new History(),
 
-  /** What has happened lately, the latest first. */
+  /** Recent events, newest first. */
   events: [],
   answeredAt: 0,
 
-  /** Since when the node is silent; null while it answers. */
+  /** When the node stopped responding; null while it responds. */
   silentSince: null,
 
-  /** Why the node does not show its cluster: an api.Refusal. */
+  /** The api.Refusal from the last status request, if it was rejected. */
   refusal: null,
 };
 
@@ -29,31 +29,31 @@ let missed = [];
 let timer = null;
 let isAsking = false;
 
-/** The places in the ring of the members that this node does not reach. */
+/** The ring indexes of the members that this node cannot reach. */
 export function awayNow() {
   const away = new Set(live.status?.members?.filter(({ state }) => state !== 'up').map(({ name }) => name));
   return new Set(live.ring.present.filter(({ name }) => away.has(name)).map(({ place }) => place));
 }
 
-/** The data centre of the node that answers, whose owners decide over its requests; empty where the cluster is one. */
+/** The connected node's data center, whose replicas form the quorum for its requests; empty with a single data center. */
 export const near = () => live.status.dataCenters.length > 0 ? live.status.members.find(({ isSelf }) => isSelf)?.dataCenter ?? '' : '';
 
-/** Calls a function after each answer, or its absence. */
+/** Calls a listener after each poll, successful or not. */
 export const follow = listener => listeners.add(listener);
 
-/** True if the node shows its cluster now. */
+/** True if the node is returning the cluster status. */
 export const isAnswering = () => live.status !== null && live.silentSince === null && live.refusal === null;
 
-/** True if the token of the reader opens everything and changes nothing. */
+/** True if the user's token is read-only. */
 export const isViewer = () => live.refusal === null && live.status?.access === 'viewer';
 
-/** Why the reader can change nothing now; empty if there is no obstacle. */
+/** The reason that the user cannot make changes; empty if changes are possible. */
 export const whyNoChange = () =>
   live.silentSince !== null ? 'The node is not responding.'
   : isViewer() ? 'Your token is read-only.'
   : '';
 
-/** Asks at once, as after a change that the reader has made. */
+/** Polls immediately, for example after the user makes a change. */
 export async function refresh() {
   clearTimeout(timer);
   if (isAsking) return;
@@ -85,7 +85,7 @@ function miss(fault) {
     live.refusal = fault;
     live.silentSince = null;
   } else {
-    // Also an answer that makes no sense, as that of a proxy without its node.
+    // A malformed response, such as a proxy's error page, also counts as no response.
     if (!(fault instanceof api.Silence)) console.warn(fault);
     missed.push(Date.now());
     if (missed.length >= MISSES) live.silentSince = missed[0];

@@ -1,4 +1,4 @@
-// The frame around the pages: which of them shows, and whether the node answers.
+// The application shell: page routing and the connection indicator.
 
 import { dropToken } from './api.js';
 import { ChangesPage } from './changes-page.js';
@@ -15,15 +15,15 @@ const MAKERS = { cluster: ClusterPage, keys: KeysPage, changes: ChangesPage };
 
 const main = document.getElementById('main');
 
-/** The page that shows, and what it was made for. */
+/** The current page, and the route or state that it was created for. */
 let page = null;
 let madeFor = '';
 
-/** Shows the page that the address names, or what keeps it from showing. */
+/** Shows the page in the URL, or the reason that it is unavailable. */
 function update({ hasMoved = false } = {}) {
   const { page: name, parameters } = route();
   const { refusal, ring, status } = live;
-  // Keys are open to every client that reaches the node; only the cluster takes a token.
+  // Key routes are open to any client that can reach the node. Only cluster routes require a token.
   const other = name === 'keys' ? ''
     : refusal ? (refusal.status === 401 ? 'sign in' : 'refused')
     : status && !status.ringEpoch ? 'forming'
@@ -52,7 +52,7 @@ function update({ hasMoved = false } = {}) {
 
 const OTHERS = { 'sign in': signInPage, refused: refusedPage, forming: formingPage, waiting: waitingPage };
 
-/** Which node answers, of which cluster, and since when it does not. */
+/** The connection indicator: the cluster, the connected node and whether it is responding. */
 function who() {
   const { silentSince, status } = live;
   if (!status) return [];

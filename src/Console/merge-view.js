@@ -73,7 +73,9 @@ export class MergeView {
 
   #show() {
     patch(this.#table, this.#head(), h('tbody', {}, this.#names.map(field => this.#row(field))));
-    for (const input of this.#table.querySelectorAll('input')) input.checked = String(this.#taken.get(input.dataset.field)) === input.value;
+    for (const input of this.#table.querySelectorAll('input')) {
+      input.checked = String(this.#taken.get(input.dataset.field)) === input.value;
+    }
     const whole = this.#wholeTaken;
     this.#draft = whole?.deleted ? null : draftOf(whole ?? { value: this.#merged() });
     this.#text.value = this.#draft?.text ?? (whole.deleted ? '' : readable(whole));
@@ -138,7 +140,9 @@ export class MergeView {
   /** The distinct items of all versions. Among items with the same "id", the latest wins. */
   #union(field) {
     const items = new Map();
-    for (const index of this.#inOrder) for (const item of itemsOf(this.#fields[index].get(field))) items.set(fieldsOf(item)?.get('id') ?? item, item);
+    for (const index of this.#inOrder) {
+      for (const item of itemsOf(this.#fields[index].get(field))) items.set(fieldsOf(item)?.get('id') ?? item, item);
+    }
     return new Set(items.values());
   }
 

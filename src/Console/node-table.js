@@ -13,23 +13,23 @@ import { consoleAt, linkTo } from './routes.js';
 const FEW = 6;
 
 export class NodeTable {
-  /** The member whose row is open. */
+  /** The member whose row is expanded. */
   chosen = '';
 
-  /** The group that is open; null until the reader has chosen. Until then a single group is. */
+  /** The expanded group; null until the user chooses one. A sole group is expanded by default. */
   #open = null;
 
   /** The member whose failure is simulated. */
   #supposed = '';
 
-  /** The members in the status by name, and how many partitions each owns, by its place in the ring. */
+  /** Member statuses by name, and partition counts by ring index. */
   #standing = new Map();
   #owned = null;
   #scales = new Map();
   #rows = h('tbody');
 
   /**
-   * @param onChange Called when the reader has opened or closed a row.
+   * @param onChange Called when the user expands or collapses a row.
    * @param onSuppose Called with the name of the member whose failure to simulate; empty for none.
    */
   constructor(onChange, onSuppose) {
@@ -71,12 +71,13 @@ export class NodeTable {
     const { present, racks } = live.ring;
     return groups.map((group, place) => [
       racks.length > 1 && group.rack !== groups[place - 1]?.rack && h('tr', { class: 'rack' },
-        h('th', { scope: 'rowgroup', colspan: 7 }, `${group.rack}, ${this.#howMany(present.filter(member => rackOf(member) === group.rack))}`)),
+        h('th', { scope: 'rowgroup', colspan: 7 },
+          `${group.rack}, ${this.#howMany(present.filter(member => rackOf(member) === group.rack))}`)),
       this.#memberRows(group.members[0]),
     ]);
   }
 
-  /** A row for each group, which opens. Members that are away always show. */
+  /** An expandable row for each group. Members that are down are always shown. */
   #grouped(groups) {
     return groups.map(group => {
       const isOpen = this.#isOpen(group.name);
@@ -125,7 +126,7 @@ export class NodeTable {
     const waiting = names.reduce((total, name) => total + hintsFor(name, live.status).hints, 0);
     if (!this.#scales.has(scale)) this.#scales.set(scale, new Scale());
     return [
-      // The line lies in the middle, where it can be seen to rise.
+      // Leave headroom above the line so that increases are visible.
       h('td', { class: 'roomy' }, line(requests, this.#scales.get(scale).fit(requests) * 1.4, 'spark')),
       h('td', { class: 'number' }, last === null ? '–' : number(last, last < 100 ? 1 : 0)),
       h('td', { class: 'number' }, p99 === null ? '–' : number(p99, 1)),

@@ -1,4 +1,4 @@
-// What shows while there is no cluster to look at: not signed in, no ring yet, no answer.
+// Pages shown when the cluster status is unavailable: sign-in required, no ring yet, or no response.
 
 import { hasToken, setToken, dropToken } from './api.js';
 import { h, icon, patch, show } from './dom.js';
@@ -18,7 +18,7 @@ const page = (kind, title, text, ...rest) => {
 export const waitingPage = () => page('note', 'Connecting', () =>
   live.silentSince === null ? 'One moment.' : 'The node is not responding. Retrying every two seconds.');
 
-/** The node answers and does not let this reader look, or is not ready. */
+/** Shown when the node denies access or is not ready. */
 export function refusedPage() {
   const title = live.refusal.status === 403 ? 'Access denied' : 'The node is not ready';
   return page('care', title, () => live.refusal?.message ?? '');
@@ -52,7 +52,8 @@ export function formingPage() {
   const settings = ['akkakv.cluster.seed-nodes', 'akkakv.remote.public-host'].map(name => h('code', { class: 'command' }, name));
   const reason = () => `${live.status.node} is waiting for ${live.status.waitingFor}. Keys are unavailable until the ring forms.`;
   const { element, update } = page('note', 'No ring yet', reason,
-    h('table', {}, h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Connected nodes'), h('th', { scope: 'col' }, 'Address'))), members),
+    h('table', {},
+      h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Connected nodes'), h('th', { scope: 'col' }, 'Address'))), members),
     h('section', {},
       h('h2', {}, 'If nodes are missing'),
       h('p', { class: 'dim' },

@@ -4,11 +4,11 @@ import { h, svg } from './dom.js';
 import { count, number } from './format.js';
 import { rackOf } from './ring.js';
 
-/** More nodes or racks than this are not tried one by one. */
+/** The most racks to simulate individually, and the most nodes in the two-node failure matrix. */
 const MOST = 48;
 const FEW = 16;
 
-/** Which further failures every key survives, while the change is made and afterwards. @param away The members that are away already. */
+/** The impact of further failures during and after the change. @param away The members that are already down. */
 export function survival(ring, away, near) {
   const places = new Set([...ring.before, ...ring.after].flat());
   const owners = ring.present.filter(({ place }) => places.has(place) && !away.has(place));
@@ -38,7 +38,7 @@ export function survival(ring, away, near) {
 const worstRack = (ring, owners, away, near) => Math.max(...ring.racks.map(rack =>
   ring.health(new Set([...away, ...owners.filter(owner => rackOf(owner) === rack).map(({ place }) => place)]), near).refusing));
 
-/** A square for each two nodes: the darker, the more partitions refuse requests if both fail. */
+/** A matrix with one cell per pair of nodes. Darker cells mean that more partitions are unavailable if both fail. */
 function picture(ring, owners, refusing, most) {
   const size = Math.min(24, Math.max(3, 136 / owners.length));
   const edge = 6;
@@ -59,7 +59,7 @@ function picture(ring, owners, refusing, most) {
     h('figcaption', { class: 'dim' }, 'two-node failures'));
 }
 
-/** The partitions of each node. Of many nodes, only those that get some or give some away. */
+/** Partition counts per node. In a large cluster, only nodes whose count changes are listed. */
 export function shares(ring) {
   const [before, after] = [ring.before, ring.after].map(lists => ring.owned(lists).all);
   const most = Math.max(...before, ...after);

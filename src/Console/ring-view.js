@@ -1,9 +1,10 @@
-// Draws the ring. Each member, or each group of them, has a track; clockwise lie the partitions. So a line outward is a key, and crosses its owners.
+// Draws the ring. Each member or group has a concentric track, and partitions run clockwise. A radial line therefore represents a key and
+// crosses its replicas.
 
 import { h, show } from './dom.js';
 import { list, number } from './format.js';
 
-/** More partitions than this share arcs with their neighbours. */
+/** Above this count, adjacent partitions share an arc. */
 const ARCS = 2048;
 const START = -Math.PI / 2;
 const LONGEST_LABEL = 90;
@@ -14,13 +15,13 @@ const FONT = 'Inter, system-ui, sans-serif';
 export class RingView {
   #ring;
 
-  /** Among them the members that are away, and which of those only the reader supposes to be. */
+  /** The drawing options, including the members that are down and which of those failures are simulated. */
   #options = { view: 'now', away: new Set(), supposed: new Set(), chosen: -1, pin: null, pinName: '', isQuiet: false, near: '' };
 
   /** The options with which the ring was last drawn. */
   #drawn = '';
 
-  /** What the middle shows while no partition is chosen. */
+  /** Renders the center while no partition is selected. */
   #middle;
   #hover = null;
   #shape = null;
@@ -41,7 +42,7 @@ export class RingView {
     this.#follow(matchMedia('(prefers-color-scheme: dark)'));
   }
 
-  /** Draws again when the size changes or the colours do, until the element leaves the page. */
+  /** Redraws when the size or color scheme changes, until the element is removed. */
   #follow(colours) {
     const redraw = () => this.#drawAll();
     colours.addEventListener('change', redraw);
@@ -52,7 +53,7 @@ export class RingView {
     }).observe(this.element);
   }
 
-  /** Draws another ring, or the same with other options. If neither differs it does nothing: a large ring takes a tenth of a second. */
+  /** Draws the ring if it or the options changed. A large ring takes about 100 ms to draw. */
   draw(ring, options = {}) {
     Object.assign(this.#options, options);
     const drawn = JSON.stringify(this.#options, (_, value) => value instanceof Set ? [...value] : value);
@@ -92,18 +93,19 @@ export class RingView {
       if (isAway) pen.strike((track.inner + track.outer) / 2, [...track.places].some(member => supposed.has(member)));
       const isStrong = isAway || isChosen;
       const alpha = chosen >= 0 && !isStrong ? 0.55 : 1;
-      if (this.#shape.labels === 'tracks') pen.label(track.name, (track.inner + track.outer) / 2, isAway ? '--bad' : '--ink', isStrong, alpha);
+      const color = isAway ? '--bad' : '--ink';
+      if (this.#shape.labels === 'tracks') pen.label(track.name, (track.inner + track.outer) / 2, color, isStrong, alpha);
     });
     if (this.#shape.labels === 'racks') for (const { name, radius } of this.#shape.racks()) pen.label(name, radius, '--ink', false, 1);
   }
 
-  /** For each track, how much of each arc it owns, gets and gives away. */
+  /** For each track, the share of each arc that is owned, incoming and outgoing. */
   #tones() {
     const { tracks, arcs, perArc } = this.#shape;
     const { view, chosen } = this.#options;
     const trackOf = new Int16Array(this.#ring.members.length).fill(-1);
     tracks.forEach((track, place) => track.places.forEach(member => { trackOf[member] = place; }));
-    // Of a group in which one member is chosen, only that one is drawn.
+    // If one member of a group is selected, draw only that member.
     const group = tracks.find(track => track.members.length > 1 && track.places.has(chosen));
     for (const member of group?.places ?? []) if (member !== chosen) trackOf[member] = -1;
 
@@ -127,7 +129,7 @@ export class RingView {
     return { owned, arriving, leaving };
   }
 
-  /** The rim answers whether every key has its copies, and whether any refuses requests. */
+  /** The rim marks under-replicated and unavailable partitions. */
   #drawRim(pen) {
     const { away, near } = this.#options;
     const { arcs, perArc, radius } = this.#shape;
@@ -146,10 +148,12 @@ export class RingView {
 
   #drawTokens(pen) {
     if (this.#shape.width <= 420) return;
-    [[0.25, '4000', Math.PI / 2], [0.5, '8000', 0], [0.75, 'c000', -Math.PI / 2]].forEach(([part, token, turn]) => pen.token(token, part, turn));
+    pen.token('4000', 0.25, Math.PI / 2);
+    pen.token('8000', 0.5, 0);
+    pen.token('c000', 0.75, -Math.PI / 2);
   }
 
-  /** A line across the owners of the chosen partition, numbered in their order. */
+  /** Draws a line across the selected partition's replicas, numbered in preference list order. */
   #drawPin() {
     const pen = new Pen(this.#over, this.#shape);
     const partition = this.#hover ?? this.#options.pin;
@@ -222,18 +226,18 @@ export class RingView {
   }
 }
 
-/** Sums become means in few steps, so that equal neighbours can share an arc. */
+/** Converts sums to quantized averages, so that equal neighbors can share an arc. */
 function level(tones, perArc) {
   for (let arc = 0; arc < tones.length; arc++) tones[arc] = Math.round(tones[arc] / perArc * 32) / 32;
 }
 
-/** One member of many owns little of each arc. Seen alone, it needs the whole range of tones. */
+/** One member of a large group owns little of each arc, so stretch its shades over the full range. */
 function brighten(tones) {
   const most = Math.max(...tones);
   for (let arc = 0; arc < tones.length; arc++) if (tones[arc] > 0) tones[arc] = Math.max(0.4, Math.round(tones[arc] / most * 4) / 4);
 }
 
-/** Where everything lies, for a width in pixels. */
+/** The ring's geometry for a given width in pixels. */
 class Shape {
   constructor(width, ring) {
     this.width = width;
@@ -262,7 +266,7 @@ class Shape {
     this.innermost = this.tracks.at(-1).inner;
   }
 
-  /** Names stand in a gap at the top. Where they are too many to be read, those of the racks do. */
+  /** Labels go in a gap at the top. If there are too many nodes to label legibly, racks are labeled instead. */
   #placeLabels() {
     const racks = new Set(this.tracks.map(track => track.rack)).size;
     this.fontSize = this.pitch >= 9.8 ? Math.min(12, this.pitch - 0.4) : 11;
@@ -275,7 +279,7 @@ class Shape {
     this.sweep = 2 * Math.PI - gap;
   }
 
-  /** The racks of single members, each with the radius in its middle. */
+  /** Returns each rack with the radius at the middle of its tracks. */
   racks() {
     return [...new Set(this.tracks.map(track => track.rack))].map(name => {
       const tracks = this.tracks.filter(track => track.rack === name);
@@ -287,7 +291,7 @@ class Shape {
     return this.from + this.sweep * part;
   }
 
-  /** The part of the circle at a point, from 0 to 1; null beside the tracks. */
+  /** Returns a point's position around the ring, from 0 to 1, or null if it is outside the tracks. */
   partAt(x, y) {
     const [dx, dy] = [x - this.centre, y - this.centre];
     const distance = Math.hypot(dx, dy);
@@ -304,7 +308,7 @@ function textWidth(text, size) {
   return ruler.measureText(text).width;
 }
 
-/** A name that fits; of a long one the beginning and the end, which tells nodes apart. */
+/** Shortens a name to fit, keeping its start and its end, which usually distinguishes nodes. */
 function shortened(name, size, width) {
   let kept = name.length;
   let text = name;
@@ -316,7 +320,7 @@ function shortened(name, size, width) {
   return text;
 }
 
-/** Draws in the colours of the style sheet, around the centre of a shape. */
+/** Draws around a shape's center, using the style sheet's colors. */
 class Pen {
   #context;
   #shape;
@@ -359,14 +363,14 @@ class Pen {
     this.#arc(inner, outer, this.#shape.angle(0), this.#shape.angle(1));
   }
 
-  /** Draws what has a tone. Neighbours of the same tone become one arc. */
+  /** Draws the shaded arcs, merging neighbors that have the same shade. */
   arcs(tones, inner, outer, strength) {
     const { arcs } = this.#shape;
     for (let from = 0, until; from < arcs; from = until) {
       for (until = from + 1; until < arcs && tones[until] === tones[from];) until++;
       if (tones[from] === 0) continue;
       this.#context.globalAlpha = Math.min(1, tones[from] * strength);
-      // A hair of overlap hides the seam to the next arc.
+      // A slight overlap hides the seam between arcs.
       this.#arc(inner, outer, this.#shape.angle(from / arcs), this.#shape.angle(until / arcs) + (until < arcs ? 0.0007 : 0));
     }
   }
@@ -382,7 +386,7 @@ class Pen {
     this.#stroke('--ink', 1, 0.35);
   }
 
-  /** A line through the track of a member that is away; dashed if that is only supposed. */
+  /** Strikes through the track of a member that is down. The line is dashed for a simulated failure. */
   strike(radius, isSupposed) {
     this.#context.setLineDash(isSupposed ? [7, 5] : []);
     this.#context.beginPath();

@@ -1,45 +1,48 @@
-// Who owns which partitions, and which failures their keys survive. Pure: no element, no request.
+// Partition ownership and fault tolerance. This module does not use the DOM or the network.
 
 import { byName } from './format.js';
 
-/** So many members or groups can be told apart in a picture. */
+/** The most members or groups that a chart can distinguish. */
 const SEVERAL = 16;
 const HUES = 6;
 
 export class Ring {
-  /** @param answer A ring in the short form of the node: owners are places in the list of members. */
+  /** @param response The node's short form of the ring, in which owners are indexes into the member list. */
   constructor({ ringEpoch, members, owners, next, moved, writeQuorums, readQuorums }) {
     this.epoch = ringEpoch;
     this.members = members;
     this.partitions = owners.length;
 
-    /** The owners of each partition before the moves under way, and after them. Without moves the two are the same. */
+    /** Each partition's owners before and after the moves in progress. They are the same if nothing is moving. */
     this.before = owners;
     this.after = Object.keys(next).length === 0 ? owners : owners.map((list, partition) => next[partition] ?? list);
     this.isMoving = this.after !== owners;
 
-    /** The owners that answer reads. */
+    /** The owners that serve reads. */
     this.readers = moved.length === 0 ? owners : owners.slice();
     for (const partition of moved) this.readers[partition] = this.after[partition];
 
-    /** How many of so many owners must answer, for reads and writes alike. */
+    /** The number of responses needed for both reads and writes, indexed by replica count. */
     this.quorums = writeQuorums.map((write, count) => Math.max(write, readQuorums[count]));
     const present = members.map((member, place) => ({ ...member, place })).filter(member => !['removed', 'lost'].includes(member.state));
     this.present = present.sort((one, other) => byName(rackOf(one), rackOf(other)) || byName(one.name, other.name));
     this.racks = [...new Set(this.present.map(rackOf))];
   }
 
-  /** The place of a member that is there; -1 if there is none with this name. */
+  /** Returns a current member's index, or -1 if there is no member with this name. */
   placeOf(name) {
     return this.present.find(member => member.name === name)?.place ?? -1;
   }
 
-  /** Colours tell racks apart, or members where there is one rack. */
+  /** Colors distinguish racks, or members if there is only one rack. */
   hueOf(member) {
-    return (this.racks.length > 1 ? this.racks.indexOf(rackOf(member)) : this.present.findIndex(({ place }) => place === member.place)) % HUES;
+    const index = this.racks.length > 1
+      ? this.racks.indexOf(rackOf(member))
+      : this.present.findIndex(({ place }) => place === member.place);
+    return index % HUES;
   }
 
-  /** The members side by side: each for itself while they are few, else by rack, else by data centre. */
+  /** Groups the members for display: individually if there are few, otherwise by rack or by data center. */
   groups() {
     if (this.present.length <= SEVERAL) return this.present.map(member => this.#group(member.name, rackOf(member), [member]));
     for (const placeIn of [rackOf, member => member.dataCenter]) {
@@ -55,7 +58,7 @@ export class Ring {
     return { name, rack, members, hue: this.hueOf(members[0]), places: new Set(members.map(member => member.place)) };
   }
 
-  /** How many partitions each member owns, by its place, and how many of them as the first owner. */
+  /** Counts the partitions that each member owns, in total and as the first replica. */
   owned(lists = this.readers) {
     const [all, first] = [new Array(this.members.length).fill(0), new Array(this.members.length).fill(0)];
     for (const owners of lists) {
@@ -67,10 +70,10 @@ export class Ring {
   }
 
   /**
-   * How many more owners of a partition may fail before some request for its keys is refused; negative if some is refused now. While the partition
-   * moves, a write needs its old owners and its new ones.
-   * @param away The places of the members that are away.
-   * @param near The data centre in which the requests are made. Its owners decide, or all of them if it has none.
+   * How many more replicas of a partition can fail before its requests are rejected; negative if they already are. While a partition
+   * is moving, a write needs a quorum of both its old and its new owners.
+   * @param away The indexes of the members that are down.
+   * @param near The data center that receives the requests. Only its replicas count, unless it has none.
    */
   spare(partition, away, near = '') {
     const [before, after] = [this.before[partition], this.after[partition]];
@@ -93,7 +96,7 @@ export class Ring {
     return this.readers[partition].some(owner => away.has(owner));
   }
 
-  /** What is left if some members are away: partitions without one of their copies, partitions that refuse requests, members that may fail yet. */
+  /** Counts the under-replicated partitions, the unavailable partitions, and the further failures that can be tolerated. */
   health(away, near) {
     let [incomplete, refusing, spare] = [0, 0, Infinity];
     for (let partition = 0; partition < this.partitions; partition++) {
@@ -107,8 +110,8 @@ export class Ring {
   }
 
   /**
-   * How many partitions would refuse requests if two members failed, or one: then both places are the same.
-   * @returns A function of two places.
+   * Computes how many partitions would be unavailable if two members failed. Pass the same index twice for a single failure.
+   * @returns A function of two member indexes.
    */
   failures(away, near) {
     const size = this.members.length;
@@ -124,21 +127,21 @@ export class Ring {
     return (one, other) => refusing + alone(one) + (one === other ? 0 : alone(other) + counts[one * size + other]);
   }
 
-  /** The lists of owners of a partition, old and new, that cannot spare two of them. */
+  /** A partition's old and new owner lists that cannot tolerate two failures. */
   #tight(partition, away, near) {
     const [before, after] = [this.before[partition], this.after[partition]];
     const lists = before === after ? [before] : [before, after];
     return lists.map(owners => ({ owners, spare: this.#spare(owners, away, near) })).filter(({ spare }) => spare < 2);
   }
 
-  /** How many copies the moves under way bring to other members. */
+  /** The number of replicas that the moves in progress transfer to other members. */
   get arrivals() {
     if (!this.isMoving) return 0;
     return this.after.reduce((sum, owners, partition) => sum + owners.filter(owner => !this.before[partition].includes(owner)).length, 0);
   }
 }
 
-/** Counts what each owner does to a partition by failing alone, and what two do together beyond that. */
+/** Counts the effect of each owner failing alone, and the additional effect of each pair failing together. */
 function countFailures(lists, away, count) {
   const refuses = (...failed) => lists.some(({ owners, spare }) => failed.filter(owner => owners.includes(owner)).length > spare) ? 1 : 0;
   const left = [...new Set(lists.flatMap(({ owners }) => owners))].filter(owner => !away.has(owner));
@@ -147,5 +150,5 @@ function countFailures(lists, away, count) {
     count(one, other, one === other ? alone[at] : refuses(one, other) - alone[at] - alone[place])));
 }
 
-/** Racks of two data centres may have the same name. */
+/** Racks in different data centers can have the same name. */
 export const rackOf = ({ dataCenter, rack }) => dataCenter ? `${dataCenter}/${rack}` : rack;

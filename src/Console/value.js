@@ -1,4 +1,4 @@
-// A value between the node, which keeps bytes, and people, who read and type text.
+// Converts between stored bytes and the text that users read and edit.
 
 import { compact, indent, isStructure } from './json-text.js';
 
@@ -7,7 +7,7 @@ const SHOWN_BYTES = 4096;
 export const bytesOf = ({ value, value64 }) =>
   value64 === undefined ? new TextEncoder().encode(value) : Uint8Array.from(atob(value64), byte => byte.charCodeAt(0));
 
-/** How a value reads: JSON that stands on one line gets a line for each part, bytes are shown as numbers and letters. */
+/** Formats a value for display. Single-line JSON is indented, and binary data is shown as a hex dump. */
 export const readable = ({ value, value64 }) => value64 !== undefined ? dump(atob(value64)) : isOneLine(value) ? indent(value) : value;
 
 const isOneLine = value => !/[\r\n]/.test(value.trim()) && isStructure(value);
@@ -24,8 +24,8 @@ function dump(bytes) {
 }
 
 /**
- * A text to edit, and the way back to the value. A text field knows one kind of line end, and JSON of one line is shown on several: both are
- * restored. Null for a value that would not survive that.
+ * Returns editable text and a function that converts it back to a value. A text area normalizes line endings, and single-line JSON is
+ * indented for editing; both changes are undone. Returns null if the value would not survive the round trip.
  */
 export function draftOf(version) {
   if (version.value64 !== undefined) return null;

@@ -9,7 +9,7 @@ internal sealed class BrowserFactAttribute : FactAttribute
         if (Chromium is null) Skip = "Missing program: chromium (Debian: apt-get install chromium).";
     }
 
-    /// <summary>The path of the program; null if there is none.</summary>
+    /// <summary>The path of the executable, or null if it is not installed.</summary>
     public static string? Chromium { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
         .SelectMany(folder => new[] { "chromium", "chromium-browser", "google-chrome" }.Select(name => Path.Combine(folder, name))).FirstOrDefault(File.Exists);
 }

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>Three nodes, and Chromium to look at their console. All tests share them, one after the other.</summary>
+/// <summary>A three-node cluster and a Chromium instance, shared by all browser tests. The tests run sequentially.</summary>
 public sealed class ConsoleInBrowser : IAsyncLifetime
 {
     public const string Name = "a console in a browser";
@@ -31,11 +31,11 @@ public sealed class ConsoleInBrowser : IAsyncLifetime
         if (_cluster is not null) await _cluster.DisposeAsync();
     }
 
-    /// <summary>Opens a page of the console in a tab of its own.</summary>
+    /// <summary>Opens a console page in a new tab.</summary>
     /// <param name="node">The node that serves it.</param>
-    /// <param name="place">What stands behind <c>#/</c> in its address.</param>
-    /// <param name="width">The width of the window; that of a phone is 390.</param>
-    /// <param name="prepare">What to do with the tab before it loads the page.</param>
+    /// <param name="place">The part of the URL after <c>#/</c>.</param>
+    /// <param name="width">The window width; use 390 for a phone.</param>
+    /// <param name="prepare">Sets up the tab before it loads the page.</param>
     internal async Task<ConsolePage> OpenAsync(TestNode node, string place, int width = 1280, Func<IPage, Task>? prepare = null)
     {
         var page = await _browser!.NewPageAsync(new BrowserNewPageOptions { ViewportSize = new ViewportSize { Width = width, Height = 860 } });
@@ -50,7 +50,7 @@ public sealed class ConsoleInBrowser : IAsyncLifetime
 [CollectionDefinition(ConsoleInBrowser.Name)]
 public sealed class ConsoleInBrowserTests : ICollectionFixture<ConsoleInBrowser>;
 
-/// <summary>A tab with the console, and all that its scripts complain about. Closing it fails the test if there is anything.</summary>
+/// <summary>A console tab that collects script errors. Disposing it fails the test if there were any.</summary>
 internal sealed class ConsolePage : IAsyncDisposable
 {
     private readonly List<string> _complaints = [];
@@ -59,7 +59,7 @@ internal sealed class ConsolePage : IAsyncDisposable
     {
         Tab = tab;
         tab.PageError += (_, fault) => _complaints.Add(fault);
-        // What a browser says of its own accord of answers like 401, or of a node that is gone, is part of those tests.
+        // The browser also logs 401 responses and unreachable nodes, which some tests cause on purpose.
         tab.Console += (_, message) =>
         {
             if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)) _complaints.Add(message.Text);

@@ -1,11 +1,11 @@
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>Modules of the console that only compute, called in a browser without a page around them.</summary>
+/// <summary>Tests the console's pure modules by calling them directly in a browser.</summary>
 [Collection(ConsoleInBrowser.Name)]
 [Trait("Category", "Slow")]
 public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
 {
-    /// <summary>What a parser would round, drop or write in another way.</summary>
+    /// <summary>JSON that a parser would round, drop or reformat.</summary>
     private static readonly string[] Texts =
     [
         """{"big":12345678901234567890,"small":1.50e-7}""", """{"a":1,"a":2}""", """[[],{},[{}],"",null]""", """{"":"\u00e9 \" [,] {:} \\"}""", """"é"""", "-0",
@@ -60,9 +60,9 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
             }
             """;
         await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");
-        // While n2 and n3 share both partitions, n1 and n4 share neither list of owners.
+        // n2 and n3 share both partitions, but n1 and n4 are never in the same owner list.
         Assert.Equal("0 2 2 0 1", await page.Tab.EvaluateAsync<string>(Count, -1));
-        // Without n4, the partition that moves has two of its old owners left, and needs both.
+        // Without n4, the moving partition has two of its old owners left and needs both.
         Assert.Equal("0 2 2 0 1", await page.Tab.EvaluateAsync<string>(Count, 3));
     }
 }

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>The console (src/Console) as its readers use it.</summary>
+/// <summary>End-to-end tests of the web console (src/Console).</summary>
 [Collection(ConsoleInBrowser.Name)]
 [Trait("Category", "Slow")]
 public sealed class ConsoleTests(ConsoleInBrowser browser)
@@ -187,7 +187,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
             await isPlanShown.Task;
             await route.ContinueAsync();
         }));
-        // Nothing can be staged before the plan is there.
+        // Nothing can be staged until the plan has loaded.
         await ConsolePage.SeesAsync(page.Tab.Locator("h2"), "Changes");
         Assert.Equal(0, await page.Button("Stage").CountAsync());
         isPlanShown.SetResult();
@@ -196,7 +196,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Heading, "n2 gets the weight 3");
         await ConsolePage.SeesAsync(page.Text("Any one node"), "Any one node");
 
-        // What cannot be is refused with the reason, and leaves the plan as it is.
+        // An invalid change is rejected with a reason and leaves the plan unchanged.
         await page.Tab.GetByLabel("Change", new PageGetByLabelOptions { Exact = true }).SelectOptionAsync("leave");
         await page.Button("Stage").ClickAsync();
         await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Alert), "3 replicas");

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>Answers for a cluster that is too large for a test: 200 nodes on 6 racks, 65,536 partitions, one node away.</summary>
+/// <summary>Scripted responses for a cluster that is too large to run: 200 nodes on 6 racks, 65,536 partitions, one node down.</summary>
 internal static class ScriptedCluster
 {
     public const string Away = "kv-b7";
@@ -13,10 +13,10 @@ internal static class ScriptedCluster
     private const int Racks = 6;
     private const int Partitions = 65_536;
 
-    /// <summary>How many owners must answer, of none to three.</summary>
+    /// <summary>The quorum size for zero to three replicas.</summary>
     private static readonly int[] Quorums = [1, 1, 2, 2];
 
-    /// <summary>Lets the page ask the script instead of the node that served it.</summary>
+    /// <summary>Routes the page's requests to the script instead of the node.</summary>
     public static async Task AnswerAsync(IPage page)
     {
         var (status, ring) = (Status(), Ring());
@@ -58,7 +58,7 @@ internal static class ScriptedCluster
         }),
     });
 
-    /// <summary>Each partition has its three copies on three racks.</summary>
+    /// <summary>Each partition has three replicas on three racks.</summary>
     private static string Ring() => JsonSerializer.Serialize(new
     {
         ringEpoch = 31,

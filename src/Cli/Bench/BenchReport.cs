@@ -4,23 +4,25 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Shows the result of a run, beside an earlier one if there is one, and keeps it in a file.</summary>
+/// <summary>Prints, saves and loads benchmark results, optionally comparing them with a baseline.</summary>
 internal static class BenchReport
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
-    /// <exception cref="CliException">The file holds no result.</exception>
+    /// <exception cref="CliException">The file does not contain a benchmark result.</exception>
     public static BenchResult Load(string file)
     {
         try
         {
-            return JsonSerializer.Deserialize<BenchResult>(File.ReadAllBytes(file), Json) is { Shape: not null, Reads: not null, Writes: not null } result
+            var result = JsonSerializer.Deserialize<BenchResult>(File.ReadAllBytes(file), Json);
+            return result is { Shape: not null, Reads: not null, Writes: not null }
                 ? result
-                : throw new JsonException("it has no shape, reads or writes");
+                : throw new JsonException("\"shape\", \"reads\" or \"writes\" is missing.");
         }
         catch (JsonException fault)
         {
-            throw new CliException(ExitCode.Usage, $"{file} is not a saved benchmark result: {fault.Message}", "Create one with --save FILE.", "BadInput");
+            throw new CliException(
+                ExitCode.Usage, $"{file} is not a saved benchmark result: {fault.Message}", "Create one with --save FILE.", "BadInput");
         }
     }
 
@@ -32,7 +34,8 @@ internal static class BenchReport
         if (earlier is not null && earlier.Shape with { Seconds = 0 } != result.Shape with { Seconds = 0 })
             console.WriteLine($"The saved result used a different workload: {earlier.Shape}");
         var table = new Table().Border(TableBorder.Rounded).AddColumn("");
-        foreach (var column in new[] { "Requests/s", "p50", "p90", "p99", "p99.9", "Max" }) table.AddColumn(column, each => each.RightAligned());
+        foreach (var column in new[] { "Requests/s", "p50", "p90", "p99", "p99.9", "Max" })
+            table.AddColumn(column, each => each.RightAligned());
         AddRows("reads", result.Reads, earlier?.Reads);
         AddRows("writes", result.Writes, earlier?.Writes);
         console.Write(table);
@@ -44,8 +47,10 @@ internal static class BenchReport
             if (times.Count == 0) return;
             AddRow(name, times, Milliseconds);
             if (before is not { Count: > 0 }) return;
-            AddRow("  earlier", before, Milliseconds);
-            table.AddRow(["  ratio", .. Figures(times).Zip(Figures(before), (now, then) => then == 0 ? "" : (now / then).ToString("0.00", CultureInfo.InvariantCulture))]);
+            AddRow("  baseline", before, Milliseconds);
+            var ratios = Figures(times)
+                .Zip(Figures(before), (now, then) => then == 0 ? "" : (now / then).ToString("0.00", CultureInfo.InvariantCulture));
+            table.AddRow(["  ratio", .. ratios]);
         }
 
         void AddRow(string name, BenchTimes times, Func<double, string> text) =>

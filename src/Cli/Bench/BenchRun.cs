@@ -5,17 +5,17 @@ using HdrHistogram;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Puts a load of one shape on a cluster, and measures it.</summary>
+/// <summary>Runs a workload against a cluster and measures it.</summary>
 /// <remarks>
-/// With a rate, each request has a time at which it should begin, and its latency counts from then on. So a pause of the cluster shows in all requests
-/// that had to wait for it, and not only in those that were under way.
+/// With a target rate, latency is measured from each request's scheduled start. This avoids coordinated omission: a stall shows in every
+/// request that it delayed, not only in those that were in flight.
 /// </remarks>
 internal sealed class BenchRun
 {
     private const int SourceBytes = 1024 * 1024;
     private const int Digits = 3;
 
-    /// <summary>What a run has written goes away by itself.</summary>
+    /// <summary>How long the benchmark's keys outlive the run before they expire.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromHours(1);
 
     private static readonly long LongestMicroseconds = (long)TimeSpan.FromMinutes(2).TotalMicroseconds;
@@ -34,11 +34,11 @@ internal sealed class BenchRun
     {
         (_client, _shape, _time) = (client, shape, time);
         _chooser = new KeyChooser(shape.Keys, shape.HasHotKeys);
-        // Bytes without a pattern, or stores would compress them.
+        // Use random bytes so that the values cannot be compressed.
         new Random(1).NextBytes(_source);
     }
 
-    /// <summary>Requests that were answered so far.</summary>
+    /// <summary>The number of successful requests so far.</summary>
     public long Answered => _reads.TotalCount + _writes.TotalCount;
 
     /// <summary>Writes every key once, so that reads find values.</summary>
@@ -51,12 +51,13 @@ internal sealed class BenchRun
             while (Interlocked.Increment(ref next) is var key && key < _shape.Keys)
             {
                 stop.ThrowIfCancellationRequested();
-                if (await _client.SendAsync(PutOf(key, random), CancellationToken.None) is RequestFailure failure) throw new AkkaKvException(failure);
+                if (await _client.SendAsync(PutOf(key, random), CancellationToken.None) is RequestFailure failure)
+                    throw new AkkaKvException(failure);
             }
         });
     }
 
-    /// <summary>Makes the load until its time is up, or it is stopped.</summary>
+    /// <summary>Runs the workload for its duration or until it is canceled.</summary>
     public async Task<BenchResult> MeasureAsync(CancellationToken stop)
     {
         var start = _time.GetTimestamp();
@@ -69,7 +70,7 @@ internal sealed class BenchRun
             _shape with { Seconds = Math.Round(seconds, 1) }, BenchTimes.Of(_reads, seconds), BenchTimes.Of(_writes, seconds), _failures);
     }
 
-    /// <summary>The time from which the next request counts; null when the run is over.</summary>
+    /// <summary>Returns the next request's scheduled start, or null when the run is over.</summary>
     private async Task<long?> NextAsync(long start, CancellationToken stop)
     {
         var now = _time.GetTimestamp();
@@ -77,7 +78,8 @@ internal sealed class BenchRun
         var due = (double)(Interlocked.Increment(ref _begun) - 1) / _shape.Rate;
         if (due >= _shape.Seconds) return null;
         var wait = TimeSpan.FromSeconds(due) - _time.GetElapsedTime(start, now);
-        if (wait >= TimeSpan.FromMilliseconds(1)) await Task.Delay(wait, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (wait >= TimeSpan.FromMilliseconds(1))
+            await Task.Delay(wait, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return start + (long)(due * _time.TimestampFrequency);
     }
 

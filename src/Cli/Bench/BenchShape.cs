@@ -1,22 +1,22 @@
 namespace AkkaKv.Cli;
 
-/// <summary>The load that <c>akkakv bench</c> makes. Two results can be compared if their shapes are equal.</summary>
+/// <summary>The workload of <c>akkakv bench</c>. Two results are comparable if their workloads are equal.</summary>
 internal sealed record BenchShape
 {
-    /// <summary>Of a hundred requests so many are reads, the others writes.</summary>
+    /// <summary>The percentage of requests that are reads. The rest are writes.</summary>
     public int ReadPercent { get; init; }
 
     public int ValueBytes { get; init; }
 
     public int Keys { get; init; }
 
-    /// <summary>True if few keys get most requests, by Zipf's law; false if all get the same.</summary>
+    /// <summary>True for a Zipf key distribution, false for a uniform one.</summary>
     public bool HasHotKeys { get; init; }
 
-    /// <summary>The number of requests under way at a time.</summary>
+    /// <summary>The maximum number of requests in flight.</summary>
     public int Parallel { get; init; }
 
-    /// <summary>Requests to begin a second; 0 to begin the next one as soon as one is answered.</summary>
+    /// <summary>The target requests per second, or 0 to send the next request as soon as one completes.</summary>
     public int Rate { get; init; }
 
     public double Seconds { get; init; }
@@ -25,6 +25,7 @@ internal sealed record BenchShape
     public override string ToString()
     {
         var pace = Rate > 0 ? $"{Rate:N0} requests/s, at most {Parallel:N0} in flight" : $"{Parallel:N0} requests in flight";
-        return $"{pace}, {ReadPercent} % reads; {Keys:N0} keys, {(HasHotKeys ? "skewed" : "uniform")}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
+        var distribution = HasHotKeys ? "skewed" : "uniform";
+        return $"{pace}, {ReadPercent} % reads; {Keys:N0} keys, {distribution}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
     }
 }

@@ -1,14 +1,14 @@
 namespace AkkaKv.Cli;
 
-/// <summary>Chooses the number of the key for the next request.</summary>
+/// <summary>Chooses the key index for the next request.</summary>
 internal sealed class KeyChooser
 {
-    /// <summary>The exponent that YCSB uses: with a million keys, one in fourteen requests is for the first.</summary>
+    /// <summary>YCSB's Zipf exponent. With a million keys, about one request in fifteen is for the hottest key.</summary>
     private const double Skew = 0.99;
 
     private readonly int _keys;
 
-    /// <summary>For each key, the share of requests for it and those before it; null if all keys are alike.</summary>
+    /// <summary>The cumulative distribution over the keys, or null if it is uniform.</summary>
     private readonly double[]? _upTo;
 
     public KeyChooser(int keys, bool hasHotKeys)

@@ -4,23 +4,23 @@ using System.CommandLine.Invocation;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads the command line, and refuses each word that should be a command or an option and is none. The parser of System.CommandLine would take such
-/// a word for a key, a value or a file: <c>put name --josn</c> would write "--josn".
+/// Parses the command line and rejects unknown commands and options. System.CommandLine alone would accept them as a key, value or file:
+/// <c>put name --josn</c> would store "--josn".
 /// </summary>
 /// <remarks>
-/// A word looks like an option if a letter follows its dashes. So <c>-5</c>, <c>-</c>, <c>- milk</c> and <c>-----BEGIN</c> are values as they stand.
-/// Any other value that begins with a dash goes behind <c>--</c>, or behind the <c>=</c> of its option.
+/// An argument looks like an option if one or two dashes are followed by a letter, so <c>-5</c>, <c>-</c>, <c>- milk</c> and
+/// <c>-----BEGIN</c> are ordinary values. Any other value that starts with a dash must follow <c>--</c> or its option's <c>=</c>.
 /// </remarks>
 internal static class CommandLineReader
 {
     private const string EndOfOptions = "--";
 
-    /// <exception cref="CliException">The command line is wrong.</exception>
+    /// <exception cref="CliException">The command line is invalid.</exception>
     public static ParseResult Read(RootCommand root, IReadOnlyList<string> args)
     {
         // "@file" is an ordinary value here, and not a response file.
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = null };
-        // The tool dotnet-suggest asks for completions with the directive [suggest].
+        // dotnet-suggest requests completions with the [suggest] directive.
         if (args.Count > 0 && args[0].StartsWith('[')) return root.Parse(args, configuration);
 
         var (command, path, words) = FindCommand(root, Translate(args));
@@ -28,7 +28,7 @@ internal static class CommandLineReader
         return parsed.Action is ParseErrorAction ? throw UsageError.Of(parsed) : parsed;
     }
 
-    /// <summary><c>help</c> and <c>version</c> are commands in other programs.</summary>
+    /// <summary>Accepts <c>help</c> and <c>version</c> as commands, as many other programs do.</summary>
     private static IReadOnlyList<string> Translate(IReadOnlyList<string> args) => args.Count == 0 ? ["--help"] : args[0] switch
     {
         "help" => [.. args.Skip(1), "--help"],
@@ -36,7 +36,7 @@ internal static class CommandLineReader
         _ => args,
     };
 
-    /// <summary>Follows the subcommands. Options may also stand before them, as with etcdctl.</summary>
+    /// <summary>Resolves the subcommand. As with etcdctl, options may precede it.</summary>
     private static (Command Command, List<string> Path, List<string> Words) FindCommand(Command command, IReadOnlyList<string> args)
     {
         var (path, early, at) = (new List<string>(), new List<string>(), 0);
@@ -60,7 +60,7 @@ internal static class CommandLineReader
         Command? Subcommand(string word) => command.Subcommands.FirstOrDefault(candidate => candidate.Name == word);
     }
 
-    /// <summary>Checks the words behind a command, and returns them in a form that the parser cannot take for anything else.</summary>
+    /// <summary>Validates a command's arguments and rewrites them so that the parser cannot misinterpret them.</summary>
     private static List<string> Check(Command command, List<string> words)
     {
         var options = OptionsOf(command);
@@ -83,7 +83,7 @@ internal static class CommandLineReader
             var isAlone = name == word;
             if (isAlone && option is Option<bool> { Arity.MaximumNumberOfValues: > 0 })
             {
-                // The parser would take a VALUE that is "true" or "false" for the value of the option before it.
+                // Otherwise the parser would bind a VALUE of "true" or "false" to the preceding flag.
                 checkedWords.Add($"{name}=true");
             }
             else if (isAlone && option.Arity.MinimumNumberOfValues > 0 && at + 1 < words.Count)
@@ -101,7 +101,7 @@ internal static class CommandLineReader
         return checkedWords;
     }
 
-    /// <summary>The options of a command by all their names.</summary>
+    /// <summary>Indexes a command's options by name and alias.</summary>
     private static Dictionary<string, Option> OptionsOf(Command command) => command.Options
         .Concat(Ancestors(command).SelectMany(ancestor => ancestor.Options.Where(option => option.Recursive)))
         .SelectMany(option => option.Aliases.Append(option.Name).Distinct().Select(name => (name, option)))
@@ -118,13 +118,14 @@ internal static class CommandLineReader
     private static bool LooksLikeOption(string word) =>
         word.TrimStart('-') is [(>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '?', ..] name && word.Length - name.Length is 1 or 2;
 
-    /// <summary>A token or context may begin with a dash by chance, so only what resembles an option is refused.</summary>
+    /// <summary>A token or context may happen to start with a dash, so only values that resemble an option are rejected.</summary>
     private static bool IsRatherAnOption(Dictionary<string, Option> options, string value) =>
-        LooksLikeOption(value) && (value.StartsWith("--", StringComparison.Ordinal) || Typo.Nearest(NameOf(value), options.Keys) is not null);
+        LooksLikeOption(value)
+        && (value.StartsWith("--", StringComparison.Ordinal) || Typo.Nearest(NameOf(value), options.Keys) is not null);
 
     /// <summary>
-    /// True for a short option with its value in the same word, as in <c>-w2</c>. <c>-server</c> is rather a misspelt <c>--server</c>, and must not
-    /// become a request to a machine called "erver".
+    /// True for a short option with an attached value, such as <c>-w2</c>. <c>-server</c> is a misspelled <c>--server</c>, and must not
+    /// send a request to a host named "erver".
     /// </summary>
     private static bool IsGlued(Dictionary<string, Option> options, string word) =>
         word is ['-', not '-', _, ..] && options.ContainsKey(word[..2])

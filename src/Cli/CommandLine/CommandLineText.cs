@@ -4,8 +4,7 @@ using System.Text.Unicode;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Checks that the command line is valid Unicode. .NET replaces all invalid bytes by the same character, so that different keys would become the
-/// same one.
+/// Checks that the command line is valid Unicode. .NET replaces all invalid bytes with the same character, so different keys would collide.
 /// </summary>
 internal static class CommandLineText
 {
@@ -18,9 +17,12 @@ internal static class CommandLineText
     {
         foreach (var arg in args)
         {
-            // The user may have typed the replacement character itself, which only the original bytes show.
+            // Only the original bytes show whether the user typed the replacement character itself.
             if (!IsText(arg) || (arg.Contains(Replacement) && !Utf8.IsValid(raw() ?? [])))
-                throw CliException.Usage("The command line is not valid Unicode text (UTF-8).", "Pass keys that are not text with --key64, and values in a file.");
+            {
+                throw CliException.Usage(
+                    "The command line is not valid Unicode text (UTF-8).", "Pass binary keys with --key64, and binary values with --file.");
+            }
         }
     }
 

@@ -3,7 +3,7 @@ namespace AkkaKv.Cli;
 /// <summary>The commands and options of redis-cli, etcdctl and riak-admin, mapped to their AkkaKv equivalents.</summary>
 internal static class CommandSuggestions
 {
-    /// <summary>By the words behind the program's name.</summary>
+    /// <summary>Indexed by command path, with dots between subcommands.</summary>
     private static readonly Dictionary<string, string> Commands = Table(
         ("put KEY VALUE", "set write store mset"),
         ("put KEY VALUE --if-absent", "setnx create"),
@@ -28,7 +28,7 @@ internal static class CommandSuggestions
         ("cluster replace NODE WITH", "cluster.force-replace cluster.failover"),
         ("cluster weight NODE WEIGHT", "cluster.reweight"));
 
-    /// <summary>By name without dashes.</summary>
+    /// <summary>Indexed by option name, without dashes.</summary>
     private static readonly Dictionary<string, string> Options = Table(
         ("--server", "endpoints endpoint host hostname h url addr address servers u port p"),
         ("--ttl", "ex px expire expires lease"),
@@ -37,7 +37,7 @@ internal static class CommandSuggestions
         ("--ca", "cacert cafile"),
         ("--version", "v V"));
 
-    /// <param name="path">The commands before it, such as <c>cluster</c>; empty for the first.</param>
+    /// <param name="path">The parent command, such as <c>cluster</c>; empty at the top level.</param>
     /// <param name="typed">The unknown command.</param>
     public static string? CommandFor(string path, string typed) =>
         Commands.GetValueOrDefault(path.Length == 0 ? typed.ToLowerInvariant() : $"{path}.{typed.ToLowerInvariant()}");

@@ -5,14 +5,14 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Writes commands so that they can be pasted: under the name by which this program was started, with the servers that the user has named, and quoted
-/// for a shell.
+/// Formats commands that the user can paste into a shell: quoted, with the name that started this program and the user's connection
+/// options.
 /// </summary>
 internal sealed partial class CommandText
 {
     private const string ServerOption = "--server";
 
-    /// <summary>What a command needs to reach the same cluster. A token is a secret, and does not belong on a screen.</summary>
+    /// <summary>The options needed to reach the same cluster. The token is omitted because it is a secret.</summary>
     private static readonly string[] ConnectionOptions = [ServerOption, "--ca", "--client-cert", "--client-key"];
 
     private readonly string _program;
@@ -20,7 +20,7 @@ internal sealed partial class CommandText
     private readonly string _connection;
 
     /// <param name="program">The name by which this program was started.</param>
-    /// <param name="parsed">The command line; null if it is wrong.</param>
+    /// <param name="parsed">The command line, or null if it is invalid.</param>
     public CommandText(string program, ParseResult? parsed)
     {
         _program = program;
@@ -35,10 +35,10 @@ internal sealed partial class CommandText
             ?? []);
     }
 
-    /// <summary>A command with its words, as text to paste.</summary>
+    /// <summary>Formats a command and its arguments.</summary>
     public string Of(params IEnumerable<string> words) => $"{_program} {string.Join(' ', words.Select(Quote))}{_connection}";
 
-    /// <summary>Completes the commands in a message, which stand in backticks, as in <c>`akkakv status`</c>.</summary>
+    /// <summary>Adds the program name and connection options to the commands in a message, such as <c>`akkakv status`</c>.</summary>
     public string Complete(string message) => Commands().Replace(message, match =>
     {
         var words = match.Groups["words"].Value;

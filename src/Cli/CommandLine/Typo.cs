@@ -2,17 +2,17 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Finds the word that somebody meant who has typed another one.</summary>
+/// <summary>Suggests corrections for misspelled words.</summary>
 internal static class Typo
 {
-    /// <summary>More wrong letters than these are another word.</summary>
+    /// <summary>The maximum edit distance for a suggestion.</summary>
     private const int SlipsLimit = 3;
 
-    /// <summary>A single letter could mean anything. Longer words than the limit are no slip of anything, and take too long to compare.</summary>
+    /// <summary>A single letter could mean anything. Very long words are not typos and are slow to compare.</summary>
     private const int LettersLeast = 2;
     private const int LettersLimit = 50;
 
-    /// <summary>The known word that the typed one is a slip of, or the beginning of; null if none is near.</summary>
+    /// <summary>Returns the known word that the input misspells or abbreviates, or null if none is close.</summary>
     public static string? Nearest(string typed, IEnumerable<string> known)
     {
         var word = Plain(typed);
@@ -25,8 +25,9 @@ internal static class Typo
     }
 
     /// <summary>True if the words differ by at most one letter.</summary>
-    public static bool IsSlip(string typed, string known) => typed.Length <= LettersLimit && EditDistance.Between(Plain(typed), Plain(known)) <= 1;
+    public static bool IsSlip(string typed, string known) =>
+        typed.Length <= LettersLimit && EditDistance.Between(Plain(typed), Plain(known)) <= 1;
 
-    /// <summary>The word without what people type differently: leading dashes, upper case, underscores.</summary>
+    /// <summary>Normalizes leading dashes, case and underscores.</summary>
     private static string Plain(string word) => word.TrimStart('-').ToLowerInvariant().Replace('_', '-');
 }

@@ -26,7 +26,8 @@ internal static class UsageError
     public static CliException UnknownOption(Command command, string typed, IEnumerable<string> known)
     {
         var names = known.Where(name => name.StartsWith("--", StringComparison.Ordinal)).ToList();
-        var meant = Typo.Nearest(typed, names) ?? (CommandSuggestions.OptionFor(typed) is { } habit && names.Contains(habit) ? habit : null);
+        var meant = Typo.Nearest(typed, names)
+            ?? (CommandSuggestions.OptionFor(typed) is { } habit && names.Contains(habit) ? habit : null);
         var nextStep = command.Subcommands.Count > 0 ? $"Specify a command. Run `{PathOf(command)} --help` to list the commands."
             : meant is null && command.Arguments.Count > 0 ? "Put values that start with a dash after `--`."
             : $"Run `{PathOf(command)} --help` to list the options.";
@@ -34,11 +35,11 @@ internal static class UsageError
         return CliException.Usage($"{Shown(typed)} is not an option{owner}{(meant is null ? "." : $"; did you mean {meant}?")}", nextStep);
     }
 
-    /// <summary>An option stands where the value of another one should.</summary>
+    /// <summary>An option appears where another option's value was expected.</summary>
     public static CliException OptionForValue(string option, string typed) => CliException.Usage(
         $"{option} needs a value, but {Shown(typed)} looks like an option.", $"If it is the value, write {option}={Shown(typed)}");
 
-    /// <summary>The faults that the parser has found.</summary>
+    /// <summary>Reports the parser's errors.</summary>
     public static CliException Of(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
@@ -49,7 +50,7 @@ internal static class UsageError
             return CliException.Usage($"Unexpected argument for {NameOf(command)}: {Shown(surplus)}.", quotes + nextStep);
         }
 
-        // Some messages of the parser span several lines.
+        // Some parser messages span several lines.
         var words = parsed.Errors.Select(error => Missing(error) ?? error.Message).Distinct()
             .SelectMany(message => message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         return CliException.Usage(string.Join(' ', words), nextStep);
@@ -58,9 +59,11 @@ internal static class UsageError
     /// <summary>A command as the user types it.</summary>
     public static string PathOf(Command command) => command is RootCommand ? "akkakv" : "akkakv " + NameOf(command);
 
-    /// <summary>The same without the program's name.</summary>
+    /// <summary>The command path without the program name.</summary>
     private static string NameOf(Command command) =>
-        command.Parents.OfType<Command>().FirstOrDefault() is { } parent and not RootCommand ? $"{NameOf(parent)} {command.Name}" : command.Name;
+        command.Parents.OfType<Command>().FirstOrDefault() is { } parent and not RootCommand
+            ? $"{NameOf(parent)} {command.Name}"
+            : command.Name;
 
     /// <summary>A command that exists one level deeper, such as <c>cluster join</c> for <c>join</c>.</summary>
     private static string? InAGroup(Command group, string typed) => group.Subcommands
@@ -68,10 +71,10 @@ internal static class UsageError
         .Select(command => $"{command.Name} {typed}")
         .FirstOrDefault();
 
-    /// <summary>The words of a usage line before its options and the names of its arguments, which are in capitals.</summary>
+    /// <summary>Extracts the command from a usage line by dropping its options and uppercase placeholders.</summary>
     private static string CommandIn(string usage) => string.Join(' ', usage.Split(' ').TakeWhile(word => char.IsAsciiLetterLower(word[0])));
 
-    /// <summary>What is missing, if that is the fault; null for any other.</summary>
+    /// <summary>Describes a missing command, argument or value. Returns null for other errors.</summary>
     private static string? Missing(ParseError error) => error.SymbolResult switch
     {
         CommandResult { Command.Subcommands.Count: > 0 } group => $"{NameOf(group.Command)} needs a command.",

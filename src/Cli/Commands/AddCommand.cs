@@ -15,7 +15,7 @@ internal static class AddCommand
         var key = new KeyArgument(command);
         var by = new Argument<long>("N")
         {
-            Description = "What is added; may be negative [default: 1]",
+            Description = "Amount to add; can be negative",
             Arity = ArgumentArity.ZeroOrOne,
             DefaultValueFactory = _ => 1,
             CustomParser = result =>
@@ -29,7 +29,7 @@ internal static class AddCommand
         var timeToLive = Durations.LongOption("--ttl", "Time until the counter expires, if this creates it [default: never]");
         command.Add(by);
         command.Add(timeToLive);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to keep trying");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -49,11 +49,13 @@ internal static class AddCommand
         try
         {
             using var json = JsonDocument.Parse(answer.Body);
-            return long.Parse(json.RootElement.GetProperty("value").GetString()!, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture);
+            var sum = long.Parse(json.RootElement.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
+            return sum.ToString(CultureInfo.InvariantCulture);
         }
-        catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
+        catch (Exception fault)
+            when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
-            throw CliException.BadResponse(answer.Server, new FormatException("it has no sum.", fault));
+            throw CliException.BadResponse(answer.Server, new FormatException("the counter value is missing or invalid.", fault));
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
@@ -18,7 +19,7 @@ internal static class BenchCommand
         var reads = IntegerOption.Create("--reads", "Percentage of requests that are reads", 0, 100, 50);
         var bytes = IntegerOption.Create("--value-bytes", "Value size in bytes", 0, 1_048_576, 100);
         var keys = IntegerOption.Create("--keys", "Number of distinct keys", 1, 1_000_000, 10_000);
-        var hot = new Option<bool>("--hot") { Description = "Use a skewed key distribution (Zipf, exponent 0.99) instead of a uniform one" };
+        var hot = new Option<bool>("--hot") { Description = "Use a skewed (Zipf, exponent 0.99) instead of a uniform key distribution" };
         var parallel = IntegerOption.Create("--parallel", "Maximum requests in flight", 1, 10_000, 64);
         var rate = IntegerOption.Create("--rate", "Target requests per second (0 for unlimited)", 0, 1_000_000, 0);
         var time = Durations.Option("--time", "How long to measure [default: 10s]");
@@ -43,7 +44,7 @@ internal static class BenchCommand
             await using var connection = AkkaKvCluster.Connect(client.ForLanes(parsed, terminal));
             var result = await RunAsync(new BenchRun(connection, shape, terminal.Time), shape, terminal, cancellationToken);
             if (parsed.GetValue(save) is { } target) BenchReport.Save(target, result);
-            if (client.IsJson(parsed)) terminal.WriteJsonLine(json => System.Text.Json.JsonSerializer.Serialize(json, result, System.Text.Json.JsonSerializerOptions.Web));
+            if (client.IsJson(parsed)) terminal.WriteJsonLine(json => JsonSerializer.Serialize(json, result, JsonSerializerOptions.Web));
             else BenchReport.Print(result, earlier, terminal.OutputConsole());
             return (int)(result.Failures.Count == 0 ? ExitCode.Success : ExitCode.Failed);
         });
@@ -54,12 +55,14 @@ internal static class BenchCommand
     {
         try
         {
-            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Writing {shape.Keys:N0} keys, then measuring for {shape.Seconds:0.#} s"));
+            terminal.Error.WriteLine(
+                string.Create(CultureInfo.InvariantCulture, $"Writing {shape.Keys:N0} keys, then measuring for {shape.Seconds:0.#} s"));
             await run.FillAsync(stop);
         }
         catch (AkkaKvException fault)
         {
-            throw new CliException(ExitCode.Unavailable, fault.Failure.Message, "Run `akkakv status` to check the cluster.", fault.Failure.Error);
+            throw new CliException(
+                ExitCode.Unavailable, fault.Failure.Message, "Run `akkakv status` to check the cluster.", fault.Failure.Error);
         }
 
         var measured = run.MeasureAsync(stop);

@@ -5,13 +5,13 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The options of all commands that talk to a running cluster.</summary>
+/// <summary>The options shared by all commands that connect to a cluster.</summary>
 internal sealed class ClientOptions
 {
     private readonly Option<string[]> _servers = new("--server", "-s")
     {
         Description = "HTTP address of a node, or a local port; repeat for failover "
-            + $"[default: ${ServerSet.EnvironmentVariable}, else 127.0.0.1 at 8081, 8082 and 8083]",
+            + $"[default: ${ServerSet.EnvironmentVariable}, or local ports 8081, 8082 and 8083]",
         HelpName = "URL",
     };
 
@@ -62,7 +62,7 @@ internal sealed class ClientOptions
 
     public TimeSpan TimeoutOf(ParseResult parsed) => parsed.GetValue(_timeout) ?? _defaultTimeout;
 
-    /// <summary>Prints an answer: unchanged with --json, else formatted for people.</summary>
+    /// <summary>Prints a response: as JSON with --json, otherwise as formatted text.</summary>
     public void Show(ParseResult parsed, Terminal terminal, KvResponse answer, Action<IAnsiConsole> print)
     {
         if (!IsJson(parsed))
@@ -78,10 +78,10 @@ internal sealed class ClientOptions
     public KvClient Connect(ParseResult parsed, Terminal terminal) =>
         new(
             new ServerSet(Servers(parsed, terminal), terminal.Time), RetryPolicy.Default, terminal.Time, AccessOf(parsed, terminal),
-            // Programs read one object from standard error, and that is the failure.
+            // With --json, standard error must contain only the error object.
             notice: IsJson(parsed) ? null : text => terminal.Warn(text));
 
-    /// <summary>The same for the C# client.</summary>
+    /// <summary>The same connection settings for the .NET client.</summary>
     public AkkaKvOptions ForLanes(ParseResult parsed, Terminal terminal) => new()
     {
         Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
@@ -106,7 +106,7 @@ internal sealed class ClientOptions
         var isGiven = parsed.GetResult(_servers) is { Implicit: false };
         var named = isGiven ? string.Join(',', parsed.GetValue(_servers) ?? []) : terminal.Environment(ServerSet.EnvironmentVariable) ?? "";
         var servers = ServerAddress.ParseList(named).Distinct().ToList();
-        // An empty --server often comes from a variable that is not set. The default could be another cluster.
+        // An empty --server often comes from an unset variable. Falling back to the default could reach the wrong cluster.
         if (isGiven && servers.Count == 0)
             throw CliException.Usage("--server is empty.", "Omit it to use a local cluster with the default ports.");
         return servers.Count > 0 ? servers : ServerSet.Defaults;

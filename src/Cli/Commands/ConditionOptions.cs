@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The options of put and delete for context and conditions.</summary>
+/// <summary>The context and condition options of put and delete.</summary>
 internal sealed partial class ConditionOptions
 {
     private readonly Option<string?> _context = new("--context")
@@ -27,7 +27,7 @@ internal sealed partial class ConditionOptions
     private readonly Option<bool> _absent = new("--if-absent") { Description = "Write only if the key does not exist" };
 
     /// <param name="command">The command.</param>
-    /// <param name="deletes">Whether the command deletes. Then --if-absent can do nothing, and is only taken because scripts may have it.</param>
+    /// <param name="deletes">True for delete, where --if-absent is pointless and is accepted only for existing scripts.</param>
     public ConditionOptions(Command command, bool deletes = false)
     {
         _absent.Hidden = deletes;
@@ -45,8 +45,9 @@ internal sealed partial class ConditionOptions
     public WriteConditions Read(ParseResult parsed) =>
         new(parsed.GetValue(_version), InQuotes(parsed.GetValue(_match)), parsed.GetValue(_absent), parsed.GetValue(_context));
 
-    /// <summary>An ETag has quotes of its own, which a shell takes away when it is pasted.</summary>
-    private static string? InQuotes(string? etag) => etag is null or "*" || etag.Contains('"', StringComparison.Ordinal) ? etag : $"\"{etag}\"";
+    /// <summary>Restores the ETag's quotes, which a shell removes when it is pasted.</summary>
+    private static string? InQuotes(string? etag) =>
+        etag is null or "*" || etag.Contains('"', StringComparison.Ordinal) ? etag : $"\"{etag}\"";
 
     [GeneratedRegex(@"\A\[[\w.-]+,\d+\](,\[[\w.-]+,\d+\])*\z")]
     private static partial Regex Version();

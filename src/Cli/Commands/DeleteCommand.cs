@@ -11,7 +11,7 @@ internal static class DeleteCommand
         var quorum = QuorumOption.Create("--w", "-w", "Replicas that must have synced the delete to disk");
         command.Add(quorum);
         var conditions = new ConditionOptions(command, deletes: true);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to keep trying");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {

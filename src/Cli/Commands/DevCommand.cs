@@ -21,12 +21,12 @@ internal static class DevCommand
         };
         var processes = new Option<bool>("--processes") { Description = "Run each node in its own operating system process" };
         var restart = new Option<bool>("--restart") { Description = "Restart a node one second after it exits" };
-        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 8081);
-        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 4053);
+        var httpPort = IntegerOption.Create("--http-port", "First HTTP port (one per node)", 1, DevPlan.PortLimit, 8081);
+        var remotePort = IntegerOption.Create("--remote-port", "First Akka port (one per node)", 1, DevPlan.PortLimit, 4053);
         var autoscale = new Option<string?>("--autoscale")
         {
             Description = "Add and remove nodes based on load; each runs in its own process",
-            HelpName = "LEAST..MOST",
+            HelpName = "MIN..MAX",
         };
         var settings = new Option<string[]>("--set")
         {
@@ -54,25 +54,35 @@ internal static class DevCommand
                 throw CliException.Usage("--nodes and --autoscale cannot be combined: the cluster starts at the minimum of --autoscale.");
             await using var door = range is null ? null : await ScalingListener.OpenAsync();
             var plan = DevPlan.Create(
-                parsed.GetRequiredValue(data), isCountGiven ? parsed.GetValue(nodes) : null, parsed.GetValue(httpPort), parsed.GetValue(remotePort),
+                parsed.GetRequiredValue(data),
+                isCountGiven ? parsed.GetValue(nodes) : null,
+                parsed.GetValue(httpPort),
+                parsed.GetValue(remotePort),
                 range is { } between ? new DevScaling(between.Least, between.Most, door!.Address, door.Token) : null) with
             {
                 Settings = parsed.GetValue(settings) ?? [],
             };
             DevPreflight.Run(plan);
-            await RunAsync(plan, door, parsed.GetValue(processes) || range is not null, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
+            var hasOwnProcesses = parsed.GetValue(processes) || range is not null;
+            await RunAsync(plan, door, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
             return (int)ExitCode.Success;
         });
         return command;
     }
 
     private static async Task RunAsync(
-        DevPlan plan, ScalingListener? door, bool hasOwnProcesses, bool restarts, bool isJson, Terminal terminal, CancellationToken stop)
+        DevPlan plan,
+        ScalingListener? door,
+        bool hasOwnProcesses,
+        bool restarts,
+        bool isJson,
+        Terminal terminal,
+        CancellationToken stop)
     {
         using var log = hasOwnProcesses ? null : ConsoleLog.RedirectTo(plan.LogPath);
         var screen = new ScreenDevReport(terminal, hasOwnProcesses);
         IDevReport report = isJson ? new JsonDevReport(terminal) : screen;
-        // Only nodes in processes of their own read environment variables.
+        // Only nodes that run in separate processes read environment variables.
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);
         await using var cluster = new DevCluster(
             plan,

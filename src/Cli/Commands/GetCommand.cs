@@ -12,7 +12,10 @@ internal static class GetCommand
     {
         var command = new Command("get", Description);
         var key = new KeyArgument(command, takesSeveral: true);
-        var raw = new Option<bool>("--raw") { Description = "Print only the value's bytes, with no newline; control characters are escaped on a terminal" };
+        var raw = new Option<bool>("--raw")
+        {
+            Description = "Print only the value's bytes, with no newline; control characters are escaped on a terminal",
+        };
         var quorum = QuorumOption.Create("--r", "-r", "Replicas that must respond");
         var context = new Option<string?>("--context")
         {
@@ -22,7 +25,7 @@ internal static class GetCommand
         command.Add(raw);
         command.Add(quorum);
         command.Add(context);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to keep trying");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {

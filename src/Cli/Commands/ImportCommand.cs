@@ -12,30 +12,31 @@ internal static class ImportCommand
         + "--ignore to omit them. If a key occurs more than once, the last record wins.";
 
     private const string Connection =
-        $"A database: postgres://..., the path of an SQLite file, or an ADO.NET connection string [default: ${SqlAddress.EnvironmentVariable}]";
+        "Database: postgres://..., an SQLite file, or an ADO.NET connection string "
+        + $"[default: ${SqlAddress.EnvironmentVariable}]";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("import", Description);
-        var file = new Argument<string?>("FILE") { Description = "The file to read; - is standard input", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string?>("FILE") { Description = "Input file, or - for standard input", Arity = ArgumentArity.ZeroOrOne };
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
-        var encoding = Text("--encoding", "NAME", "The encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252");
-        var key = Text("--key", "NAME", "The key field or column; without a value field, the other fields are stored as a JSON object");
+        var encoding = Text("--encoding", "NAME", "File encoding if not UTF-8 or UTF-16, such as windows-1252");
+        var key = Text("--key", "NAME", "Key field or column; without a value field, the other fields are stored as a JSON object");
         var asObject = new Option<bool>("--as-object")
         {
             Description = "Store all fields except the key as one JSON object, including fields named value, ttl or expiresAt",
         };
-        var ignore = new Option<string[]>("--ignore") { Description = "A field or column to omit; can be repeated", HelpName = "NAME" };
+        var ignore = new Option<string[]>("--ignore") { Description = "Field or column to omit; repeatable", HelpName = "NAME" };
         var dialect = Text("--from", "map|dynamodb|redis", "Read a JSON object of keys and values, DynamoDB items, or binary Redis data");
         dialect.AcceptOnlyFromAmong("map", "dynamodb", "redis");
         var escapes = new Option<bool>("--backslash-escapes") { Description = "Read CSV that escapes quotes with a backslash" };
         var sql = Text(SqlAddress.Option, "CONNECTION", Connection);
-        var query = Text("--query", "SQL", "The query whose rows to import");
-        var table = Text("--table", "NAME", "The table to import");
-        var parallel = IntegerOption.Create("--parallel", "The number of concurrent writes", 1, 1000, 32);
+        var query = Text("--query", "SQL", "Query that selects the rows to import");
+        var table = Text("--table", "NAME", "Table to import");
+        var parallel = IntegerOption.Create("--parallel", "Number of concurrent writes", 1, 1000, 32);
         var resume = new Option<bool>("--resume") { Description = "Resume an interrupted import" };
-        var state = Text("--state", "FILE", $"The file that stores the progress [default: FILE{ImportState.Extension}; none for a database]");
+        var state = Text("--state", "FILE", $"Progress file [default: FILE{ImportState.Extension}; none for a database]");
         Option[] all = [format, separator, encoding, dialect, escapes, key, asObject, ignore, sql, query, table, parallel, resume, state];
         foreach (var option in all)
             command.Add(option);
@@ -61,7 +62,7 @@ internal static class ImportCommand
             var (path, statePath) = (parsed.GetValue(file), parsed.GetValue(state));
             var asked = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
             if (asked == path is not null)
-                throw CliException.Usage("Specify either FILE, or --sql with --query or --table.", "See 'akkakv import --help'.");
+                throw CliException.Usage("Specify either FILE, or --sql with --query or --table.", "Run `akkakv import --help` for usage.");
             if (parsed.GetValue(resume) && statePath is null && path is null or "-")
             {
                 throw CliException.Usage(
@@ -97,10 +98,11 @@ internal static class ImportCommand
         return new FileSource(stream, path, options, terminal.Time, terminal.Error.WriteLine);
     }
 
-    private static SqlSource OpenQuery(string? sql, string? query, string? table, bool isResumable, ImportOptions options, Terminal terminal)
+    private static SqlSource OpenQuery(
+        string? sql, string? query, string? table, bool isResumable, ImportOptions options, Terminal terminal)
     {
         if ((query is null) == (table is null))
-            throw CliException.Usage("Specify either --query or --table.", "--query 'select id as key, name as value from people'");
+            throw CliException.Usage("Specify either --query or --table.", "Example: --query 'select id as key, name as value from t'");
         if (options is not { Format: null, Encoding: null, Dialect: null, HasBackslashEscapes: false })
             throw CliException.Usage("--format, --separator, --encoding, --from and --backslash-escapes apply only to files.");
         var address = sql ?? terminal.Environment(SqlAddress.EnvironmentVariable)

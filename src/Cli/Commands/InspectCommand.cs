@@ -7,7 +7,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Prints the content of a file of a store, one entry a line.</summary>
+/// <summary>Prints the contents of a storage file, one entry per line.</summary>
 internal static class InspectCommand
 {
     public static Command Create(Terminal terminal)
@@ -22,7 +22,9 @@ internal static class InspectCommand
         command.SetAction(parsed =>
         {
             var path = Path.GetFullPath(parsed.GetRequiredValue(file));
-            Action<InspectedEntry> show = parsed.GetValue(json) ? entry => WriteJson(entry, terminal) : entry => terminal.WriteLine(Line(entry));
+            Action<InspectedEntry> show = parsed.GetValue(json)
+                ? entry => WriteJson(entry, terminal)
+                : entry => terminal.WriteLine(Line(entry));
             try
             {
                 FileInspector.Inspect(path, LocalFileSystem.Instance, parsed.GetValue(rows), show);
@@ -48,11 +50,12 @@ internal static class InspectCommand
         return line.ToString().TrimEnd();
     }
 
-    /// <summary>The user's key: a node puts its token before it.</summary>
+    /// <summary>Strips the token that a node prepends to the user's key.</summary>
     private static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> row)
     {
         const int TokenBytes = sizeof(ulong);
-        return row.Length > TokenBytes && Token.Of(row[TokenBytes..]).Value == BinaryPrimitives.ReadUInt64BigEndian(row) ? row[TokenBytes..] : row;
+        var hasToken = row.Length > TokenBytes && Token.Of(row[TokenBytes..]).Value == BinaryPrimitives.ReadUInt64BigEndian(row);
+        return hasToken ? row[TokenBytes..] : row;
     }
 
     private static void WriteJson(InspectedEntry entry, Terminal terminal) => terminal.WriteJsonLine(writer =>

@@ -3,19 +3,19 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Creates options for whole numbers with limits.</summary>
+/// <summary>Creates integer options with a valid range.</summary>
 internal static class IntegerOption
 {
-    public static Option<int> Create(string name, string description, int least, int most, int byDefault) => new(name)
+    public static Option<int> Create(string name, string description, int min, int max, int defaultValue) => new(name)
     {
-        Description = string.Create(CultureInfo.InvariantCulture, $"{description}, {least} to {most}"),
+        Description = string.Create(CultureInfo.InvariantCulture, $"{description}, {min} to {max}"),
         HelpName = "NUMBER",
-        DefaultValueFactory = _ => byDefault,
+        DefaultValueFactory = _ => defaultValue,
         CustomParser = result =>
         {
             var text = result.Tokens[0].Value;
-            if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < least || number > most)
-                result.AddError(string.Create(CultureInfo.InvariantCulture, $"{name} {text} is not a number from {least} to {most}."));
+            if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
+                result.AddError(string.Create(CultureInfo.InvariantCulture, $"{name} {text} is not a number from {min} to {max}."));
             return number;
         },
     };

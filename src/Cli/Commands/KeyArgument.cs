@@ -3,10 +3,12 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The key or keys of a command: text, or any bytes as base64.</summary>
+/// <summary>A command's key arguments, given as text or base64.</summary>
 internal sealed class KeyArgument
 {
     public const int LimitBytes = Protocol.KeyLimits.MaximumBytes;
+
+    private const string BadKey = "BadKey";
 
     private readonly Argument<string[]> _keys;
 
@@ -20,7 +22,7 @@ internal sealed class KeyArgument
         {
             Description = "1 to 1,024 bytes of UTF-8" + (takesSeveral ? "; several keys are processed in order" : ""),
             Arity = takesSeveral ? ArgumentArity.OneOrMore : ArgumentArity.ExactlyOne,
-            // The parser would not read a single word as a list.
+            // The default parser cannot bind an argument of arity one to an array.
             CustomParser = result => [.. result.Tokens.Select(token => token.Value)],
         };
         command.Add(_keys);
@@ -34,7 +36,7 @@ internal sealed class KeyArgument
     public IReadOnlyList<byte[]> ReadAll(ParseResult parsed) =>
         [.. parsed.GetRequiredValue(_keys).Select(text => Read(text, parsed.GetValue(_isBase64)))];
 
-    /// <summary>The words with which a command names this key.</summary>
+    /// <summary>Returns the arguments that specify this key on a command line.</summary>
     public static IEnumerable<string> WordsFor(byte[] key) =>
         key[0] != '-' && KvJson.IsPrintable(key) && !key.AsSpan().ContainsAnyInRange((byte)0, (byte)31)
             ? [Encoding.UTF8.GetString(key)]
@@ -49,11 +51,11 @@ internal sealed class KeyArgument
         }
         catch (FormatException)
         {
-            throw new CliException(ExitCode.Usage, $"'{text}' is not base64.", "Omit --key64 if the key is text.", "BadKey");
+            throw new CliException(ExitCode.Usage, $"'{text}' is not base64.", "Omit --key64 if the key is text.", BadKey);
         }
 
         if (key.Length is 0 or > LimitBytes)
-            throw new CliException(ExitCode.Usage, $"The key has {key.Length:N0} bytes; it must have 1 to {LimitBytes:N0}.", error: "BadKey");
+            throw new CliException(ExitCode.Usage, $"The key has {key.Length:N0} bytes; it must have 1 to {LimitBytes:N0}.", error: BadKey);
         return key;
     }
 }

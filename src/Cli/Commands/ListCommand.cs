@@ -32,13 +32,17 @@ internal static class ListCommand
         command.Add(prefix);
         command.Add(values);
         command.Add(limit);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to keep trying for each page");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each page, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var (wanted, left) = (parsed.GetValue(prefix) ?? "", parsed.GetValue(limit) ?? long.MaxValue);
             using var connection = client.Connect(parsed, terminal);
-            var keys = new Exporter(connection, (int)Math.Min(left, PageRows), client.TimeoutOf(parsed)) { Prefix = wanted, OmitsValues = !parsed.GetValue(values) };
+            var keys = new Exporter(connection, (int)Math.Min(left, PageRows), client.TimeoutOf(parsed))
+            {
+                Prefix = wanted,
+                OmitsValues = !parsed.GetValue(values),
+            };
             var listed = 0L;
             await foreach (var row in keys.ReadAllAsync(cancellationToken))
             {
@@ -64,15 +68,21 @@ internal static class ListCommand
         : $"No key begins with {KvJson.Display(Encoding.UTF8.GetBytes(prefix))}."
             + (prefix.EndsWith('*') ? " Prefixes do not support wildcards; omit the *." : "");
 
-    /// <summary>Writes a line for each value. A key has several if concurrent writes have yet to be merged.</summary>
+    /// <summary>Writes one line per value. A key has several values if it has unmerged siblings.</summary>
     private static void WriteValues(KvRow row, Terminal terminal)
     {
-        foreach (var version in row.Versions.Where(version => version.Value is not null)) terminal.WriteLine($"{Text(row.Key)}\t{Text(version.Value!)}");
-        if (row.HasSiblings) terminal.Warn($"{Text(row.Key)} has {row.Versions.Count} concurrent versions.", $"`akkakv get {Text(row.Key)}` shows how to merge them.");
+        var key = Text(row.Key);
+        foreach (var version in row.Versions.Where(version => version.Value is not null))
+            terminal.WriteLine($"{key}\t{Text(version.Value!)}");
+        if (row.HasSiblings)
+            terminal.Warn($"{key} has {row.Versions.Count} concurrent versions.", $"`akkakv get {key}` shows how to merge them.");
     }
 
-    /// <summary>Text in one line. Bytes that are no text are shown as base64; --json marks them as such.</summary>
+    /// <summary>Formats bytes as one line of text. Binary data is shown as base64.</summary>
     private static string Text(byte[] bytes) => KvJson.IsPrintable(bytes)
-        ? Encoding.UTF8.GetString(bytes).Replace("\t", "\\t", StringComparison.Ordinal).Replace("\r", "\\r", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal)
+        ? Encoding.UTF8.GetString(bytes)
+            .Replace("\t", "\\t", StringComparison.Ordinal)
+            .Replace("\r", "\\r", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal)
         : "base64:" + Convert.ToBase64String(bytes);
 }

@@ -6,11 +6,12 @@ namespace AkkaKv.Cli;
 internal static class NodeCommand
 {
     /// <summary>
-    /// Set by `akkakv dev`, which holds the other end of the node's standard input. So the node stops with its parent, even if the parent is killed.
+    /// Set by `akkakv dev`, which holds the other end of the node's standard input. The node therefore stops with its parent, even if the
+    /// parent is killed.
     /// </summary>
     public const string UntilInputClosesOption = "--until-input-closes";
 
-    /// <summary>Follows the node's name in the line that says so.</summary>
+    /// <summary>Follows the node's name in the line printed when it leaves the cluster. `akkakv dev` parses this line.</summary>
     public const string HasLeft = "has left: ";
 
     public static Command Create(Terminal terminal)
@@ -56,7 +57,7 @@ internal static class NodeCommand
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                terminal.WriteLine($"{settings.Name} has stopped before it was open");
+                terminal.WriteLine($"{settings.Name} stopped during startup");
             }
 
             return (int)ExitCode.Success;
@@ -64,17 +65,17 @@ internal static class NodeCommand
         return command;
     }
 
-    /// <summary>Runs a node until it stops; false if it must be restarted.</summary>
+    /// <summary>Runs a node until it stops. Returns false if it must be restarted.</summary>
     private static async Task<bool> RunAsync(NodeSettings settings, Terminal terminal, CancellationToken stop)
     {
         await using var node = await AkkaKvNode.StartAsync(settings, stop);
-        terminal.WriteLine($"{settings.Name} is open: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}, data {settings.DataDirectory}");
+        terminal.WriteLine($"{settings.Name} started: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}, data {settings.DataDirectory}");
 
         var stopRequested = Task.Delay(Timeout.Infinite, stop);
         if (await Task.WhenAny(node.WhenServing, node.WhenStopped, stopRequested) == node.WhenServing)
         {
-            // The task also completes if the node failed to start serving; then the node stops.
-            if (node.WhenServing.IsCompletedSuccessfully) terminal.WriteLine($"{settings.Name} serves");
+            // WhenServing also completes if startup fails, in which case the node stops.
+            if (node.WhenServing.IsCompletedSuccessfully) terminal.WriteLine($"{settings.Name} serves requests");
             await Task.WhenAny(node.WhenStopped, stopRequested);
         }
 
@@ -84,14 +85,14 @@ internal static class NodeCommand
             {
                 await node.WhenStopped;
             }
-            catch (NodeStartException again) when (again.CanStartAgain)
+            catch (NodeStartException restart) when (restart.CanStartAgain)
             {
-                terminal.WriteLine($"{settings.Name} is started again: {again.Message}");
+                terminal.WriteLine($"{settings.Name} is restarting: {restart.Message}");
                 return false;
             }
-            catch (NodeStartException away) when (away.IsDismissal)
+            catch (NodeStartException dismissal) when (dismissal.IsDismissal)
             {
-                terminal.WriteLine($"{settings.Name} {HasLeft}{away.Message}");
+                terminal.WriteLine($"{settings.Name} {HasLeft}{dismissal.Message}");
                 return true;
             }
 
@@ -112,7 +113,7 @@ internal static class NodeCommand
             var ignored = new byte[64];
             while (await terminal.Input.ReadAsync(ignored) > 0)
             {
-                // Ignore the input itself, and only wait for its end.
+                // Discard the input until the stream closes.
             }
 
             terminal.Stop.Request();

@@ -31,7 +31,7 @@ internal static class PutCommand
             Description = $"Stored and returned with the value [default: {Text} for a VALUE argument]",
             HelpName = "TYPE",
         };
-        var timeToLive = Durations.LongOption("--ttl", "Time until the value expires [default: never]; a later put without --ttl removes the expiry");
+        var timeToLive = Durations.LongOption("--ttl", "Time until the value expires; a put without --ttl clears it [default: never]");
         var quorum = QuorumOption.Create("--w", "-w", "Replicas that must have synced the write to disk");
         command.Add(value);
         command.Add(file);
@@ -39,12 +39,15 @@ internal static class PutCommand
         command.Add(timeToLive);
         command.Add(quorum);
         var conditions = new ConditionOptions(command);
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to keep trying");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
             if (parsed.GetValue(contentType) is { } type && !ContentTypeLimits.IsCarriedByHttp(type))
-                throw CliException.Usage($"The content type {KvJson.Display(Encoding.UTF8.GetBytes(type))} must be ASCII without control characters.");
+            {
+                throw CliException.Usage(
+                    $"The content type {KvJson.Display(Encoding.UTF8.GetBytes(type))} must be ASCII without control characters.");
+            }
             var (keyBytes, typed) = (key.Read(parsed), parsed.GetValue(value));
             var bytes = await ValueSource.ReadAsync(typed, parsed.GetValue(file), terminal, cancellationToken);
             var given = conditions.Read(parsed);

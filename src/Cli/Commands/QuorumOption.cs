@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Creates options for the number of replicas that must have written or answered (<see cref="Consistency"/>).</summary>
+/// <summary>Creates the read and write quorum options (<see cref="Consistency"/>).</summary>
 internal static class QuorumOption
 {
     public static Option<string?> Create(string name, string alias, string description)

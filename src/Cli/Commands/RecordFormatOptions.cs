@@ -2,15 +2,15 @@ using System.CommandLine;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The options of import and export for the format of a file.</summary>
+/// <summary>The file format options of import and export.</summary>
 internal static class RecordFormatOptions
 {
     public static Option<string?> Format()
     {
         var option = new Option<string?>("--format")
         {
-            Description = "json: JSON objects; csv: a table with quotes, whose first line names the columns; tsv: lines of key, separator and value, "
-                + "in which every byte counts [default: by the file]",
+            Description = "json: JSON objects; csv: a table with a header row and quoting; tsv: key-value lines without quoting "
+                + "[default: based on the file]",
             HelpName = "json|csv|tsv",
         };
         option.AcceptOnlyFromAmong("json", "csv", "tsv");
@@ -21,8 +21,8 @@ internal static class RecordFormatOptions
     {
         var option = new Option<string?>("--separator")
         {
-            Description = "The separator between key and value, or between cells; without --format, it implies tsv "
-                + "[default: a tab; in csv a comma, or what the first line has]",
+            Description = "Field separator; implies tsv unless --format is given "
+                + "[default: tab; for csv, a comma on export and detected on import]",
             HelpName = "TEXT",
         };
         option.Validators.Add(result =>
@@ -41,8 +41,9 @@ internal static class RecordFormatOptions
         {
             null when text is null => null,
             "json" when text is null => RecordFormat.Json,
-            "json" => throw CliException.Usage("--separator is for csv and tsv, not for --format json."),
-            "csv" when text is { Length: > 1 } or [> '~' or '"'] => throw CliException.Usage("The separator of csv is one ASCII character."),
+            "json" => throw CliException.Usage("--separator applies only to CSV and TSV, not to --format json."),
+            "csv" when text is { Length: > 1 } or [> '~' or '"'] =>
+                throw CliException.Usage("The CSV separator must be one ASCII character other than a double quote."),
             "csv" => new RecordFormat(FormatKind.Csv, text),
             _ => new RecordFormat(FormatKind.Tsv, text) { IsImplied = name is null },
         };

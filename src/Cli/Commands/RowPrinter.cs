@@ -2,7 +2,7 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Prints what a get has found: the value, all concurrent versions, or that there is nothing.</summary>
+/// <summary>Prints the result of a get: the value, all siblings, or a notice that the key does not exist.</summary>
 internal sealed class RowPrinter
 {
     private readonly Terminal _terminal;
@@ -12,10 +12,10 @@ internal sealed class RowPrinter
     private readonly bool _withKeys;
 
     /// <param name="terminal">The streams of the process.</param>
-    /// <param name="commands">Writes the command that merges concurrent versions.</param>
+    /// <param name="commands">Formats the command that merges siblings.</param>
     /// <param name="isRaw">Whether to print only the value's bytes.</param>
-    /// <param name="isJson">Whether to print for programs.</param>
-    /// <param name="withKeys">Whether several keys are read. Then each line names its key, and a missing one does not end the command.</param>
+    /// <param name="isJson">Whether to print JSON.</param>
+    /// <param name="withKeys">True if several keys are read. Each line then includes its key, and a missing key is not fatal.</param>
     public RowPrinter(Terminal terminal, CommandText commands, bool isRaw, bool isJson, bool withKeys)
     {
         _terminal = terminal;
@@ -25,7 +25,7 @@ internal sealed class RowPrinter
         _withKeys = withKeys;
     }
 
-    /// <summary>The exit code for all rows so far: a missing key counts more than one with concurrent versions.</summary>
+    /// <summary>The exit code for all rows so far. A missing key takes precedence over siblings.</summary>
     public ExitCode ExitCode { get; private set; }
 
     /// <exception cref="CliException">The key could not be read.</exception>
@@ -69,7 +69,7 @@ internal sealed class RowPrinter
         ExitCode = ExitCode.NotFound;
         if (!_isJson)
         {
-            _terminal.Warn($"{KvJson.Display(key)} has no value.");
+            _terminal.Warn($"{KvJson.Display(key)} does not exist.");
             return;
         }
 
@@ -115,12 +115,15 @@ internal sealed class RowPrinter
             }
         }
 
-        var merge = answer.Context is null ? null : _commands.Of(["put", .. KeyArgument.WordsFor(row.Key), "VALUE", "--context", answer.Context]);
+        var merge = answer.Context is null
+            ? null
+            : _commands.Of(["put", .. KeyArgument.WordsFor(row.Key), "VALUE", "--context", answer.Context]);
         _terminal.Warn(
-            $"{KvJson.Display(row.Key)} has {row.Versions.Count} concurrent versions.", merge is null ? null : "Write the merged value with: " + merge);
+            $"{KvJson.Display(row.Key)} has {row.Versions.Count} concurrent versions.",
+            merge is null ? null : "Write the merged value with: " + merge);
     }
 
-    /// <summary>Text as it is, other bytes as base64.</summary>
+    /// <summary>Returns text unchanged and binary data as base64.</summary>
     private string TextOf(byte[] bytes)
     {
         if (KvJson.IsPrintable(bytes))

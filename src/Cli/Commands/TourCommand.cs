@@ -13,8 +13,8 @@ internal static class TourCommand
         var names = Stations.All.Select(station => station.Name).ToArray();
         var only = new Argument<string[]>("STATION") { Description = string.Join(", ", names), Arity = ArgumentArity.ZeroOrMore };
         only.AcceptOnlyFromAmong(names);
-        var httpPort = IntegerOption.Create("--http-port", "HTTP port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 9081);
-        var remotePort = IntegerOption.Create("--remote-port", "Akka port of the first node; other nodes use the next ports", 1, DevPlan.PortLimit, 9053);
+        var httpPort = IntegerOption.Create("--http-port", "First HTTP port (one per node)", 1, DevPlan.PortLimit, 9081);
+        var remotePort = IntegerOption.Create("--remote-port", "First Akka port (one per node)", 1, DevPlan.PortLimit, 9053);
         command.Add(only);
         command.Add(httpPort);
         command.Add(remotePort);

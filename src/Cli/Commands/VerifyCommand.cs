@@ -1,17 +1,18 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Checks every byte of the data directory of a node, or of one store, while no node uses it.</summary>
+/// <summary>Verifies every byte of a stopped node's data directory, or of a single store.</summary>
 internal static partial class VerifyCommand
 {
-    /// <summary>The most data directories that a message names.</summary>
+    /// <summary>The maximum number of data directories listed in a message.</summary>
     private const int ShownBelow = 8;
 
-    /// <summary>The files that a node keeps in the directories of its stores.</summary>
+    /// <summary>The files that a node adds to each store's directory.</summary>
     private static readonly string[] OwnFiles = ["identity", "leaves", "lost"];
 
     public static Command Create(Terminal terminal)
@@ -38,18 +39,19 @@ internal static partial class VerifyCommand
         return command;
     }
 
-    /// <summary>True for the data directory of a node, and for a store, however damaged.</summary>
+    /// <summary>True for a node's data directory or a store, even a corrupt one.</summary>
     private static bool HoldsData(string path) =>
         DataDirectoryVerifier.IsDataDirectory(LocalFileSystem.Instance, path)
         || Directory.EnumerateFiles(path).Any(file => StoreFile().IsMatch(Path.GetFileName(file)));
 
-    /// <summary>Names the data directories below, because <c>akkakv dev</c> has one for each node in its folder.</summary>
+    /// <summary>Lists nested data directories, because <c>akkakv dev</c> creates one per node.</summary>
     private static CliException NoData(string path)
     {
         var below = string.Join(", ", Directory.EnumerateDirectories(path)
             .SelectMany(folder => Directory.EnumerateDirectories(folder).Prepend(folder))
             .Where(HoldsData).Order().Take(ShownBelow).Select(Paths.Short));
-        return CliException.Usage($"{Paths.Short(path)} is not a data directory.", below.Length == 0 ? null : $"Verify each of its subdirectories: {below}.");
+        return CliException.Usage(
+            $"{Paths.Short(path)} is not a data directory.", below.Length == 0 ? null : $"Verify each of its subdirectories: {below}.");
     }
 
     private static Verdict OfUnused(string path, CancellationToken cancellationToken)
@@ -81,28 +83,31 @@ internal static partial class VerifyCommand
                 : [path];
             var stores = directories.Select(store => (store, StoreVerifier.Verify(store, files, stop))).ToList();
             faults.AddRange(stores.SelectMany(store => store.Item2.Faults));
-            var notes = stores.SelectMany(store => store.Item2.Notes).Where(note => !OwnFiles.Contains(System.IO.Path.GetFileName(note.File)));
+            var notes = stores.SelectMany(store => store.Item2.Notes)
+                .Where(note => !OwnFiles.Contains(System.IO.Path.GetFileName(note.File)));
             return new Verdict(path, stores, faults, [.. notes]);
         }
     }
 
     private static void Print(Verdict verdict, Terminal terminal)
     {
-        foreach (var fault in verdict.Faults)
-            terminal.WriteLine($"WRONG  {fault}");
+        foreach (var error in verdict.Faults)
+            terminal.WriteLine($"ERROR  {error}");
         foreach (var note in verdict.Notes)
             terminal.WriteLine($"note   {note}");
         foreach (var (path, report) in verdict.Stores)
         {
-            terminal.WriteLine(FormattableString.Invariant(
-                $"{path}: {report.Tables} tables, {report.Logs} logs, {report.Rows} rows, {report.Bytes} bytes, last sequence {report.LastSequence}"));
+            terminal.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{path}: {report.Tables} tables, {report.Logs} logs, {report.Rows} rows, {report.Bytes} bytes, "
+                + $"last sequence {report.LastSequence}"));
         }
 
         terminal.WriteLine(verdict.Faults.Count switch
         {
-            0 => "sound",
-            1 => "1 fault",
-            var count => FormattableString.Invariant($"{count} faults"),
+            0 => "No errors found",
+            1 => "1 error found",
+            var count => FormattableString.Invariant($"{count} errors found"),
         });
     }
 

@@ -6,27 +6,29 @@ namespace AkkaKv.Cli;
 /// <summary>Finds the words that can complete a command line.</summary>
 internal static class Candidates
 {
-    /// <summary>Stands for all files: the shell knows them best.</summary>
+    /// <summary>Tells the shell to use its own file name completion.</summary>
     public static readonly Candidate Files = new("<files>");
 
-    /// <summary>The names under which options and arguments take a file or a directory.</summary>
+    /// <summary>The placeholders of options and arguments that take a path.</summary>
     private static readonly string[] FileNames = ["FILE", "DIR"];
 
     /// <param name="root">The program with its commands.</param>
-    /// <param name="words">The words behind the program's name. The last one is to be completed, and may be empty.</param>
+    /// <param name="words">The words after the program name. The last one is being completed and may be empty.</param>
     public static IReadOnlyList<Candidate> For(RootCommand root, IReadOnlyList<string> words)
     {
         var (before, begun) = (words.SkipLast(1).ToList(), words.Count == 0 ? "" : words[^1]);
         if (begun.StartsWith("--", StringComparison.Ordinal) && begun.IndexOf('=', StringComparison.Ordinal) is > 0 and var end)
         {
             var option = begun[..end];
-            return [.. For(root, [.. before, option, begun[(end + 1)..]]).Select(value => value == Files ? value : value with { Word = $"{option}={value.Word}" })];
+            var values = For(root, [.. before, option, begun[(end + 1)..]]);
+            return [.. values.Select(value => value == Files ? value : value with { Word = $"{option}={value.Word}" })];
         }
 
-        return [.. After(root.Parse(before), before.LastOrDefault(), begun).Where(candidate => candidate == Files || candidate.Word.StartsWith(begun, StringComparison.Ordinal))];
+        var candidates = After(root.Parse(before), before.LastOrDefault(), begun);
+        return [.. candidates.Where(candidate => candidate == Files || candidate.Word.StartsWith(begun, StringComparison.Ordinal))];
     }
 
-    /// <summary>What may follow the words of a command line: the value of an option that has none yet, an option, a command, or an argument.</summary>
+    /// <summary>Returns the possible next words: a pending option's value, an option, a subcommand or an argument.</summary>
     private static IEnumerable<Candidate> After(ParseResult parsed, string? last, string begun)
     {
         var command = parsed.CommandResult.Command;
@@ -34,21 +36,28 @@ internal static class Candidates
         if (options.Find(option => option.Arity.MinimumNumberOfValues > 0 && option.Aliases.Append(option.Name).Contains(last)) is { } open)
             return ValuesOf(open, open.HelpName, parsed);
         if (begun.StartsWith('-'))
-            return options.Where(option => TakesMore(parsed.GetResult(option), option.Arity)).Select(option => new Candidate(option.Name, Brief(option.Description)));
+        {
+            return options.Where(option => TakesMore(parsed.GetResult(option), option.Arity))
+                .Select(option => new Candidate(option.Name, Brief(option.Description)));
+        }
         if (command.Subcommands.Count > 0)
             return command.Subcommands.Where(inner => !inner.Hidden).Select(inner => new Candidate(inner.Name, Brief(inner.Description)));
-        return command.Arguments.FirstOrDefault(argument => TakesMore(parsed.GetResult(argument), argument.Arity)) is { } next ? ValuesOf(next, next.Name, parsed) : [];
+        var next = command.Arguments.FirstOrDefault(argument => TakesMore(parsed.GetResult(argument), argument.Arity));
+        return next is null ? [] : ValuesOf(next, next.Name, parsed);
     }
 
     /// <summary>False once an option or argument has all the values that it takes.</summary>
     private static bool TakesMore(SymbolResult? given, ArgumentArity arity) =>
-        given is null or OptionResult { Implicit: true } || (arity.MaximumNumberOfValues > 0 && given.Tokens.Count < arity.MaximumNumberOfValues);
+        given is null or OptionResult { Implicit: true }
+        || (arity.MaximumNumberOfValues > 0 && given.Tokens.Count < arity.MaximumNumberOfValues);
 
-    private static IEnumerable<Candidate> ValuesOf(Symbol symbol, string? name, ParseResult parsed) => name is not null && FileNames.Contains(name)
-        ? [Files]
-        : symbol.GetCompletions(parsed.GetCompletionContext()).Select(item => new Candidate(item.InsertText ?? item.Label, Brief(item.Detail)));
+    private static IEnumerable<Candidate> ValuesOf(Symbol symbol, string? name, ParseResult parsed) =>
+        name is not null && FileNames.Contains(name)
+            ? [Files]
+            : symbol.GetCompletions(parsed.GetCompletionContext())
+                .Select(item => new Candidate(item.InsertText ?? item.Label, Brief(item.Detail)));
 
-    /// <summary>The first clause, without the end of a sentence.</summary>
+    /// <summary>Returns the first clause, without its closing punctuation.</summary>
     private static string Brief(string? description)
     {
         var text = description ?? "";

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace AkkaKv.Cli;
 
-/// <summary><c>akkakv completion</c> prints the script for a shell, and that script asks the hidden <c>akkakv complete</c> for words.</summary>
+/// <summary><c>akkakv completion</c> prints a shell script, which gets its candidates from the hidden <c>akkakv complete</c>.</summary>
 internal static class CompletionCommand
 {
     public static Command Create(Terminal terminal)
@@ -12,7 +12,7 @@ internal static class CompletionCommand
         return command;
     }
 
-    /// <summary>For the scripts: prints a candidate a line, its description behind a tab.</summary>
+    /// <summary>The command that the scripts call. Each output line has a candidate, a tab and a description.</summary>
     public static Command CreateResponse(Terminal terminal, RootCommand root)
     {
         var command = new Command("complete", "Print the words that can complete a command line.") { Hidden = true };
@@ -20,7 +20,8 @@ internal static class CompletionCommand
         command.Add(words);
         command.SetAction(parsed =>
         {
-            foreach (var (word, description) in Candidates.For(root, parsed.GetValue(words) ?? [])) terminal.WriteLine($"{word}\t{description}");
+            foreach (var (word, description) in Candidates.For(root, parsed.GetValue(words) ?? []))
+                terminal.WriteLine($"{word}\t{description}");
         });
         return command;
     }

@@ -1,12 +1,12 @@
 namespace AkkaKv.Cli;
 
-/// <summary>The script with which a shell completes <c>akkakv</c>. It passes on the words up to the cursor, and shows what comes back.</summary>
+/// <summary>A shell's completion script. It passes the words before the cursor to <c>akkakv</c> and shows the results.</summary>
 /// <param name="Name">The shell.</param>
-/// <param name="Use">What a user types or puts into the file that the shell reads at its start.</param>
+/// <param name="Use">The command that loads the script, typed directly or added to the shell's startup file.</param>
 /// <param name="Text">The script.</param>
 internal sealed record ShellScript(string Name, string Use, string Text)
 {
-    // Bash ends words at "=" and ":", so they are joined again, and what stands before the last of them is taken off the answers.
+    // Bash splits words at "=" and ":". The script rejoins them, then strips everything up to the last separator from each candidate.
     private const string Bash =
         """
         _akkakv() {
@@ -75,7 +75,8 @@ internal sealed record ShellScript(string Name, string Use, string Text)
         """
         Register-ArgumentCompleter -Native -CommandName akkakv -ScriptBlock {
           param($word, $line, $cursor)
-          $words = @($line.CommandElements | Where-Object { $_.Extent.EndOffset -lt $cursor -or $_.Extent.Text -ne $word } | ForEach-Object { $_.Extent.Text })
+          $words = @($line.CommandElements | Where-Object { $_.Extent.EndOffset -lt $cursor -or $_.Extent.Text -ne $word } |
+              ForEach-Object { $_.Extent.Text })
           & $words[0] complete '--' @($words | Select-Object -Skip 1) "$word" 2>$null | ForEach-Object {
             $text, $description = $_ -split "`t", 2
             if ($text -ne '<files>') {
@@ -86,7 +87,7 @@ internal sealed record ShellScript(string Name, string Use, string Text)
         }
         """;
 
-    /// <summary>The scripts for all shells that have one.</summary>
+    /// <summary>The scripts for all supported shells.</summary>
     public static IReadOnlyList<ShellScript> All { get; } =
     [
         new("bash", "source <(akkakv completion bash)", Bash),

@@ -4,32 +4,35 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Gives arguments and options the values that complete them.</summary>
+/// <summary>Provides completion values for arguments and options.</summary>
 internal static class ValueSources
 {
-    /// <summary>A shell waits for the answer while somebody types.</summary>
+    /// <summary>Kept short, because the shell blocks while the user is typing.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Completes the names of nodes: of those that wait outside where one is to join, else of the members.</summary>
-    /// <param name="command">A command whose arguments <c>node</c> and <c>with</c> name nodes.</param>
-    /// <param name="client">Its options, which name the cluster.</param>
-    /// <param name="terminal">The environment, which does so too.</param>
+    /// <summary>Completes node names: waiting nodes for an argument that adds a node, otherwise members.</summary>
+    /// <param name="command">A command whose <c>node</c> and <c>with</c> arguments are node names.</param>
+    /// <param name="client">The command's connection options.</param>
+    /// <param name="terminal">Provides connection settings from the environment.</param>
     public static void TakesNodes(this Command command, ClientOptions client, Terminal terminal)
     {
         foreach (var argument in command.Arguments.Where(argument => argument.Name is "node" or "with"))
         {
             var isWaiting = command.Name == "join" || argument.Name == "with";
-            argument.CompletionSources.Add(context => NodesAsync(client, terminal, context.ParseResult, isWaiting).GetAwaiter().GetResult());
+            argument.CompletionSources.Add(context =>
+                NodesAsync(client, terminal, context.ParseResult, isWaiting).GetAwaiter().GetResult());
         }
     }
 
-    /// <summary>Completes the keys of settings.</summary>
+    /// <summary>Completes setting names.</summary>
     /// <param name="sources">The sources of an argument or option.</param>
-    /// <param name="end">What follows the key.</param>
+    /// <param name="end">The suffix to append to each name.</param>
     public static void AddSettings(this List<Func<CompletionContext, IEnumerable<CompletionItem>>> sources, string end = "") =>
-        sources.Add(_ => NodeSettings.FromHocon("akkakv.node.name = n1").Effective().Select(setting => new CompletionItem(setting.Key + end)));
+        sources.Add(_ =>
+            NodeSettings.FromHocon("akkakv.node.name = n1").Effective().Select(setting => new CompletionItem(setting.Key + end)));
 
-    private static async Task<IEnumerable<CompletionItem>> NodesAsync(ClientOptions client, Terminal terminal, ParseResult parsed, bool isWaiting)
+    private static async Task<IEnumerable<CompletionItem>> NodesAsync(
+        ClientOptions client, Terminal terminal, ParseResult parsed, bool isWaiting)
     {
         try
         {
@@ -41,7 +44,7 @@ internal static class ValueSources
         }
         catch (CliException)
         {
-            // Nobody is to read about a missing node while a command is typed.
+            // Do not print connection errors while the user is typing.
             return [];
         }
     }

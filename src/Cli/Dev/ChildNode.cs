@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// A node in its own operating system process, run by `akkakv node`. The node stops when its standard input closes. That works on every platform, and
-/// leaves no orphan behind if this process is killed. The node's output goes to its log file.
+/// A node in a separate <c>akkakv node</c> process, with its output sent to a log file. The node stops when its standard input closes,
+/// which works on every platform and leaves no orphan if this process is killed.
 /// </summary>
 internal sealed class ChildNode : LocalNode
 {
@@ -50,7 +50,7 @@ internal sealed class ChildNode : LocalNode
         }
     }
 
-    /// <summary>Ends the process at once, as a power failure does.</summary>
+    /// <summary>Kills the process to simulate a crash.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
@@ -62,13 +62,13 @@ internal sealed class ChildNode : LocalNode
         var log = LogFile.Append(Plan.LogPath);
         await using (log)
         {
-            await log.WriteLineAsync($"--- {Plan.Name} starts as process {_process.Id}, {_time.GetUtcNow():u}");
-            var (fault, hasLeft) = ("", false);
+            await log.WriteLineAsync($"--- {Plan.Name} started as process {_process.Id}, {_time.GetUtcNow():u}");
+            var (message, hasLeft) = ("", false);
             var leaving = $"{Plan.Name} {NodeCommand.HasLeft}";
             var output = CopyAsync(_process.StandardOutput, log, line => hasLeft |= line.StartsWith(leaving, StringComparison.Ordinal));
-            var error = CopyAsync(_process.StandardError, log, line => fault = IsFault(line) || fault.Length == 0 ? line : fault);
+            var error = CopyAsync(_process.StandardError, log, line => message = IsError(line) || message.Length == 0 ? line : message);
             await Task.WhenAll(_process.WaitForExitAsync(), output, error);
-            var end = hasLeft ? NodeEnd.Left : new NodeEnd(_process.ExitCode, Describe(_process.ExitCode, fault));
+            var end = hasLeft ? NodeEnd.Left : new NodeEnd(_process.ExitCode, Describe(_process.ExitCode, message));
             await log.WriteLineAsync($"--- {Plan.Name} {end.Reason}");
             return end;
         }
@@ -83,12 +83,12 @@ internal sealed class ChildNode : LocalNode
         }
     }
 
-    private static bool IsFault(string line) => line.StartsWith(CliApplication.FaultPrefix, StringComparison.Ordinal);
+    private static bool IsError(string line) => line.StartsWith(CliApplication.FaultPrefix, StringComparison.Ordinal);
 
-    private static string Describe(int exitCode, string fault) => exitCode switch
+    private static string Describe(int exitCode, string message) => exitCode switch
     {
         0 => "has stopped",
-        > ExitCodeOfSignal => $"was ended by signal {exitCode - ExitCodeOfSignal}",
-        _ => $"ended with exit code {exitCode}: {(IsFault(fault) ? fault[CliApplication.FaultPrefix.Length..] : fault)}",
+        > ExitCodeOfSignal => $"was terminated by signal {exitCode - ExitCodeOfSignal}",
+        _ => $"exited with code {exitCode}: {(IsError(message) ? message[CliApplication.FaultPrefix.Length..] : message)}",
     };
 }

@@ -1,8 +1,8 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Redirects <see cref="Console"/> to a file while nodes run inside this process, so that their output does not mix with that of the command. The
-/// command itself does not write through <see cref="Console"/>.
+/// Redirects <see cref="Console"/> to a file while nodes run in this process, so that their output does not mix with the command's. The
+/// command itself does not write to <see cref="Console"/>.
 /// </summary>
 internal sealed class ConsoleLog : IDisposable
 {

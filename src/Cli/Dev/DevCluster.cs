@@ -6,15 +6,15 @@ using AkkaKv.Node;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// The running nodes of a local cluster. They are started in order, supervised until the user stops them, and stopped together. If a node ends by
-/// itself, that is reported, and the others continue. With an autoscaler, nodes are added and removed meanwhile.
+/// The running nodes of a local cluster. They are started in order, supervised, and stopped together. If a node exits, the exit is reported
+/// and the others keep running. An autoscaler can add and remove nodes.
 /// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a new node may take to join the others before the start goes on without it.</summary>
+    /// <summary>How long to wait for a new node to join before startup continues without it.</summary>
     private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(30);
 
     private readonly DevPlan _plan;
@@ -27,14 +27,14 @@ internal sealed class DevCluster : IAsyncDisposable
     private readonly SemaphoreSlim _changing = new(1);
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>The nodes, in the order of their numbers. Once they have started, they change only under <see cref="_changing"/>.</summary>
+    /// <summary>The nodes, ordered by number. After startup, the list changes only under <see cref="_changing"/>.</summary>
     private volatile ImmutableList<LocalNode> _nodes = [];
 
     /// <param name="plan">The nodes, with their folders and ports.</param>
-    /// <param name="start">Starts a node, in this process or in its own.</param>
-    /// <param name="restarts">Whether to restart nodes that have ended by themselves.</param>
+    /// <param name="start">Starts a node, in this process or a separate one.</param>
+    /// <param name="restarts">Whether to restart nodes that exit unexpectedly.</param>
     /// <param name="report">Shows events to the user.</param>
-    /// <param name="time">The clock, for pauses.</param>
+    /// <param name="time">The clock for delays.</param>
     /// <param name="access">The nodes' admin token.</param>
     public DevCluster(
         DevPlan plan,
@@ -54,14 +54,14 @@ internal sealed class DevCluster : IAsyncDisposable
 
     public IReadOnlyList<LocalNode> Nodes => _nodes;
 
-    /// <summary>The running nodes that are no members of the cluster, because they have left it in an earlier run.</summary>
+    /// <summary>The running nodes that are not cluster members, because they left in a previous run.</summary>
     public IReadOnlyList<LocalNode> Outside => _nodes.FindAll(_outside.ContainsKey);
 
-    /// <summary>The present number of nodes.</summary>
+    /// <summary>The current number of nodes.</summary>
     public int Count => _nodes.Count;
 
-    /// <summary>Starts all nodes, and returns when all members of the cluster serve.</summary>
-    /// <exception cref="CliException">A node ended before it served.</exception>
+    /// <summary>Starts all nodes and waits until every member is serving.</summary>
+    /// <exception cref="CliException">A node exited during startup.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         foreach (var plan in _plan.Nodes)
@@ -70,7 +70,7 @@ internal sealed class DevCluster : IAsyncDisposable
             _nodes = _nodes.Add(await StartNodeAsync(plan, cancellationToken));
         }
 
-        // If one node fails, stop waiting for the others: without it they might wait for ever.
+        // If one node fails, stop waiting for the others, because they might wait for it forever.
         using var failed = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var waits = _nodes.Select(node => WaitUntilServingAsync(node, failed.Token)).ToList();
         await foreach (var wait in Task.WhenEach(waits))
@@ -97,9 +97,9 @@ internal sealed class DevCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Adds nodes, or stops the last ones, which have left the ring before, and moves their data aside.</summary>
+    /// <summary>Adds nodes, or stops the last ones and moves their data aside. Nodes must leave the ring before they are stopped.</summary>
     /// <param name="from">The number of nodes that the autoscaler assumes.</param>
-    /// <param name="to">The wanted number of nodes.</param>
+    /// <param name="to">The target number of nodes.</param>
     /// <param name="reason">The reason, for the report.</param>
     /// <exception cref="CliException">
     /// The number of nodes is not <paramref name="from"/>, <paramref name="to"/> is outside the limits, or a node cannot be started.
@@ -110,7 +110,7 @@ internal sealed class DevCluster : IAsyncDisposable
         try
         {
             if (_plan.Scaling is not { } scaling || to < scaling.Least || to > scaling.Most)
-                throw new CliException(ExitCode.Failed, $"There must not be {to} nodes.", error: "Scaling");
+                throw new CliException(ExitCode.Failed, $"A node count of {to} is outside the --autoscale range.", error: "Scaling");
             if (from != _nodes.Count)
                 throw new CliException(ExitCode.Failed, $"There are {_nodes.Count} nodes, not {from}.", error: "Scaling");
             while (_nodes.Count < to) await AddAsync(reason);
@@ -125,7 +125,7 @@ internal sealed class DevCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        // Wait until a node that is being started or stopped has been.
+        // Wait for any node start or stop in progress.
         await _changing.WaitAsync();
         if (!_nodes.IsEmpty)
         {
@@ -169,7 +169,7 @@ internal sealed class DevCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a node serves, or turns out to be no member of the cluster.</summary>
+    /// <summary>Waits until a node is serving or is known not to be a member.</summary>
     private async Task WaitUntilServingAsync(LocalNode node, CancellationToken cancellationToken)
     {
         using var client = new KvClient(new ServerSet([node.Plan.HttpAddress], _time), RetryPolicy.Default, _time, _access);
@@ -194,11 +194,11 @@ internal sealed class DevCluster : IAsyncDisposable
         throw new CliException(ExitCode.Failed, $"{node.Plan.Name} {end.Reason}", $"See {node.Plan.LogPath}.", "NodeStart");
     }
 
-    /// <summary>Asks the other nodes whether they have a cluster without this one.</summary>
+    /// <summary>Checks whether the other nodes have a ring that does not include this node.</summary>
     private async Task<bool> IsOutsideAsync(LocalNode node, CancellationToken cancellationToken)
     {
-        using var others = new KvClient(
-            new ServerSet(_nodes.Where(other => other != node).Select(other => other.Plan.HttpAddress), _time), RetryPolicy.Default, _time, _access);
+        var addresses = _nodes.Where(other => other != node).Select(other => other.Plan.HttpAddress);
+        using var others = new KvClient(new ServerSet(addresses, _time), RetryPolicy.Default, _time, _access);
         try
         {
             var answer = await others.AskEachOnceAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
@@ -220,15 +220,15 @@ internal sealed class DevCluster : IAsyncDisposable
             var answer = await client.AskEachOnceAsync(KvRequest.Status(), TimeSpan.FromSeconds(1), cancellationToken);
             if (answer.Status == HttpStatusCode.Unauthorized)
             {
-                // The nodes have an admin token, which is not needed to ask whether they are ready.
+                // The status route requires a token, but the readiness check does not.
                 var ready = await client.AskEachOnceAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), cancellationToken);
                 return (ready.IsSuccess, ready.IsSuccess ? "serving" : Starting);
             }
 
             var status = ClusterStatus.Parse(answer.Body);
-            // A node that opens its stores has no status yet.
+            // A node has no status while it is opening its stores.
             if (status.State == ClusterStatus.Unknown) return (false, Starting);
-            // The details behind the colon change all the time.
+            // Omit the details after the colon, which change constantly.
             var state = status.WaitingFor is null ? status.State : $"{status.State}, waiting for {status.WaitingFor.Split(':')[0]}";
             return (status.State == "serving", state);
         }
@@ -246,7 +246,7 @@ internal sealed class DevCluster : IAsyncDisposable
             while (true)
             {
                 var end = await node.Ended.WaitAsync(stop);
-                // The node was removed from the cluster, or it has left the ring and is going to be.
+                // The node was removed, or it has left the ring and the autoscaler is about to remove it.
                 if (!_nodes.Contains(node) || (_plan.Scaling is not null && end.ExitCode == 0)) return;
                 var restarts = _restarts && !end.HasLeft;
                 _report.Ended(node, end, restarts);
@@ -262,7 +262,7 @@ internal sealed class DevCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Restarts a node; null if it is not wanted any more, or cannot be started.</summary>
+    /// <summary>Restarts a node. Returns null if it has been removed or cannot be started.</summary>
     private async Task<LocalNode?> RestartAsync(LocalNode ended, CancellationToken stop)
     {
         await _changing.WaitAsync(stop);

@@ -11,7 +11,7 @@ internal sealed record DevPlan
 
     private const int ReplicasWanted = 3;
 
-    /// <summary>The number of nodes in a new folder, unless the user says otherwise.</summary>
+    /// <summary>The default number of nodes in a new cluster.</summary>
     public const int NodesByDefault = 3;
 
     private static readonly string[] ExamplePrefixes = ["lock/", "counter/"];
@@ -19,14 +19,14 @@ internal sealed record DevPlan
     private readonly int _httpPort;
     private readonly int _remotePort;
 
-    /// <summary>The number of nodes that found the first ring. They are the seed nodes for all others.</summary>
+    /// <summary>The number of nodes that form the initial ring. They are the seed nodes for all others.</summary>
     private readonly int _founders;
 
     private DevPlan(string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling)
     {
         (Folder, Scaling, _httpPort, _remotePort) = (folder, scaling, httpPort, remotePort);
         var onDisk = CountNodesOnDisk();
-        // Include the nodes that the autoscaler has added in an earlier run.
+        // Include the nodes that the autoscaler added in a previous run.
         var start = scaling is not null ? Math.Clamp(onDisk, scaling.Least, scaling.Most) : nodes ?? (onDisk > 0 ? onDisk : NodesByDefault);
         _founders = scaling?.Least ?? start;
         Nodes = [.. Enumerable.Range(0, start).Select(NodeAt)];
@@ -43,7 +43,7 @@ internal sealed record DevPlan
     /// <summary>Lines of configuration for every node; they override the generated ones.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
-    /// <summary>Whether there are nodes to start that are not in the ring of the others, and so are to join it.</summary>
+    /// <summary>True if some nodes are not yet in the existing ring and must join it.</summary>
     private bool Grows => Nodes.Any(node => node.HasRing) && Nodes.Any(node => !node.HasRing);
 
     /// <summary>The log file of all nodes, if they run inside one process.</summary>
@@ -58,8 +58,8 @@ internal sealed record DevPlan
 
     private int Quorum => (Replicas / 2) + 1;
 
-    /// <param name="folder">The folder for all data, logs and configuration.</param>
-    /// <param name="nodes">The number of nodes, for a cluster of fixed size; null for those in the folder.</param>
+    /// <param name="folder">The directory for all data, logs and configuration.</param>
+    /// <param name="nodes">The size of a fixed cluster, or null to use the nodes already in the directory.</param>
     /// <param name="httpPort">The HTTP port of the first node.</param>
     /// <param name="remotePort">The Akka port of the first node.</param>
     /// <param name="scaling">The limits of the autoscaler; null for a cluster of fixed size.</param>
@@ -81,11 +81,11 @@ internal sealed record DevPlan
         return plan;
     }
 
-    /// <summary>The number of nodes that earlier runs have left in the folder; 0 for a new folder.</summary>
+    /// <summary>Counts the nodes that have data from previous runs.</summary>
     public int CountNodesOnDisk() =>
         Enumerable.Range(0, NodesLimit).TakeWhile(index => NodeAt(index).HasData).Count();
 
-    /// <summary>The node with an index, from 0.</summary>
+    /// <summary>Returns the node at a zero-based index.</summary>
     public NodePlan NodeAt(int index)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"n{index + 1}");

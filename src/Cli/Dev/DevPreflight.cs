@@ -3,27 +3,28 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Finds the usual reasons why a local cluster cannot start, before the first node starts, and reports each in one line.</summary>
+/// <summary>Checks for common startup problems before the first node starts, so that each gets a short, specific error.</summary>
 internal static class DevPreflight
 {
-    /// <exception cref="CliException">A port is in use, the folder cannot be written, or it holds a cluster of another size.</exception>
+    /// <exception cref="CliException">A port is in use, or the directory is not writable or contains a cluster of another size.</exception>
     public static void Run(DevPlan plan)
     {
         var onDisk = plan.CountNodesOnDisk();
         if (plan.Scaling is not null && onDisk > 0 && onDisk != plan.Nodes.Count)
-            throw CliException.Usage(Size(onDisk), $"Include {onDisk} in the range of --autoscale, or use another folder with --data.");
-        if (Enumerable.Range(0, onDisk).Skip(plan.Nodes.Count).Select(plan.NodeAt).LastOrDefault(node => !node.SeemsToHaveLeft) is { } member)
+            throw CliException.Usage(Size(onDisk), $"Include {onDisk} in the --autoscale range, or use another directory with --data.");
+        var omitted = Enumerable.Range(0, onDisk).Skip(plan.Nodes.Count).Select(plan.NodeAt);
+        if (omitted.LastOrDefault(node => !node.SeemsToHaveLeft) is { } member)
         {
             throw CliException.Usage(
                 Size(onDisk),
-                "Omit --nodes, or use another folder with --data. "
+                "Omit --nodes, or use another directory with --data. "
                 + $"To shrink the cluster, start all nodes and use `akkakv cluster leave {member.Name}`.");
         }
 
         foreach (var node in plan.Nodes) CheckPorts(node);
         foreach (var node in plan.Nodes) WriteConfig(plan, node);
 
-        string Size(int onDisk) => $"{plan.Folder} holds a cluster of {onDisk} nodes, not {plan.Nodes.Count}.";
+        string Size(int onDisk) => $"{plan.Folder} contains a cluster of {onDisk} nodes, not {plan.Nodes.Count}.";
     }
 
     /// <summary>Checks a node that is added to a running cluster.</summary>
@@ -70,8 +71,8 @@ internal static class DevPreflight
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"The data folder {plan.Folder} cannot be written: {fault.Message}",
-                "Choose another one with --data.",
+                $"The data directory {plan.Folder} cannot be written: {fault.Message}",
+                "Choose another directory with --data.",
                 "DataFolder");
         }
     }

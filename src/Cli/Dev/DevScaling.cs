@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The limits of a local cluster's autoscaler, and its access to this process, which starts and stops the nodes.</summary>
+/// <summary>A local autoscaler's limits and its connection to this process, which starts and stops the nodes.</summary>
 /// <param name="Least">The minimum number of nodes, which is also the number at the first start.</param>
 /// <param name="Most">The maximum number of nodes.</param>
 /// <param name="Address">The address of the <see cref="ScalingListener"/>.</param>
@@ -37,10 +37,12 @@ internal sealed record DevScaling(int Least, int Most, Uri Address, string Token
     public static (int Least, int Most) Parse(string text)
     {
         var parts = text.Split(Separator);
-        if (parts.Length == 2 && IsNumber(parts[0], out var least) && IsNumber(parts[1], out var most) && least <= most && most <= DevPlan.NodesLimit && least > 0)
-            return (least, most);
-        throw CliException.Usage($"--autoscale {text} is not of the form LEAST{Separator}MOST, such as 3..6, up to {DevPlan.NodesLimit}.");
+        if (parts is [var first, var last] && IsNumber(first, out var min) && IsNumber(last, out var max)
+            && min > 0 && min <= max && max <= DevPlan.NodesLimit)
+            return (min, max);
+        throw CliException.Usage($"--autoscale {text} is not a range MIN{Separator}MAX, such as 3..6, between 1 and {DevPlan.NodesLimit}.");
 
-        static bool IsNumber(string part, out int number) => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+        static bool IsNumber(string part, out int number) =>
+            int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class EmbeddedNode : LocalNode
         await _ended;
     }
 
-    /// <summary>Waits until the node stops. Restarts it if it needs that to finish something, such as moving its data directory aside.</summary>
+    /// <summary>Waits until the node stops, restarting it on request, for example so that it can move its data directory aside.</summary>
     private async Task<NodeEnd> KeepAsync()
     {
         while (true)
@@ -51,7 +51,7 @@ internal sealed class EmbeddedNode : LocalNode
             }
             catch (NodeStartException refusal)
             {
-                return new NodeEnd(null, "was refused: " + refusal.Message);
+                return new NodeEnd(null, "failed to start: " + refusal.Message);
             }
         }
     }
@@ -67,7 +67,7 @@ internal sealed class EmbeddedNode : LocalNode
         }
         catch (NodeStartException refusal)
         {
-            return new NodeEnd(null, "was refused: " + refusal.Message);
+            return new NodeEnd(null, "failed to start: " + refusal.Message);
         }
     }
 }

@@ -1,13 +1,13 @@
 namespace AkkaKv.Cli;
 
-/// <summary>Shows the events of a local cluster to the user. Called from any thread.</summary>
+/// <summary>Reports a local cluster's events to the user. Implementations must be thread-safe.</summary>
 internal interface IDevReport
 {
     void State(NodePlan node, string state);
 
     void Ready(DevPlan plan, IReadOnlyList<LocalNode> nodes);
 
-    /// <summary>A running node is no member of the cluster.</summary>
+    /// <summary>Reports a running node that is not a cluster member.</summary>
     void Outside(NodePlan node);
 
     void Ended(LocalNode node, NodeEnd end, bool willRestart);

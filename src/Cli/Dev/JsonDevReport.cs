@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Prints one JSON object a line, with the name of the event.</summary>
+/// <summary>Prints each event as one line of JSON.</summary>
 internal sealed class JsonDevReport : IDevReport
 {
     private readonly Lock _lock = new();

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>A log file that any thread may append to, and that others can read at the same time.</summary>
+/// <summary>A thread-safe, append-only log file that other processes can read while it is open.</summary>
 internal static class LogFile
 {
     public static TextWriter Append(string path) =>

@@ -11,23 +11,23 @@ internal sealed record NodePlan(string Name, string Folder, int HttpPort, int Re
 
     public string DataDirectory => Path.Combine(Folder, "data");
 
-    /// <summary>Whether an earlier run has left data.</summary>
+    /// <summary>True if the node has data from a previous run.</summary>
     public bool HasData => Directory.Exists(DataDirectory);
 
-    /// <summary>Whether the data holds a ring, so that the node was a member when it stopped (src/Node/FORMAT.md).</summary>
+    /// <summary>True if the data contains a ring, meaning that the node was a member when it stopped (src/Node/FORMAT.md).</summary>
     public bool HasRing => File.Exists(Path.Combine(DataDirectory, "ring")) && !IsRetired;
 
     /// <summary>
-    /// Whether the node seems to have left the cluster: its data is moved aside, or is going to be at the next start. That also happens to a lost disk,
-    /// whose node takes its old place again, so the cluster has the last word.
+    /// True if the node appears to have left the cluster: its data has been moved aside, or will be at the next start. This also happens
+    /// after a disk loss, where the node keeps its place in the ring, so only the cluster can confirm it.
     /// </summary>
     public bool SeemsToHaveLeft => IsRetired || (HasData && !HasRing && Directory.EnumerateDirectories(DataDirectory, "aside-*").Any());
 
     private bool IsRetired => File.Exists(Path.Combine(DataDirectory, "retired"));
 
     /// <summary>
-    /// Moves the data directory of a node that has left the cluster aside, so that the next node with its name starts with an empty one. Deletes
-    /// nothing.
+    /// Renames the data directory of a node that has left the cluster, so that the next node with its name starts empty. Nothing is
+    /// deleted.
     /// </summary>
     public void MoveDataAside()
     {

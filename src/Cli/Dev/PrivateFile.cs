@@ -17,7 +17,7 @@ internal static class PrivateFile
         return file;
     }
 
-    /// <summary>Creates a folder that only its owner may enter. An existing folder keeps its permissions.</summary>
+    /// <summary>Creates a directory that only its owner can access. An existing directory keeps its permissions.</summary>
     public static void CreateFolder(string path)
     {
         if (OperatingSystem.IsWindows())

@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Reports to people: on a terminal, one line that is updated while the nodes start; else plain lines.</summary>
+/// <summary>Reports events as text. On a terminal, startup progress is one line that updates in place.</summary>
 internal sealed class ScreenDevReport : IDevReport
 {
     private const int WidthOfFullTable = 100;
@@ -14,7 +14,7 @@ internal sealed class ScreenDevReport : IDevReport
     private readonly bool _hasOwnProcesses;
     private StatusContext? _live;
 
-    /// <summary>The option that leads commands to this cluster.</summary>
+    /// <summary>The option that points suggested commands at this cluster.</summary>
     private string _server = "";
 
     public ScreenDevReport(Terminal terminal, bool hasOwnProcesses)
@@ -23,7 +23,7 @@ internal sealed class ScreenDevReport : IDevReport
         _hasOwnProcesses = hasOwnProcesses;
     }
 
-    /// <summary>Starts the cluster, and updates the line meanwhile.</summary>
+    /// <summary>Shows the progress line while the cluster starts.</summary>
     public async Task WhileStartingAsync(int nodes, Func<Task> start)
     {
         if (!_terminal.OutputIsTerminal)
@@ -102,7 +102,8 @@ internal sealed class ScreenDevReport : IDevReport
         Say($"{node.Plan.Name} (process {node.ProcessId}) {end.Reason}. " + (willRestart, end.HasLeft) switch
         {
             (true, _) => "It will be restarted in a second.",
-            (_, true) => $"To add it back: {start}; once it runs, {Command($"cluster join {node.Plan.Name}")} && {Command("cluster commit")}",
+            (_, true) => $"To add it back: {start}; once it is running, "
+                + $"{Command($"cluster join {node.Plan.Name}")} && {Command("cluster commit")}",
             _ => $"Start it again with: {start}",
         });
     }

@@ -5,7 +5,8 @@ namespace AkkaKv.Cli;
 /// <summary>Starts this program again, through `dotnet` if it was started that way.</summary>
 internal static class ThisExecutable
 {
-    private static readonly string? Library = IsDotnet(Environment.ProcessPath) ? Path.Combine(AppContext.BaseDirectory, "akkakv.dll") : null;
+    private static readonly string? Library =
+        IsDotnet(Environment.ProcessPath) ? Path.Combine(AppContext.BaseDirectory, "akkakv.dll") : null;
 
     /// <summary>The command to show to users: the plain name if that is on the search path.</summary>
     public static string DisplayName { get; } = Library is null ? NameOrPath() : $"dotnet {CommandText.Quote(Library)}";

@@ -1,8 +1,8 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Replaces a file atomically: writes a temporary file beside it, syncs that, and renames it when it is complete. Until then, an existing file stays
-/// as it is. The new file gets the permissions of the old one. For a link, the file behind it is replaced.
+/// Replaces a file atomically by writing a temporary file in the same directory, fsyncing it and renaming it. The new file keeps the old
+/// one's permissions. For a symbolic link, the target is replaced.
 /// </summary>
 internal sealed class AtomicFile : ExportTarget
 {
@@ -13,9 +13,17 @@ internal sealed class AtomicFile : ExportTarget
 
     public AtomicFile(string path)
     {
-        _path = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : Path.GetFullPath(path);
+        _path = new FileInfo(path) is { LinkTarget: not null } link
+            ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
+            : Path.GetFullPath(path);
         _temporaryPath = $"{_path}.{Environment.ProcessId}.new";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.Read, BufferSize = 64 * 1024 };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Create,
+            Access = FileAccess.Write,
+            Share = FileShare.Read,
+            BufferSize = 64 * 1024,
+        };
         if (OperatingSystem.IsWindows() || !File.Exists(_path))
         {
             _stream = new FileStream(_temporaryPath, options);

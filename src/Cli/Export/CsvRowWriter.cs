@@ -15,7 +15,12 @@ internal sealed class CsvRowWriter : RowWriter
         : base(takeFirst)
     {
         // Some programs trim unquoted cells.
-        var options = new CsvWriterOptions { Separator = format.Separator?[0] ?? ',', NewLine = "\n", Quoting = CsvQuoting.WhenNeededOrWhitespace };
+        var options = new CsvWriterOptions
+        {
+            Separator = format.Separator?[0] ?? ',',
+            NewLine = "\n",
+            Quoting = CsvQuoting.WhenNeededOrWhitespace,
+        };
         _table = CsvWriter.Create(stream, options, leaveOpen: true);
         _table.WriteHeader(Columns);
     }

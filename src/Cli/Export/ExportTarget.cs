@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>The destination of an export: a file that is replaced atomically, or a stream such as standard output, a pipe or a device.</summary>
+/// <summary>An export's destination: a file that is replaced atomically, or standard output, a pipe or a device.</summary>
 internal abstract class ExportTarget : IAsyncDisposable
 {
     /// <summary>The stream to write to. The data reaches its destination when <see cref="CompleteAsync"/> returns, or earlier.</summary>
@@ -15,9 +15,10 @@ internal abstract class ExportTarget : IAsyncDisposable
     {
         if (IsStandardOutput(path))
             return new StreamTarget(output, isBuffered, isOwned: false);
-        return FileKind.IsSpecial(path!)
-            ? new StreamTarget(new FileStream(path!, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0), isBuffered, isOwned: true)
-            : new AtomicFile(path!);
+        if (!FileKind.IsSpecial(path!))
+            return new AtomicFile(path!);
+        var special = new FileStream(path!, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        return new StreamTarget(special, isBuffered, isOwned: true);
     }
 
     public abstract Task CompleteAsync();
@@ -33,8 +34,10 @@ internal abstract class ExportTarget : IAsyncDisposable
         public StreamTarget(Stream target, bool isBuffered, bool isOwned)
         {
             (_target, _isOwned) = (target, isOwned);
-            if (isBuffered)
-                _buffer = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
+            if (!isBuffered)
+                return;
+            var temporary = Path.GetTempFileName();
+            _buffer = new FileStream(temporary, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
         }
 
         public override Stream Stream => _buffer ?? _target;

@@ -5,8 +5,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads the keys of the cluster, page by page. Rows are returned only once their page has arrived completely. If a page fails, it is requested again
-/// from the next server.
+/// Reads the cluster's keys page by page. Rows are returned only after their entire page has arrived. A failed page is retried on the next
+/// server.
 /// </summary>
 internal sealed class Exporter
 {

@@ -12,13 +12,14 @@ internal static partial class FileKind
     private const ushort Folder = 0x4000;
 
     /// <summary>
-    /// True if the path leads, through any links, to something that is neither a file nor a folder. Outside Linux, true for paths under /dev.
+    /// True if the path, after following links, is neither a regular file nor a directory. Outside Linux, true for paths under /dev.
     /// </summary>
     public static bool IsSpecial(string path)
     {
         if (!OperatingSystem.IsLinux())
             return Path.GetFullPath(path).StartsWith("/dev/", StringComparison.Ordinal);
-        return FileStatus(CurrentDirectory, path, 0, TypeMask, out var status) == 0 && (status.Mode & TypeBits) is not (RegularFile or Folder);
+        return FileStatus(CurrentDirectory, path, 0, TypeMask, out var status) == 0
+            && (status.Mode & TypeBits) is not (RegularFile or Folder);
     }
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]

@@ -14,7 +14,8 @@ internal static class NamedFormat
         {
             ".csv" => new RecordFormat(FormatKind.Csv),
             ".tsv" => new RecordFormat(FormatKind.Tsv),
-            ".xlsx" or ".xls" or ".ods" => throw CliException.Usage("Workbook formats are not supported.", "Export to a .csv file instead."),
+            ".xlsx" or ".xls" or ".ods" =>
+                throw CliException.Usage("Workbook formats are not supported.", "Export to a .csv file instead."),
             _ => RecordFormat.Json,
         };
     }

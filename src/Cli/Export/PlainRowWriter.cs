@@ -74,7 +74,8 @@ internal sealed class PlainRowWriter : RowWriter
             var isWhole = _head.WrittenCount <= HeadStream.LimitBytes;
             var head = isWhole ? _head.WrittenSpan : _head.WrittenSpan[..HeadStream.LimitBytes];
             var layout = FileLayout.Of(head, isWhole, "", format, new RecordFields(TimeProvider.System) { IsSpellingFree = true });
-            return (_hasMark || format is not null || !InputText.IsEncoded(head)) && layout.Kind == RecordLayout.PlainLines && !layout.EndsInReturns;
+            return (_hasMark || format is not null || !InputText.IsEncoded(head))
+                && layout is { Kind: RecordLayout.PlainLines, EndsInReturns: false };
         }
         catch (CliException)
         {

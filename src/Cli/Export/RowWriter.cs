@@ -5,7 +5,7 @@ internal abstract class RowWriter
 {
     private readonly bool _takeFirst;
 
-    /// <param name="takeFirst">True to write only the first sibling that is not a delete; false to write all.</param>
+    /// <param name="takeFirst">True to write only the first sibling that is not a tombstone; false to write all.</param>
     protected RowWriter(bool takeFirst) => _takeFirst = takeFirst;
 
     public long Rows { get; private set; }
@@ -35,7 +35,7 @@ internal abstract class RowWriter
     protected abstract void WriteRow(KvRow row);
 
     /// <summary>The only version of a row.</summary>
-    /// <exception cref="CliException">There are several.</exception>
+    /// <exception cref="CliException">The row has siblings.</exception>
     protected static KvVersion OnlyVersion(KvRow row)
     {
         const string NextStep = "Use --format json to export all siblings, or --siblings first to export one.";

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Shows the progress of an import on standard error: a bar on a terminal, else a line every ten seconds.</summary>
+/// <summary>Shows import progress on standard error: a bar on a terminal, otherwise a line every ten seconds.</summary>
 internal sealed class ImportDisplay
 {
     private static readonly TimeSpan BarInterval = TimeSpan.FromMilliseconds(200);

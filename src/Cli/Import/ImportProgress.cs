@@ -1,12 +1,12 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Tracks the progress of an import: the position such that all items before it are done. Items finish in any order. A failed item stops the progress
-/// for good, so that a resumed import begins with it. Thread-safe.
+/// Tracks the position before which all items have been imported. Items complete in any order. A failed item permanently stops the position
+/// from advancing, so a resumed import starts with that item. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Memory holds only the items that are done after a gap. They are few, because the writer of the missing item stops the reader as soon as its queue
-/// is full.
+/// Only the items that completed after a gap are kept in memory. Their number stays small, because the reader blocks as soon as the queue
+/// of the delayed item's writer is full.
 /// </remarks>
 internal sealed class ImportProgress
 {
@@ -27,7 +27,7 @@ internal sealed class ImportProgress
         }
     }
 
-    /// <param name="number">The number of the item in this run, from 1.</param>
+    /// <param name="number">The item's one-based number in this run.</param>
     /// <param name="end">The position after the item.</param>
     public void Done(long number, ImportPosition end)
     {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>One import: writes the records of a source, saves the position while it runs, and reports.</summary>
+/// <summary>Runs one import: writes the source's records, periodically saves the position, and prints the report.</summary>
 internal sealed class ImportRun
 {
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
@@ -12,8 +12,8 @@ internal sealed class ImportRun
 
     /// <param name="terminal">The streams of the process.</param>
     /// <param name="source">The records.</param>
-    /// <param name="state">Keeps the position; null if the import cannot be resumed.</param>
-    /// <param name="resume">True to begin where an earlier import has stopped.</param>
+    /// <param name="state">Stores the position; null if the import cannot be resumed.</param>
+    /// <param name="resume">True to continue where the previous import stopped.</param>
     /// <exception cref="CliException">The saved position cannot be read.</exception>
     public ImportRun(Terminal terminal, IRecordSource source, ImportState? state, bool resume)
     {
@@ -30,7 +30,8 @@ internal sealed class ImportRun
         }
     }
 
-    public async Task<ExitCode> ExecuteAsync(KvClient client, int writers, TimeSpan timeout, bool isJson, CancellationToken cancellationToken)
+    public async Task<ExitCode> ExecuteAsync(
+        KvClient client, int writers, TimeSpan timeout, bool isJson, CancellationToken cancellationToken)
     {
         var started = _terminal.Time.GetTimestamp();
         using var importer = new Importer(client, writers, timeout, _start, _terminal.Time);
@@ -50,9 +51,10 @@ internal sealed class ImportRun
             else
                 Save(importer.Position);
 
-            // A source that cannot be read at all has nothing to report but the reason.
+            // If the source could not be read at all, only the error is reported.
+            var report = new ImportReport(_source, importer, _terminal.Time.GetElapsedTime(started));
             if (isRead || importer.LinesRead > _start.Lines)
-                new ImportReport(_source, importer, _terminal.Time.GetElapsedTime(started)).Print(_terminal, isJson, isComplete ? null : _state);
+                report.Print(_terminal, isJson, isComplete ? null : _state);
         }
 
         return importer.Failures.Count == 0 ? ExitCode.Success : ExitCode.Failed;

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// The file with the position of an import, for <c>--resume</c>. It is replaced by a rename, so that after a crash it is either the old or the new
-/// one.
+/// The file that stores an import's position for <c>--resume</c>. It is replaced by a rename, so a crash leaves either the old or the new
+/// position.
 /// </summary>
 internal sealed class ImportState
 {

@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads a source once, and writes its records with many parallel writers in bounded memory. All records of a key go to the same writer, so they take
-/// effect in the order of the source; different keys have no order. Each record is retried until a server acknowledges it, or its own time is up.
+/// Reads a source once and writes its records concurrently in bounded memory. All records for a key go to the same writer, so they are
+/// applied in source order; different keys are unordered. Each record is retried until a server acknowledges it or its timeout expires.
 /// </summary>
 internal sealed class Importer : IDisposable
 {
-    /// <summary>Most records that wait for each writer. With values of 1 MiB and 32 writers, an import holds at most 160 MiB.</summary>
+    /// <summary>The queue capacity per writer. With 1 MiB values and 32 writers, an import holds at most 160 MiB.</summary>
     private const int QueueLength = 4;
 
     private readonly RecordWriter _writer;
@@ -26,8 +26,8 @@ internal sealed class Importer : IDisposable
     /// <param name="client">Sends the writes.</param>
     /// <param name="writers">The number of records to write at a time.</param>
     /// <param name="timeout">How long to retry each record.</param>
-    /// <param name="start">The position up to which an earlier import has written everything.</param>
-    /// <param name="time">Tells which values have expired.</param>
+    /// <param name="start">The position at which to resume.</param>
+    /// <param name="time">The clock that determines which values have expired.</param>
     public Importer(KvClient client, int writers, TimeSpan timeout, ImportPosition start, TimeProvider time)
     {
         _writer = new RecordWriter(client, timeout, time);
@@ -57,9 +57,7 @@ internal sealed class Importer : IDisposable
 
     public ImportPosition Position => _progress.Position;
 
-    /// <exception cref="CliException">
-    /// The source cannot be read, or no server has taken any record for as long as a single record may take.
-    /// </exception>
+    /// <exception cref="CliException">The source cannot be read, or no record was acknowledged for an entire timeout.</exception>
     public async Task RunAsync(IRecordSource source, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _giveUp.Token);
@@ -180,8 +178,7 @@ internal sealed class Importer : IDisposable
         {
             Fail(entry.Number, entry.Line, fault.Message);
 
-            // No writer got an acknowledgement during all the time that this record had. So the whole cluster is down, and not only the owners of one
-            // key.
+            // No writer received an acknowledgment during this record's timeout, so the whole cluster is down, not just the key's replicas.
             if (acknowledgedBefore == Acknowledged)
             {
                 Interlocked.CompareExchange(ref _outage, fault, null);

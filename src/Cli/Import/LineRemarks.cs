@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>Remarks about lines, such as why one was not written. Counts all, and keeps the first few to show them. Thread-safe.</summary>
+/// <summary>Per-line messages, such as why a line failed. All are counted, and the first few are kept for display. Thread-safe.</summary>
 internal sealed class LineRemarks
 {
     public const int ShownLimit = 20;

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Writes a record as it was exported. Several versions of a key become siblings again. The first write returns a context that covers everything in
-/// the cluster. Then each version is written with this context, so that it replaces what was there before, but none of the other versions.
+/// Writes a record as it was exported, restoring multiple versions as siblings. The first write returns a context that covers the key's
+/// existing versions. Each version is then written with that context, so it replaces the old data but not its siblings.
 /// </summary>
 internal sealed class RecordWriter
 {
@@ -16,11 +16,11 @@ internal sealed class RecordWriter
 
     /// <param name="row">The record.</param>
     /// <param name="onLoss">Called with a description of each part that cannot be written.</param>
-    /// <param name="cancellationToken">Stops between writes.</param>
-    /// <returns>The first failure, else the last answer; null if there is nothing to write, because all values have expired.</returns>
+    /// <param name="cancellationToken">Cancels the remaining writes.</param>
+    /// <returns>The first failure or the last response; null if all values have expired.</returns>
     public async Task<KvResponse?> WriteAsync(KvRow row, Action<string> onLoss, CancellationToken cancellationToken)
     {
-        // A value that has expired since the export is treated as a delete, as in the cluster. Writing it would bring it back.
+        // Treat a value that has expired since the export as a delete, as the cluster does. Writing it would resurrect it.
         var now = _time.GetUtcNow();
         var versions = row.Versions.Select(version => version.ExpiresAt <= now ? version with { Value = null } : version)
             .Select(version => Carried(version, onLoss)).ToList();
@@ -30,7 +30,7 @@ internal sealed class RecordWriter
         if (versions.Count == 1 || !answer.IsSuccess)
             return answer;
 
-        // Deletes go first, because with last-write-wins the last write is what remains.
+        // Write deletes first, because last-write-wins keeps only the last write.
         var context = answer.Context;
         foreach (var version in versions.OrderBy(version => version.Value is not null))
         {
@@ -51,7 +51,8 @@ internal sealed class RecordWriter
         return version with { ContentType = null };
     }
 
-    private Task<KvResponse> SendAsync(byte[] key, KvVersion version, string? context, DateTimeOffset now, CancellationToken cancellationToken)
+    private Task<KvResponse> SendAsync(
+        byte[] key, KvVersion version, string? context, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var conditions = new WriteConditions(Context: context);
         var request = version.Value is null

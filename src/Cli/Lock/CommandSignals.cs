@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Catches the signals that are meant for the command, so that they do not end this process.</summary>
+/// <summary>Catches signals intended for the command, so that they do not terminate this process.</summary>
 internal sealed class CommandSignals : IDisposable
 {
     private readonly List<PosixSignalRegistration> _registrations;

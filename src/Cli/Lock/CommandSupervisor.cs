@@ -6,7 +6,9 @@ using static AkkaKv.Cli.SupervisorMessageKind;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The process between <c>akkakv lock</c> and the user's command. It ends the process tree before the lease expires.</summary>
+/// <summary>
+/// The process between <c>akkakv lock</c> and the user's command. It terminates the process tree before the lease expires.
+/// </summary>
 /// <remarks>
 /// It is a separate process so that it can act when <c>akkakv lock</c> is killed, suspended or stuck: the command runs only while new
 /// expiry times arrive. It never uses the network or the standard streams.
@@ -16,10 +18,10 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
     /// <summary>The first argument of a supervisor. The two pipe handles, the lease duration and the command follow.</summary>
     public const string Argument = "--supervise-locked-command";
 
-    /// <summary>How long processes that outlive the command, such as a <c>tee</c> for its log, may take to finish by themselves.</summary>
+    /// <summary>How long processes that outlive the command, such as a <c>tee</c> for its log, are given to exit.</summary>
     private const long LingerMilliseconds = 500;
 
-    /// <summary>How far apart this process and its parent may notice the same Ctrl-C.</summary>
+    /// <summary>The maximum delay between this process and its parent receiving the same Ctrl-C.</summary>
     private const int SignalSkewMilliseconds = 500;
 
     /// <summary>When this process last received each signal itself.</summary>
@@ -120,7 +122,7 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         }
     }
 
-    /// <summary>A terminal sends Ctrl-C to the whole process group, and many programs take a second one as a forced quit.</summary>
+    /// <summary>A terminal sends Ctrl-C to the whole process group, and many programs treat a second one as a forced quit.</summary>
     private async Task ForwardUnlessTypedAsync(int signal, ProcessTree tree)
     {
         var requestedAt = Now;
@@ -139,7 +141,7 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            // There is no terminal, and so no Ctrl-C to observe. In a group of its own, this process also survives a kill of the job.
+            // Without a terminal there is no Ctrl-C to observe. In its own group, this process also survives if the job is killed.
             _ = Posix.SetProcessGroup(0, 0);
         }
     }

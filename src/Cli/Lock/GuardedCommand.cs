@@ -18,7 +18,7 @@ internal static class GuardedCommand
     /// <param name="isKeptRunning">True to let the command continue when the lease is lost.</param>
     /// <param name="terminal">For warnings and signals.</param>
     /// <returns>The command's exit code.</returns>
-    /// <exception cref="CliException">The command cannot be started, or was ended because the lease is lost.</exception>
+    /// <exception cref="CliException">The command cannot be started, or was terminated because the lease was lost.</exception>
     public static async Task<int> RunAsync(string[] words, AkkaKvLease lease, bool isKeptRunning, Terminal terminal)
     {
         using var output = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
@@ -28,7 +28,7 @@ internal static class GuardedCommand
         await using var stopped = terminal.Stop.Token.Register(() => new SupervisorMessage(Signal, Posix.SigTerm).WriteTo(output));
         await using var lost = lease.Lost.Register(() =>
         {
-            if (isKeptRunning) terminal.Warn("The lock is lost: another process may hold it now. The command keeps running.");
+            if (isKeptRunning) terminal.Warn("The lock was lost, and another process may hold it now. The command is still running.");
             else new SupervisorMessage(LeaseLost).WriteTo(output);
         });
 
@@ -74,11 +74,11 @@ internal static class GuardedCommand
                 ExitCode.CannotExecute, $"Cannot run {program}: {Marshal.GetPInvokeErrorMessage((int)value)}.", error: "CannotExecute"),
             Aborted => throw new CliException(
                 ExitCode.Unavailable,
-                "The lock was lost, and the command was ended: the lease was deleted, or could not be renewed in time.",
-                "`akkakv status` shows the cluster. A longer --for tolerates longer outages.",
+                "The lock was lost, so the command was terminated. The lease was deleted or could not be renewed in time.",
+                "Run `akkakv status` to check the cluster. A longer --for tolerates longer outages.",
                 "LeaseLost"),
             _ => throw new CliException(
-                ExitCode.Failed, "The supervisor process died, so the command was ended.", "Check for background processes that it left."),
+                ExitCode.Failed, "The supervisor process died, so the command was terminated.", "Check for leftover background processes."),
         };
     }
 }

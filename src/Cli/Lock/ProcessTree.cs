@@ -6,13 +6,13 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A command and every process that it starts. REQUIRES: this process has no other children.</summary>
+/// <summary>A command and every process that it starts. This process must have no other children, because it reaps them all.</summary>
 /// <remarks>
 /// The command stays in the caller's process group, so the terminal, pipelines and job control work as they do under <c>env</c>. On Linux
 /// this process is a subreaper: it adopts orphans, so even a daemon stays in the tree. Elsewhere a process leaves it when its parent exits.
 /// </remarks>
 /// <param name="Id">The command's process id.</param>
-/// <param name="Exited">The command's exit code; 128 plus the number of the signal if one ended it.</param>
+/// <param name="Exited">The command's exit code, or 128 plus the signal number if a signal terminated it.</param>
 /// <param name="Empty">Completes when no process is left.</param>
 internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
 {
@@ -63,7 +63,7 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
         else if (!Exited.IsCompleted) Kill(Id);
     }
 
-    /// <summary><see cref="Process"/> would search the working directory before PATH, and refuse a script without <c>#!</c>.</summary>
+    /// <summary><see cref="Process"/> would search the working directory before PATH, and reject a script without <c>#!</c>.</summary>
     private static int Spawn(string[] words, int[] privateDescriptors)
     {
         string?[] environment =
@@ -101,7 +101,7 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
         }
     }
 
-    /// <summary>Parents come first, so that a script does not go on to its next line when its child dies.</summary>
+    /// <summary>Lists parents first, so that a script does not continue to its next line when its child dies.</summary>
     private static List<int> Descendants()
     {
         var children = Directory.EnumerateDirectories("/proc")

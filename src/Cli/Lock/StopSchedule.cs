@@ -7,7 +7,7 @@ internal sealed class StopSchedule(long leaseMilliseconds)
     /// <summary>The time between SIGTERM and SIGKILL, if the lease lasts that long.</summary>
     public const long GraceMilliseconds = 10_000;
 
-    /// <summary>The grace period when another holder may be running already.</summary>
+    /// <summary>The grace period when another holder may already be running.</summary>
     public const long LostGraceMilliseconds = 1_000;
 
     private readonly long _killMargin = Math.Min(leaseMilliseconds / 10, 1_000);

@@ -26,7 +26,7 @@ internal enum SupervisorMessageKind
     /// <summary>From the supervisor: the command exited with this code, and no process is left.</summary>
     Exited,
 
-    /// <summary>From the supervisor: the command was ended because of the lease, and no process is left.</summary>
+    /// <summary>From the supervisor: the command was terminated because the lease ended, and no process is left.</summary>
     Aborted,
 }
 
@@ -45,7 +45,7 @@ internal readonly record struct SupervisorMessage(SupervisorMessageKind Kind, lo
             : new SupervisorMessage((SupervisorMessageKind)BitConverter.ToInt64(bytes), BitConverter.ToInt64(bytes, sizeof(long)));
     }
 
-    /// <summary>Sends the message. A write of this size is atomic, so any thread may send.</summary>
+    /// <summary>Sends the message. Thread-safe, because a pipe write of this size is atomic.</summary>
     public void WriteTo(Stream pipe)
     {
         try

@@ -15,12 +15,15 @@ internal sealed class Guide
     private readonly Terminal _terminal;
     private readonly IAnsiConsole _console;
 
-    /// <param name="terminal">The reader's terminal.</param>
-    /// <param name="cluster">The cluster of the tour.</param>
-    /// <param name="stop">Ends the tour.</param>
+    /// <param name="terminal">The user's terminal.</param>
+    /// <param name="cluster">The tour's cluster.</param>
+    /// <param name="stop">Cancels the tour.</param>
     public Guide(Terminal terminal, TourCluster cluster, CancellationToken stop)
     {
-        _terminal = terminal with { Environment = name => name == ServerSet.EnvironmentVariable ? cluster.Servers : terminal.Environment(name) };
+        _terminal = terminal with
+        {
+            Environment = name => name == ServerSet.EnvironmentVariable ? cluster.Servers : terminal.Environment(name),
+        };
         _console = terminal.OutputConsole();
         (Cluster, Stop) = (cluster, stop);
     }
@@ -31,14 +34,14 @@ internal sealed class Guide
 
     public void Say(string text) => _console.WriteLine("\n" + text);
 
-    /// <summary>Shows a command and runs it. Its output is what it really prints.</summary>
+    /// <summary>Prints a command, runs it, and shows its real output.</summary>
     public async Task RunAsync(params string[] words)
     {
         Show(words);
         await CliApplication.RunAsync(words, _terminal);
     }
 
-    /// <summary>Reads a key, and returns the context with which its reader writes.</summary>
+    /// <summary>Reads a key and returns its context for a later write.</summary>
     public async Task<string> ReadAsync(string key)
     {
         using var output = new MemoryStream();
@@ -69,7 +72,7 @@ internal sealed class Guide
         Note($"{Names(numbers)} {(numbers.Length == 1 ? "is" : "are")} back up.");
     }
 
-    /// <summary>Breaks the network between a node and the two others, while all three run.</summary>
+    /// <summary>Partitions a node from the other two while all three keep running.</summary>
     public async Task CutOffAsync(int number)
     {
         int[] others = [.. Members.Where(other => other != number)];
@@ -85,22 +88,26 @@ internal sealed class Guide
     {
         foreach (var number in Members) await LinksAsync(number, "restore");
         foreach (var number in Members)
-            await UntilAsync(number, status => MembersUp(status) == 3 && status.GetProperty("hints").GetProperty("targets").GetArrayLength() == 0);
+        {
+            await UntilAsync(
+                number, status => MembersUp(status) == 3 && status.GetProperty("hints").GetProperty("targets").GetArrayLength() == 0);
+        }
         Note("The network partition has healed.");
     }
 
-    /// <summary>The owners of a key as numbers of nodes, the first owner first.</summary>
+    /// <summary>Returns the node numbers of a key's replicas, in preference list order.</summary>
     public async Task<int[]> OwnersAsync(string key)
     {
         var answer = await AskAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), Cluster.Servers);
-        return [.. answer.GetProperty("replicas").EnumerateArray().Select(replica => int.Parse(replica.GetProperty("name").GetString()![1..], CultureInfo.InvariantCulture))];
+        var names = answer.GetProperty("replicas").EnumerateArray().Select(replica => replica.GetProperty("name").GetString()!);
+        return [.. names.Select(name => int.Parse(name[1..], CultureInfo.InvariantCulture))];
     }
 
-    /// <summary>Waits until all owners of a key hold the same record. A write returns as soon as W of them do.</summary>
+    /// <summary>Waits until all of a key's replicas have the same record. A write returns as soon as W of them do.</summary>
     public Task WaitForReplicasAsync(string key) =>
         UntilAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), explained => explained.GetProperty("ownersAgree").GetBoolean());
 
-    /// <summary>Waits until a node knows that it cannot reach all owners of a key. Until then, requests time out instead of failing.</summary>
+    /// <summary>Waits until a node detects that one of a key's replicas is unreachable. Until then, requests time out.</summary>
     public async Task WaitForRejectionAsync(int number, string key)
     {
         using var client = Connect(ServerOf(number));
@@ -109,10 +116,10 @@ internal sealed class Guide
             await client.AskEachOnceAsync(probe, ProbeTimeout, Stop) is { IsSuccess: false, Error: ("NotEnoughReplicas", _) });
     }
 
-    /// <summary>Waits until the status of the cluster shows something.</summary>
+    /// <summary>Waits until the cluster status satisfies a condition.</summary>
     public Task UntilAsync(Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), holds);
 
-    /// <summary>Waits until an answer shows something.</summary>
+    /// <summary>Repeats a request until its response satisfies a condition.</summary>
     public Task UntilAsync(KvRequest request, Func<JsonElement, bool> holds) => UntilAsync(request, Cluster.Servers, holds);
 
     private Task UntilAsync(int number, Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), ServerOf(number), holds);
@@ -159,7 +166,8 @@ internal sealed class Guide
     private KvClient Connect(string servers) =>
         new(new ServerSet(servers.Split(',').Select(ServerAddress.Parse), _terminal.Time), RetryPolicy.Default, _terminal.Time);
 
-    private void Show(string[] words) => _console.MarkupLineInterpolated($"\n[bold]$ akkakv {string.Join(' ', words.Select(CommandText.Quote))}[/]");
+    private void Show(string[] words) =>
+        _console.MarkupLineInterpolated($"\n[bold]$ akkakv {string.Join(' ', words.Select(CommandText.Quote))}[/]");
 
     private void Note(string text) => _console.MarkupLineInterpolated($"\n[yellow]{text}[/]");
 }

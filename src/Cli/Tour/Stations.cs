@@ -74,7 +74,8 @@ internal static class Stations
                 foreach (var key in (string[])["feed", "bank/account"])
                 {
                     await guide.RunAsync("put", key, "from the larger side", "--w", "1", "--server", $"{guide.Cluster[1].HttpPort}");
-                    await guide.RunAsync("put", key, "from n3 alone", "--w", "1", "--server", $"{guide.Cluster[3].HttpPort}", "--timeout", "1s");
+                    var isolated = $"{guide.Cluster[3].HttpPort}";
+                    await guide.RunAsync("put", key, "from n3 alone", "--w", "1", "--server", isolated, "--timeout", "1s");
                 }
 
                 await guide.ReconnectAsync();
@@ -176,7 +177,8 @@ internal static class Stations
             {
                 await guide.RunAsync("put", "key0", "in the log");
                 await guide.WaitForReplicasAsync("key0");
-                var log = Directory.EnumerateFiles(guide.Cluster[1].DataDirectory, "*.log", SearchOption.AllDirectories).Order(StringComparer.Ordinal).First();
+                var log = Directory.EnumerateFiles(guide.Cluster[1].DataDirectory, "*.log", SearchOption.AllDirectories)
+                    .Order(StringComparer.Ordinal).First();
                 await guide.RunAsync("inspect", log);
                 await guide.StopAsync(1);
                 await guide.RunAsync("verify", guide.Cluster[1].DataDirectory);
@@ -186,7 +188,8 @@ internal static class Stations
     ];
 
     private static string? StateOf(JsonElement status, string node) =>
-        status.GetProperty("members").EnumerateArray().First(member => member.GetProperty("name").GetString() == node).GetProperty("state").GetString();
+        status.GetProperty("members").EnumerateArray()
+            .First(member => member.GetProperty("name").GetString() == node).GetProperty("state").GetString();
 
     /// <summary>The first reachable owner assigns a write's counter, so stopping owners in turn puts all three in the clock.</summary>
     private static async Task ShowClocksAsync(Guide guide)

@@ -1,11 +1,11 @@
 namespace AkkaKv.Cli;
 
-/// <summary>A cluster of the tour: three nodes and a spare one, each a process, in a folder that goes away with them.</summary>
+/// <summary>The tour's cluster: three members and a spare node, each in its own process, with data in a temporary directory.</summary>
 internal sealed class TourCluster : IAsyncDisposable
 {
     private const int Members = 3;
 
-    /// <summary>The number of a node that is no member.</summary>
+    /// <summary>The number of the node that is not a member.</summary>
     public const int Spare = 4;
 
     private readonly DevPlan _plan;
@@ -14,17 +14,18 @@ internal sealed class TourCluster : IAsyncDisposable
 
     private TourCluster(DevPlan plan, TimeProvider time) => (_plan, _time) = (plan, time);
 
-    /// <summary>The ports of the nodes, as <c>AKKAKV_SERVERS</c> takes them.</summary>
+    /// <summary>The nodes' ports in the format of <c>AKKAKV_SERVERS</c>.</summary>
     public string Servers => string.Join(',', _plan.Nodes.Select(node => node.HttpPort));
 
-    /// <summary>Starts the nodes on ports from these on.</summary>
+    /// <summary>Starts the nodes on consecutive ports.</summary>
     /// <param name="httpPort">The HTTP port of the first node.</param>
     /// <param name="remotePort">The Akka port of the first node.</param>
-    /// <param name="dataCenters">The data centre of each node; none if one has them all.</param>
+    /// <param name="dataCenters">Each node's data center, or empty for a single data center.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="stop">Gives up.</param>
+    /// <param name="stop">Cancels startup.</param>
     /// <exception cref="CliException">A port is in use.</exception>
-    public static async Task<TourCluster> StartAsync(int httpPort, int remotePort, IReadOnlyList<string> dataCenters, TimeProvider time, CancellationToken stop)
+    public static async Task<TourCluster> StartAsync(
+        int httpPort, int remotePort, IReadOnlyList<string> dataCenters, TimeProvider time, CancellationToken stop)
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-tour-").FullName;
         var plan = DevPlan.Create(folder, Members, httpPort, remotePort) with
@@ -33,7 +34,7 @@ internal sealed class TourCluster : IAsyncDisposable
             [
                 "akkakv.trials.cut-links = on",
                 """akkakv.cluster.consistency.strong = ["bank/"]""",
-                // One node in a data centre has one copy of each key.
+                // A data center with one node holds one replica of each key.
                 .. dataCenters.Count == 0 ? Array.Empty<string>() : ["akkakv.cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }"],
             ],
         };
@@ -41,7 +42,8 @@ internal sealed class TourCluster : IAsyncDisposable
         try
         {
             DevPreflight.Run(plan);
-            foreach (var (node, dataCenter) in plan.Nodes.Zip(dataCenters)) File.AppendAllText(node.ConfigPath, $"akkakv.node.data-center = {dataCenter}\n");
+            foreach (var (node, dataCenter) in plan.Nodes.Zip(dataCenters))
+                File.AppendAllText(node.ConfigPath, $"akkakv.node.data-center = {dataCenter}\n");
             await cluster.StartAsync(stop, 1, 2, 3);
             return cluster;
         }
@@ -53,24 +55,24 @@ internal sealed class TourCluster : IAsyncDisposable
     }
 
     /// <summary>The plan of a node.</summary>
-    /// <param name="number">From 1.</param>
+    /// <param name="number">The one-based node number.</param>
     public NodePlan this[int number] => _plan.NodeAt(number - 1);
 
-    /// <summary>Starts nodes that are not running, and waits until each can be stopped again without harm.</summary>
+    /// <summary>Starts stopped nodes and waits until each is ready, so that it can safely be stopped again.</summary>
     public async Task StartAsync(CancellationToken stop, params int[] numbers)
     {
         foreach (var number in numbers) _nodes[number - 1] = ChildNode.Start(this[number], _time);
         foreach (var number in numbers) await WaitUntilReadyAsync(number, stop);
     }
 
-    /// <summary>Starts the spare node, which then waits outside of the ring.</summary>
+    /// <summary>Starts the spare node, which waits to join the ring.</summary>
     public void StartSpare()
     {
         DevPreflight.Run(_plan, this[Spare]);
         _nodes[Spare - 1] = ChildNode.Start(this[Spare], _time);
     }
 
-    /// <summary>Stops a node in order.</summary>
+    /// <summary>Stops a node gracefully.</summary>
     public async Task StopAsync(int number)
     {
         if (_nodes[number - 1] is not { } node) return;
@@ -78,7 +80,7 @@ internal sealed class TourCluster : IAsyncDisposable
         await node.StopAsync();
     }
 
-    /// <summary>Ends a node as a power failure does.</summary>
+    /// <summary>Kills a node to simulate a crash.</summary>
     public async Task KillAsync(int number)
     {
         if (_nodes[number - 1] is not { } node) return;
@@ -98,8 +100,9 @@ internal sealed class TourCluster : IAsyncDisposable
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100), _time);
         while (!await IsReadyAsync())
         {
+            var node = this[number];
             if (_nodes[number - 1]!.Ended is { IsCompleted: true } ended)
-                throw new CliException(ExitCode.Failed, $"{this[number].Name} {(await ended).Reason}", $"See {this[number].LogPath}.", "NodeStart");
+                throw new CliException(ExitCode.Failed, $"{node.Name} {(await ended).Reason}", $"See {node.LogPath}.", "NodeStart");
             await looks.WaitForNextTickAsync(stop);
         }
 

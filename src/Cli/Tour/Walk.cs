@@ -4,18 +4,18 @@ using Spectre.Console;
 namespace AkkaKv.Cli;
 
 /// <summary>Runs the stations of the tour, pausing between them unless input or output is redirected.</summary>
-/// <param name="terminal">The reader's terminal.</param>
-/// <param name="httpPort">The first of the ports for HTTP.</param>
-/// <param name="remotePort">The first of the ports for Akka.</param>
-/// <param name="stop">Ends the tour.</param>
+/// <param name="terminal">The user's terminal.</param>
+/// <param name="httpPort">The first HTTP port.</param>
+/// <param name="remotePort">The first Akka port.</param>
+/// <param name="stop">Cancels the tour.</param>
 internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, CancellationToken stop) : IAsyncDisposable
 {
     private readonly IAnsiConsole _console = terminal.OutputConsole();
 
-    /// <summary>The cluster that most stations share; null until the first of them.</summary>
+    /// <summary>The cluster that most stations share. It is started on first use.</summary>
     private TourCluster? _shared;
 
-    /// <summary>Shows stations, one after the other or as the reader wishes.</summary>
+    /// <summary>Runs the stations in sequence, or in the order that the user chooses.</summary>
     public async Task GoAsync(IReadOnlyList<Station> stations)
     {
         using var input = new StreamReader(terminal.Input, leaveOpen: true);
@@ -44,7 +44,7 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
         return Introduce(await TourCluster.StartAsync(httpPort, remotePort, [], terminal.Time, stop));
     }
 
-    /// <summary>Starts a cluster for one station, on the ports behind those of the shared one.</summary>
+    /// <summary>Starts a dedicated cluster for one station, on the ports after the shared cluster's.</summary>
     private async Task<TourCluster> StartOwnAsync(IReadOnlyList<string> dataCenters)
     {
         var places = dataCenters.Select((dataCenter, place) => $"n{place + 1} in {dataCenter}");
@@ -55,12 +55,13 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
 
     private TourCluster Introduce(TourCluster cluster)
     {
-        _console.WriteLine($"The cluster is ready. To use it from another terminal: export {ServerSet.EnvironmentVariable}={cluster.Servers}");
+        _console.WriteLine(
+            $"The cluster is ready. To use it from another terminal: export {ServerSet.EnvironmentVariable}={cluster.Servers}");
         _console.WriteLine($"Web console: {cluster[1].HttpAddress}");
         return cluster;
     }
 
-    /// <summary>Asks the reader where to go on.</summary>
+    /// <summary>Prompts for the next station.</summary>
     private async Task<int> NextAsync(int at, int count, StreamReader input)
     {
         _console.WriteLine($"\nEnter: next, b: back, 1-{count}: jump to a station, q: quit");
@@ -68,8 +69,8 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
         {
             null or "q" => count,
             "b" => Math.Max(0, at - 1),
-            var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= count =>
-                number - 1,
+            var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                && number >= 1 && number <= count => number - 1,
             _ => at + 1,
         };
     }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>The load of <c>akkakv bench</c> on a cluster in memory, where each look at the clock takes a millisecond.</summary>
+/// <summary>Runs <c>akkakv bench</c> against an in-memory cluster, with a clock that advances one millisecond per read.</summary>
 public sealed class BenchTests
 {
     private static readonly BenchShape Shape = new() { ReadPercent = 75, ValueBytes = 100, Keys = 50, Parallel = 1, Seconds = 10 };
@@ -41,7 +41,7 @@ public sealed class BenchTests
     [Fact]
     public async Task Late_answers_should_count_against_the_requests_that_waited_for_them()
     {
-        // A look at the clock takes longer than the time between two requests.
+        // Reading the clock takes longer than the interval between requests.
         _time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(20);
         await using var kv = new InMemoryAkkaKv();
         var result = await new BenchRun(kv, Shape with { Rate = 100, Seconds = 1 }, _time).MeasureAsync(CancellationToken.None);

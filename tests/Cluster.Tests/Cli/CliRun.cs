@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>One run of the command line inside the test, and all that it left behind.</summary>
+/// <summary>One in-process run of the CLI, with its exit code and output.</summary>
 internal sealed partial record CliRun(ExitCode ExitCode, byte[] Output, string Error)
 {
     public string Text => Encoding.UTF8.GetString(Output);
@@ -34,7 +34,7 @@ internal sealed partial record CliRun(ExitCode ExitCode, byte[] Output, string E
         return new CliRun(exitCode, output.ToArray(), WithoutNotices(error.ToString()));
     }
 
-    /// <summary>A busy machine may need more than a second for an answer, and the command says so.</summary>
+    /// <summary>On a busy machine, a response can take more than a second, which makes the command print a notice.</summary>
     public static string WithoutNotices(string text) => Notice().Replace(text, "");
 
     [GeneratedRegex("^akkakv: .+; trying for .+ more\\.\r?\n", RegexOptions.Multiline)]
@@ -56,7 +56,7 @@ internal sealed partial record CliRun(ExitCode ExitCode, byte[] Output, string E
     }
 }
 
-/// <summary>A folder of its own for one test.</summary>
+/// <summary>A temporary directory for one test.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("akkakv-cli-").FullName;

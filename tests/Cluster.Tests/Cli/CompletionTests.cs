@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>The words with which shells complete a command line.</summary>
+/// <summary>Shell completion.</summary>
 public sealed class CompletionTests
 {
     private const string Plan = """{"edits":[],"waiting":["n4"],"members":[{"name":"n1"},{"name":"n2"}]}""";
@@ -42,13 +42,13 @@ public sealed class CompletionTests
             await context.Response.WriteAsync(Plan);
             return true;
         };
-        // The command gives up after half a second, which a busy machine may need. This clock stands.
+        // The command times out after half a second, which a busy machine can exceed, so the clock is frozen.
         var patient = new CliRun.Setting { Time = new FakeTimeProvider() };
         var run = await CliRun.In(patient, ["complete", "--", "cluster", .. words, "--server", door.Address.ToString(), ""]);
         Assert.Equal(expected, run.Text.Replace("\t", "", StringComparison.Ordinal).Trim().Replace('\n', ' '));
     }
 
-    /// <summary>Bash ends words at "=" and ":", which setting and address have.</summary>
+    /// <summary>Bash splits words at "=" and ":", which occur in settings and addresses.</summary>
     [ProgramTheory("bash")]
     [InlineData("status", "akkakv", "sta")]
     [InlineData("akkakv.http.port=", "akkakv", "node", "--set", "akkakv.http.po")]

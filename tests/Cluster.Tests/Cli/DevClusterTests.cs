@@ -49,12 +49,12 @@ public sealed class DevClusterTests
         await using var cluster = ClusterAt(door, 2, TimeProvider.System, out _, started: node =>
         {
             if (node.Plan.Name == "n2")
-                node.End(new NodeEnd(1, "ended with exit code 1: the data folder belongs to another cluster."));
+                node.End(new NodeEnd(1, "exited with code 1: the data directory belongs to another cluster."));
         });
 
         var fault = await Assert.ThrowsAsync<CliException>(() => cluster.StartAsync(CancellationToken.None));
 
-        Assert.Equal("n2 ended with exit code 1: the data folder belongs to another cluster.", fault.Message);
+        Assert.Equal("n2 exited with code 1: the data directory belongs to another cluster.", fault.Message);
         Assert.EndsWith("node.log.", fault.NextStep, StringComparison.Ordinal);
     }
 
@@ -68,8 +68,8 @@ public sealed class DevClusterTests
         await cluster.StartAsync(stop.Token);
 
         var watch = cluster.WatchAsync(stop.Token);
-        ((FakeNode)cluster.Nodes[0]).End(new NodeEnd(137, "was ended by signal 9"));
-        await report.Seen("n1 was ended by signal 9");
+        ((FakeNode)cluster.Nodes[0]).End(new NodeEnd(137, "was terminated by signal 9"));
+        await report.Seen("n1 was terminated by signal 9");
         Assert.False(watch.IsCompleted);
         stop.Request();
         await watch;
@@ -87,8 +87,8 @@ public sealed class DevClusterTests
         var first = (FakeNode)cluster.Nodes[0];
 
         var watch = cluster.WatchAsync(stop.Token);
-        first.End(new NodeEnd(137, "was ended by signal 9"));
-        await report.Seen("n1 was ended by signal 9, will restart");
+        first.End(new NodeEnd(137, "was terminated by signal 9"));
+        await report.Seen("n1 was terminated by signal 9, will restart");
         await Wait.UntilAsync(TimeSpan.FromSeconds(60), () =>
         {
             time.Advance(TimeSpan.FromSeconds(1));

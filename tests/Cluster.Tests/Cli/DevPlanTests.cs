@@ -54,7 +54,7 @@ public sealed class DevPlanTests : IDisposable
 
         var fault = Assert.Throws<CliException>(() => DevPreflight.Run(DevPlan.Create(_folder.Path, 2, FreePort(), FreePort())));
 
-        Assert.Contains("holds a cluster of 3 nodes, not 2", fault.Message, StringComparison.Ordinal);
+        Assert.Contains("contains a cluster of 3 nodes, not 2", fault.Message, StringComparison.Ordinal);
     }
 
     [Theory]

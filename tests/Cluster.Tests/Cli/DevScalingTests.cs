@@ -4,7 +4,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>A local cluster whose number of nodes follows its load.</summary>
+/// <summary>A local cluster that scales with its load.</summary>
 public sealed class DevScalingTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -22,7 +22,7 @@ public sealed class DevScalingTests : IDisposable
     {
         var run = await CliRun.Of("dev", "--autoscale", range, "--data", _folder.Path);
         Assert.Equal(ExitCode.Usage, run.ExitCode);
-        Assert.Contains("LEAST..MOST", run.Error, StringComparison.Ordinal);
+        Assert.Contains("MIN..MAX", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,17 +6,17 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>What the fake doors hold. Writes are kept in the order they came in, so that a test sees each of them.</summary>
+/// <summary>The data behind the fake servers. Writes are recorded in arrival order so that tests can inspect them.</summary>
 internal sealed class FakeStore
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, (byte[] Key, byte[] Value, string? ContentType)> _rows = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _writeIds = new();
 
-    /// <summary>Every write that took effect, in order; a repeated write id takes none.</summary>
+    /// <summary>Every applied write, in order. A write with a repeated write ID is not applied.</summary>
     public ConcurrentQueue<(string Key, string Value)> Writes { get; } = new();
 
-    /// <summary>Rows as JSON that a listing gives beside those written.</summary>
+    /// <summary>Additional JSON rows to include in listings.</summary>
     public List<string> ExtraRows { get; } = [];
 
     public byte[]? this[string key]

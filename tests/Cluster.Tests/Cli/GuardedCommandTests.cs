@@ -92,7 +92,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         await Wait.UntilAsync(Limit, () => _said.ToString().Contains("The lock is lost", StringComparison.Ordinal), "the loss is told");
         Assert.False(run.IsCompleted);
 
-        // A signal to this process ends the command, too.
+        // A signal to this process also terminates the command.
         _stop.Request();
         Assert.Equal(3, await run);
     }

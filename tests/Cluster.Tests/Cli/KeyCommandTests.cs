@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>put, get and delete as a person and as a program meets them.</summary>
+/// <summary>put, get and delete, with text and JSON output.</summary>
 public sealed class KeyCommandTests
 {
     [Fact]
@@ -29,7 +29,7 @@ public sealed class KeyCommandTests
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "put", "k", "v\uDC00")).ExitCode);
         Assert.Empty(door.Seen);
 
-        // Of bytes that are no UTF-8 only the replacement character is left, and somebody may have typed just that.
+        // Invalid UTF-8 becomes the replacement character, which the user may also have typed.
         Assert.Throws<CliException>(() => CommandLineText.Check(["put", "u\uFFFD"], () => [0x75, 0xff]));
         CommandLineText.Check(["put", "u\uFFFD", "\U0001F600"], () => Encoding.UTF8.GetBytes("u\uFFFD"));
     }
@@ -169,7 +169,7 @@ public sealed class KeyCommandTests
         var programs = await RunAsync(door, "get", "a", "b", "--json");
         var deleted = await RunAsync(door, "delete", "a", "c");
 
-        Assert.Equal((ExitCode.NotFound, "a\t1\nc\t3\n", "akkakv: 'b' has no value.\n"), (people.ExitCode, people.Text, people.Error));
+        Assert.Equal((ExitCode.NotFound, "a\t1\nc\t3\n", "akkakv: 'b' does not exist.\n"), (people.ExitCode, people.Text, people.Error));
         Assert.Equal("""{"key":"b","error":"NotFound"}""", programs.Text.Split('\n')[1]);
         Assert.Equal((ExitCode.Success, 0), (deleted.ExitCode, door.Store.Count));
         Assert.Matches(@"\Aa\tOK  version .+\nc\tOK  version .+\n\z", deleted.Text);

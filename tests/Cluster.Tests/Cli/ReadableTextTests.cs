@@ -15,7 +15,7 @@ public sealed class ReadableTextTests
 
         using var screen = new MemoryStream();
         using var stream = new ReadableStream(screen);
-        // Letters may be cut anywhere.
+        // A write can end in the middle of a character.
         foreach (var one in Encoding.UTF8.GetBytes(text).Where(_ => !text.Contains('\r', StringComparison.Ordinal))) stream.Write([one]);
         if (!text.Contains('\r', StringComparison.Ordinal)) Assert.Equal(shown, Encoding.UTF8.GetString(screen.ToArray()));
     }

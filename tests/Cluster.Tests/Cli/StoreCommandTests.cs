@@ -20,7 +20,7 @@ public sealed class StoreCommandTests : IDisposable
         var run = await CliRun.Of("verify", _folder.Path);
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.EndsWith("\nsound\n", run.Text);
+        Assert.EndsWith("\nNo errors found\n", run.Text);
         Assert.Contains("1 tables, 1 logs, 3 rows", run.Text);
     }
 

@@ -6,7 +6,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>What an import loads, which only a process of its own can show.</summary>
+/// <summary>Checks which libraries an import loads, which requires a separate process.</summary>
 [Trait("Category", "Slow")]
 public sealed class ImportProcessTests
 {
@@ -40,7 +40,7 @@ public sealed class ImportProcessTests
             Assert.DoesNotContain(library, files, StringComparison.Ordinal);
     }
 
-    /// <summary>The client of SQL Server refuses to run without cultures, which the program switches on for it alone.</summary>
+    /// <summary>The SQL Server driver requires cultures, which the program enables only for that driver.</summary>
     [Fact]
     public async Task Import_should_reach_for_an_sql_server()
     {

@@ -31,7 +31,7 @@ public sealed class LockTests
         await using (await kv.AcquireAsync("lock/a", TimeSpan.FromMinutes(10)))
         {
             var refused = await LockAsync("--no-wait", "--", "false");
-            Assert.Equal((ExitCode.ConditionFailed, true), (refused.ExitCode, refused.Error.StartsWith("akkakv: Somebody else has the lock.", StringComparison.Ordinal)));
+            Assert.Equal((ExitCode.ConditionFailed, true), (refused.ExitCode, refused.Error.StartsWith("akkakv: The lock is held by another client.", StringComparison.Ordinal)));
         }
 
         Assert.Equal(ExitCode.Success, (await LockAsync("--for", "10s", "--", "true")).ExitCode);

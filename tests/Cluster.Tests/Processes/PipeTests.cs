@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The output of a command goes to another program, which ends first.</summary>
+/// <summary>A command's output is piped to a program that exits first.</summary>
 [Trait("Category", "Slow")]
 public sealed class PipeTests
 {

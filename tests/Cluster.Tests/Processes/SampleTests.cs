@@ -5,7 +5,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The programs in <c>samples/</c>, each run as a user runs it, on a cluster of three nodes.</summary>
+/// <summary>Runs the programs in <c>samples/</c> as a user would, against a three-node cluster.</summary>
 [Trait("Category", "Slow")]
 public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleTests.Nodes>
 {
@@ -56,7 +56,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             await using (var orders = AkkaKvProcess.StartBuild(ProgramOf("Orders"), Connection, $"--port={Port()}"))
                 await orders.WaitForLineAsync($"Order 7: {items}", Limit);
             await using var projection = AkkaKvProcess.StartBuild(ProgramOf("Projection"), Connection);
-            await projection.WaitForLineAsync($"Going on after {after}", Limit);
+            await projection.WaitForLineAsync($"Resuming after offset {after}", Limit);
             await projection.WaitForLineAsync("order-7: ItemAdded { Item = apple }", Limit);
             // It stores the offset after it has printed the event.
             await Wait.UntilAsync(Limit, async () => await OffsetAsync() == sequenceNr, "the projection has stored its offset");
@@ -78,7 +78,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
         string order;
         await using (var shop = await Site.StartAsync("Shop", settings))
         {
-            Assert.Contains("It is empty", await shop.Browser.GetStringAsync(""), StringComparison.Ordinal);
+            Assert.Contains("Your cart is empty", await shop.Browser.GetStringAsync(""), StringComparison.Ordinal);
             foreach (var item in (string[])["apple", "plum"]) (await shop.Browser.PostAsync($"cart/{item}", null)).EnsureSuccessStatusCode();
             Assert.Contains("apple, plum", await shop.Browser.GetStringAsync(""), StringComparison.Ordinal);
             using var placed = await shop.Browser.PostAsync("order", null);
@@ -140,7 +140,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
         }
     }
 
-    /// <summary>The cluster of all samples.</summary>
+    /// <summary>The cluster shared by all sample tests.</summary>
     public sealed class Nodes : IAsyncLifetime
     {
         private ProcessCluster? _cluster;

@@ -4,7 +4,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The smoke test of <c>docker/</c> on what was built, in the layout and with the configuration of the image.</summary>
+/// <summary>Runs the smoke test in <c>docker/</c> against the build output, with the image's layout and configuration.</summary>
 [Trait("Category", "Slow")]
 public sealed class SmokeTests
 {

@@ -5,7 +5,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Every command as a person runs it: on a terminal, where it draws tables, bars and lines that change.</summary>
+/// <summary>Runs every command on a terminal, where it draws tables, progress bars and live displays.</summary>
 [Trait("Category", "Slow")]
 public sealed class TerminalTests : IDisposable
 {
@@ -26,10 +26,10 @@ public sealed class TerminalTests : IDisposable
         await dev.WaitForLineAsync("curl -X PUT", Limit);
         await ShouldWorkAsync(server, "put", "name", "john");
         var imported = await ShouldWorkAsync(server, "import", _folder.Write("people.tsv", "user:1\tAnn\nuser:2\tBob\n"));
-        // In colours, at the end of the bar.
+        // The count is printed in color at the end of the bar.
         Assert.Matches("100%.*2 acknowledged, 0 failed", imported);
 
-        // Some of them wait for the same processor: not all at a time.
+        // Limit concurrency, because the commands compete for CPU.
         string[][] commands =
         [
             ["export", _folder["all.json"]], ["export"], ["get", "name"], ["delete", "nobody"], ["status"], ["ring", "--partitions"], ["explain", "name"],

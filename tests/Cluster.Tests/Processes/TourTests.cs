@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Stations of <c>akkakv tour</c>, without a reader who presses keys.</summary>
+/// <summary>Runs stations of <c>akkakv tour</c> non-interactively.</summary>
 [Trait("Category", "Slow")]
 public sealed class TourTests
 {

@@ -5,10 +5,10 @@ internal static class BinaryKind
 {
     private const string RedisAsJson =
         "redis-cli --raw EVAL 'local o={} for _,k in ipairs(redis.call(\"keys\",\"*\")) do if redis.call(\"type\",k).ok==\"string\" then "
-        + "local t=redis.call(\"pttl\",k) o[#o+1]=cjson.encode({key=k,value=redis.call(\"get\",k),ttl=t>0 and t/1000 or nil}) end end return o' 0 "
-        + "> dump.json";
+        + "local t=redis.call(\"pttl\",k) o[#o+1]=cjson.encode({key=k,value=redis.call(\"get\",k),ttl=t>0 and t/1000 or nil}) "
+        + "end end return o' 0 > dump.json";
 
-    /// <summary>What the file is, and the next step of the user; null if it may be text.</summary>
+    /// <summary>Returns a description of the file and the next step for the user, or null if the file may be text.</summary>
     public static (string What, string NextStep)? Of(ReadOnlySpan<byte> head) => head switch
     {
         _ when head.StartsWith("REDIS0"u8) && head.Length > 9 && head[9] >= 0xf0 =>

@@ -16,36 +16,36 @@ internal enum RecordLayout
 }
 
 /// <summary>
-/// How a file is laid out, judged by its first lines. This is the one place that decides it. A file that can be read in two ways is refused with the
-/// option for each, so that nothing is written as it was not meant.
+/// A file's layout, detected from its first lines. All layout detection happens here. An ambiguous file is rejected before anything is
+/// written, and the error names the option that selects each interpretation.
 /// </summary>
 /// <param name="Kind">The layout.</param>
-/// <param name="Separator">The separator of cells or of key and value; null to find that of a table.</param>
+/// <param name="Separator">The field separator, or null to let the CSV parser detect it.</param>
 internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
 {
     public static readonly char[] TableSeparators = ['\t', ',', ';', '|'];
 
-    /// <summary>Separators that people use in plain lines, in the order in which they are proposed.</summary>
+    /// <summary>Common key-value separators, in the order in which they are suggested.</summary>
     private static readonly string[] PlainSeparators = ["=", ";", ",", "|", ": ", ":", " "];
 
-    /// <summary>The byte that ends a line: a line feed, or a carriage return in files from an old Mac.</summary>
+    /// <summary>The line terminator: a line feed, or a carriage return in classic Mac OS files.</summary>
     public byte Feed { get; private init; } = (byte)'\n';
 
-    /// <summary>True if all lines end in CR LF, so that the CR is part of no value.</summary>
+    /// <summary>True if all lines end in CR LF, so the CR is not part of any value.</summary>
     public bool EndsInReturns { get; private init; }
 
-    /// <summary>True if the file is text that nobody has called <c>tsv</c>: then a CR is never part of a value.</summary>
+    /// <summary>True if the file is text and the user did not specify <c>tsv</c>. A trailing CR is then never part of a value.</summary>
     public bool IsText { get; private init; }
 
-    /// <summary>What the user should know before the import; null if there is nothing to say.</summary>
+    /// <summary>A notice to print before the import, or null.</summary>
     public string? Notice { get; private init; }
 
     /// <param name="head">The first bytes of the text.</param>
-    /// <param name="isWhole">True if there are no more.</param>
-    /// <param name="name">The name of the file, for messages; its extension counts.</param>
-    /// <param name="format">What the user has named; null to find it.</param>
-    /// <param name="rules">Knows the names of columns.</param>
-    /// <exception cref="CliException">The layout is not known, or ambiguous.</exception>
+    /// <param name="isWhole">True if <paramref name="head"/> is the entire file.</param>
+    /// <param name="name">The file name, used in messages and for its extension.</param>
+    /// <param name="format">The format that the user specified, or null to detect it.</param>
+    /// <param name="rules">Recognizes column names.</param>
+    /// <exception cref="CliException">The layout is unknown or ambiguous.</exception>
     public static FileLayout Of(ReadOnlySpan<byte> head, bool isWhole, string name, RecordFormat? format, RecordFields rules)
     {
         if (rules.Options.Dialect is JsonDialect.Map or JsonDialect.DynamoDb)
@@ -69,7 +69,7 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
         var records = lines.Where(line => !IsBlank(line.Bytes)).ToList();
         if (records.Count > 0 && !records.Exists(line => line.Bytes.AsSpan().IndexOf(cut) >= 0))
         {
-            // Perhaps a comment, or the fence of a web page, stands before the first object.
+            // A comment or a Markdown code fence may precede the first object.
             return format is null && records.Find(line => JsonLayout.IsJson(line.Bytes, isTable)) is { Number: > 0 } json
                 ? new FileLayout(JsonLayout.Of(json.Bytes, isEnded: true))
                 : throw NoSeparator(name, cut, records.ConvertAll(line => line.Bytes));
@@ -94,7 +94,7 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
 
     public static bool IsBlank(ReadOnlySpan<byte> line) => line.IndexOfAnyExcept(" \t\r"u8) < 0;
 
-    /// <summary>The separator with which the line names the columns of a record; null if it does not.</summary>
+    /// <summary>Returns the separator if the line is a header row; otherwise null.</summary>
     private static char? HeaderSeparator(byte[] line, RecordFields rules)
     {
         var text = Encoding.UTF8.GetString(line);
@@ -110,7 +110,8 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
 
     private static CliException NoSeparator(string name, byte[] separator, List<byte[]> lines)
     {
-        var other = PlainSeparators.FirstOrDefault(other => lines.TrueForAll(line => line.AsSpan().IndexOf(Encoding.UTF8.GetBytes(other)) > 0));
+        var other = PlainSeparators.FirstOrDefault(
+            candidate => lines.TrueForAll(line => line.AsSpan().IndexOf(Encoding.UTF8.GetBytes(candidate)) > 0));
         return new CliException(
             ExitCode.Failed,
             $"{name} has no separator {KvJson.Display(separator)} between keys and values.",
@@ -120,7 +121,7 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
             "BadInput");
     }
 
-    /// <summary>The lines of the head, without a last one that may go on.</summary>
+    /// <summary>Splits the head into lines, omitting the last line if it may be incomplete.</summary>
     private static List<HeadLine> LinesOf(ReadOnlySpan<byte> head, byte feed, bool isWhole)
     {
         var lines = new List<HeadLine>();

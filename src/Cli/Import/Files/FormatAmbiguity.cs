@@ -3,13 +3,13 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Finds signs that lines of key, separator and value may have been meant as something else.</summary>
-/// <param name="Fault">What was found, to be put after the name of the file.</param>
-/// <param name="NextStep">The option for each meaning.</param>
+/// <summary>Evidence that a file of key-value lines may be in a different format.</summary>
+/// <param name="Fault">The evidence, as text that follows the file name.</param>
+/// <param name="NextStep">The option that selects each interpretation.</param>
 internal sealed record FormatAmbiguity(string Fault, string NextStep)
 {
-    /// <param name="lines">The first lines of the file that are not blank.</param>
-    /// <param name="separator">What stands between key and value.</param>
+    /// <param name="lines">The file's first non-blank lines.</param>
+    /// <param name="separator">The separator between key and value.</param>
     public static FormatAmbiguity? Of(List<HeadLine> lines, byte[] separator)
     {
         if (lines.Find(line => !Utf8.IsValid(line.Bytes)) is { Number: > 0 } foreign && lines.TrueForAll(line => IsText(line.Bytes)))
@@ -35,11 +35,12 @@ internal sealed record FormatAmbiguity(string Fault, string NextStep)
             : null;
     }
 
-    /// <summary>True if the lines can only be those of a spreadsheet: all cells are in quotes, or all lines end in an empty third cell.</summary>
+    /// <summary>True if the lines must come from a spreadsheet: all cells are quoted, or all lines end in an empty third cell.</summary>
     public static bool IsTable(List<HeadLine> lines, byte[] separator) =>
         lines.Count > 1 && lines.ConvertAll(line => Cut(line, separator)) is var cells
         && (cells.TrueForAll(cell => IsQuoted(cell.Key) && IsQuoted(cell.Value))
-            || cells.TrueForAll(cell => cell.Value.Length > 0 && cell.Value.AsSpan().IndexOf(separator) == cell.Value.Length - separator.Length));
+            || cells.TrueForAll(cell =>
+                cell.Value.Length > 0 && cell.Value.AsSpan().IndexOf(separator) == cell.Value.Length - separator.Length));
 
     private static (int Number, byte[] Key, byte[] Value) Cut(HeadLine line, byte[] separator)
     {
@@ -51,7 +52,7 @@ internal sealed record FormatAmbiguity(string Fault, string NextStep)
     private static bool IsText(ReadOnlySpan<byte> line) =>
         line.IndexOfAnyInRange<byte>(0x00, 0x08) < 0 && line.IndexOfAnyInRange<byte>(0x0e, 0x1f) < 0;
 
-    /// <summary>True if the text is in quotes as CSV has them: a quote inside is doubled. The closing quote may stand in another line.</summary>
+    /// <summary>True if the cell is quoted as in CSV, with inner quotes doubled. The closing quote may be on a later line.</summary>
     private static bool IsQuoted(byte[] cell)
     {
         if (cell is not [(byte)'"', ..])

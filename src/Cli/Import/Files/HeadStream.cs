@@ -4,7 +4,10 @@ using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A stream whose first bytes can be looked at before they are read. Faults of a compression or encoding below it are explained.</summary>
+/// <summary>
+/// A stream whose first bytes can be inspected before they are read. It also translates decompression and decoding errors from the inner
+/// stream into user-facing errors.
+/// </summary>
 internal sealed class HeadStream : ForwardOnlyStream
 {
     public const int LimitBytes = 64 * 1024;
@@ -22,12 +25,12 @@ internal sealed class HeadStream : ForwardOnlyStream
     /// <summary>The first bytes. Valid until the first read.</summary>
     public ReadOnlySpan<byte> Head => _head.AsSpan(_start, _end - _start);
 
-    /// <summary>True if the stream has no more than its <see cref="Head"/>.</summary>
+    /// <summary>True if <see cref="Head"/> contains the entire stream.</summary>
     public bool IsWhole { get; private set; }
 
     /// <summary>Reads the head.</summary>
-    /// <param name="isLive">True for a pipe, whose writer may wait for the import: a first line is enough then.</param>
-    /// <param name="cancellationToken">Stops the reading.</param>
+    /// <param name="isLive">True for a pipe. Its writer may be waiting for the import, so one line is enough.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     public async Task FillAsync(bool isLive, CancellationToken cancellationToken)
     {
         while (_end < LimitBytes && !(isLive && Head.Contains((byte)'\n')))

@@ -4,7 +4,7 @@ using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The text of a file as UTF-8. This is the one place that knows of compression and encodings.</summary>
+/// <summary>A file's text as UTF-8. All decompression and transcoding happens here.</summary>
 internal sealed class InputText : IAsyncDisposable
 {
     private readonly Stream _file;
@@ -14,7 +14,7 @@ internal sealed class InputText : IAsyncDisposable
     /// <summary>The text, after any byte order mark.</summary>
     public HeadStream Text { get; }
 
-    /// <summary>The length of the byte order mark of a file in UTF-8; 0 in all others.</summary>
+    /// <summary>The length of the UTF-8 byte order mark, or 0 if there is none or the file has another encoding.</summary>
     public int MarkBytes { get; private init; }
 
     public string EncodingName { get; private init; } = "utf-8";
@@ -23,13 +23,14 @@ internal sealed class InputText : IAsyncDisposable
 
     /// <param name="file">The bytes of the file.</param>
     /// <param name="name">The display name of the file.</param>
-    /// <param name="encoding">The encoding that the user has named; null to find it.</param>
-    /// <param name="isExact">True if every byte counts, so that only a byte order mark tells of another encoding than UTF-8.</param>
-    /// <param name="cancellationToken">Stops the reading.</param>
-    /// <exception cref="CliException">The file is not text, or is damaged.</exception>
-    public static async Task<InputText> OpenAsync(Stream file, string name, Encoding? encoding, bool isExact, CancellationToken cancellationToken)
+    /// <param name="encoding">The encoding that the user specified, or null to detect it.</param>
+    /// <param name="isExact">True if bytes must be preserved, so only a byte order mark can select an encoding other than UTF-8.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <exception cref="CliException">The file is not text, or is corrupt.</exception>
+    public static async Task<InputText> OpenAsync(
+        Stream file, string name, Encoding? encoding, bool isExact, CancellationToken cancellationToken)
     {
-        // A pipe may be filled by hand, or slowly.
+        // Input from a pipe may be interactive or slow.
         var isLive = !file.CanSeek;
         var bytes = new HeadStream(file, name);
         await bytes.FillAsync(isLive, cancellationToken);
@@ -50,12 +51,13 @@ internal sealed class InputText : IAsyncDisposable
             return new InputText(file, bytes) { MarkBytes = markBytes };
 
         var strict = Encoding.GetEncoding(found.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
-        var text = new HeadStream(Encoding.CreateTranscodingStream(bytes, strict, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)), name);
+        var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        var text = new HeadStream(Encoding.CreateTranscodingStream(bytes, strict, utf8), name);
         await text.FillAsync(isLive, cancellationToken);
         return new InputText(file, text) { EncodingName = found.WebName };
     }
 
-    /// <summary>True if import would take bytes at the beginning of a file for something else than UTF-8.</summary>
+    /// <summary>True if import would not treat a file that starts with these bytes as plain UTF-8.</summary>
     public static bool IsEncoded(ReadOnlySpan<byte> head) =>
         IsCompressed(head) || BinaryKind.Of(head) is not null || TextEncoding.Of(head) is not (UTF8Encoding, 0);
 
@@ -63,7 +65,7 @@ internal sealed class InputText : IAsyncDisposable
 
     private static bool IsCompressed(ReadOnlySpan<byte> head) => head is [0x1f, 0x8b, 8, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..];
 
-    // .NET's own GZipStream takes a file that is cut off for a whole one.
+    // System.IO.Compression.GZipStream does not detect a truncated file.
     private static Stream Unpack(HeadStream bytes) =>
         bytes.Head[0] == 0x1f
             ? new GZipInputStream(bytes, HeadStream.LimitBytes)

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Tells from the first line whether a file is JSON, and how its objects are laid out.</summary>
+/// <summary>Detects from the first line whether a file is JSON, and how its objects are laid out.</summary>
 internal static class JsonLayout
 {
     private static readonly JsonReaderOptions Options = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
@@ -15,7 +15,7 @@ internal static class JsonLayout
     }
 
     /// <summary>
-    /// True if the line begins like an object or an array, and not like another one whose key begins with a bracket, as in <c>{user:1}:cart</c>.
+    /// True if the line starts a JSON object or array, rather than a key that starts with a bracket, such as <c>{user:1}:cart</c>.
     /// </summary>
     public static bool IsJson(ReadOnlySpan<byte> line, bool isTable)
     {
@@ -32,7 +32,7 @@ internal static class JsonLayout
     }
 
     /// <param name="line">The first line.</param>
-    /// <param name="isEnded">False if the line may go on after what is known of it.</param>
+    /// <param name="isEnded">False if the line may be incomplete.</param>
     public static RecordLayout Of(ReadOnlySpan<byte> line, bool isEnded)
     {
         line = line.Trim(" \t\r"u8);
@@ -44,15 +44,16 @@ internal static class JsonLayout
     }
 
     /// <param name="text">The text.</param>
-    /// <param name="isOneOfMany">True if other objects may follow the first one at once.</param>
+    /// <param name="isOneOfMany">True if more objects may directly follow the first.</param>
     private static Extent ExtentOf(ReadOnlySpan<byte> text, bool isOneOfMany = false)
     {
         try
         {
-            var json = new Utf8JsonReader(text, isFinalBlock: false, new JsonReaderState(Options with { AllowMultipleValues = isOneOfMany }));
+            var state = new JsonReaderState(Options with { AllowMultipleValues = isOneOfMany });
+            var json = new Utf8JsonReader(text, isFinalBlock: false, state);
             while (json.Read())
             {
-                // Read until the end, or until the text is not JSON any more.
+                // Read until the end or the first syntax error.
             }
 
             return json is { TokenType: JsonTokenType.EndObject or JsonTokenType.EndArray, CurrentDepth: 0 } ? Extent.Whole : Extent.Part;

@@ -36,7 +36,7 @@ internal sealed class JsonTextReader
 
     private enum Place
     {
-        /// <summary>A bracket or a name around records.</summary>
+        /// <summary>A bracket or property name that encloses records.</summary>
         Container,
 
         /// <summary>A member of an envelope that contains no records.</summary>
@@ -47,7 +47,7 @@ internal sealed class JsonTextReader
 
         Record,
 
-        /// <summary>The next token decides, and is not there yet.</summary>
+        /// <summary>Depends on the next token, which has not been buffered yet.</summary>
         Undecided,
     }
 
@@ -65,7 +65,7 @@ internal sealed class JsonTextReader
         }
     }
 
-    /// <exception cref="CliException">The text is not JSON from some place on.</exception>
+    /// <exception cref="CliException">The text has a syntax error, so the rest cannot be read.</exception>
     public async IAsyncEnumerable<(long Line, ReadOnlyMemory<byte> Json, ImportPosition End)> ReadAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -79,7 +79,7 @@ internal sealed class JsonTextReader
         }
     }
 
-    /// <summary>Moves to the next record; returns false if the buffer does not hold the whole of it.</summary>
+    /// <summary>Moves to the next record. Returns false if the record is not completely buffered.</summary>
     private bool TryTake(out long line, out ReadOnlyMemory<byte> json)
     {
         (line, json) = (0, default);
@@ -111,7 +111,8 @@ internal sealed class JsonTextReader
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{_name}:{fault.LineNumber + 1} is not valid JSON: {JsonRecord.Reason(fault, _buffer.AsSpan(_start, _end - _start), _state)}.",
+                $"{_name}:{fault.LineNumber + 1} is not valid JSON: "
+                + $"{JsonRecord.Reason(fault, _buffer.AsSpan(_start, _end - _start), _state)}.",
                 "The rest of the file was not imported. Fix the error and import it again.",
                 "BadInput");
         }
@@ -146,7 +147,7 @@ internal sealed class JsonTextReader
                 };
                 return _isInEnvelope ? Place.Container : Place.Record;
             default:
-                // Anything but an object is taken for a record too, so that it is reported.
+                // Other values are also returned as records, so that they are reported as invalid.
                 return _isInEnvelope && json.TokenType == JsonTokenType.Null ? Place.Metadata : Place.Record;
         }
     }
@@ -177,7 +178,7 @@ internal sealed class JsonTextReader
 
     private async Task FillAsync(CancellationToken cancellationToken)
     {
-        // A large record is looked at again only when a quarter more of it is there, so that its cost grows no faster than its size.
+        // Parse a large record again only after it has grown by a quarter, which keeps the total cost linear in its size.
         var held = _end - _start;
         var wanted = held + Math.Max(1, held / 4);
         if (wanted > LineReader.LimitBytes)

@@ -1,19 +1,19 @@
 namespace AkkaKv.Cli;
 
 /// <summary>A line of a file, without its line feed. Its bytes are valid until the next line is read.</summary>
-/// <param name="Number">From 1.</param>
+/// <param name="Number">The one-based line number.</param>
 /// <param name="Bytes">The unchanged bytes, including a carriage return; empty if <paramref name="IsTooLong"/>.</param>
 /// <param name="EndOffset">The offset in the file after the line and its line feed.</param>
 /// <param name="IsTooLong">True if the line is longer than <see cref="LineReader.LimitBytes"/>.</param>
 internal readonly record struct Line(long Number, ReadOnlyMemory<byte> Bytes, long EndOffset, bool IsTooLong = false);
 
 /// <summary>
-/// Reads lines of bytes from a stream of any length, in bounded memory. Nothing is decoded, so invalid UTF-8 passes unchanged. A last line without a
-/// line feed counts, unless it is empty.
+/// Reads lines from a stream of any length in bounded memory. Bytes are not decoded, so invalid UTF-8 is preserved. The last line does not
+/// need a line feed.
 /// </summary>
 internal sealed class LineReader
 {
-    /// <summary>Most bytes of a line: enough for a key with siblings of 4 MiB in total, with every byte escaped in JSON.</summary>
+    /// <summary>The maximum line length: enough for a key with 4 MiB of siblings and every byte escaped in JSON.</summary>
     public const int LimitBytes = 32 * 1024 * 1024;
 
     private readonly Stream _stream;
@@ -26,7 +26,7 @@ internal sealed class LineReader
 
     /// <param name="stream">The text.</param>
     /// <param name="feed">The byte that ends a line.</param>
-    /// <param name="offset">The number of bytes of the file before the stream.</param>
+    /// <param name="offset">The file offset at which the stream starts.</param>
     public LineReader(Stream stream, byte feed = (byte)'\n', long offset = 0)
     {
         _stream = stream;

@@ -6,7 +6,7 @@ namespace AkkaKv.Cli;
 /// <summary>Reads one record per line, as delimited text or JSON. An invalid line does not affect the others.</summary>
 internal static class LineRecords
 {
-    /// <summary>Reads plain lines. They are cut at the first separator and not decoded: key and value are the bytes of the file.</summary>
+    /// <summary>Reads key-value lines. Each is split at the first separator, and its bytes are not decoded.</summary>
     public static async IAsyncEnumerable<SourceItem> ReadPlainAsync(
         InputText input, FileLayout layout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -22,7 +22,8 @@ internal static class LineRecords
         while (await lines.ReadAsync(cancellationToken) is { } line)
         {
             var isComment = line.Bytes.Span.TrimStart((byte)' ').StartsWith("//"u8);
-            yield return Item(line, isComment || FileLayout.IsBlank(line.Bytes.Span), () => JsonRecord.Parse(WithoutComma(line.Bytes), rules));
+            var isBlank = isComment || FileLayout.IsBlank(line.Bytes.Span);
+            yield return Item(line, isBlank, () => JsonRecord.Parse(WithoutComma(line.Bytes), rules));
         }
     }
 
@@ -30,18 +31,18 @@ internal static class LineRecords
     {
         var end = new ImportPosition(line.Number, line.EndOffset);
         if (line.IsTooLong)
-            return new SourceItem(line.Number, end, () => throw new FormatException($"the line is longer than {LineReader.LimitBytes:N0} bytes"));
-        return new SourceItem(line.Number, end, isBlank ? null : parse);
+            parse = () => throw new FormatException($"the line is longer than {LineReader.LimitBytes:N0} bytes");
+        return new SourceItem(line.Number, end, isBlank && !line.IsTooLong ? null : parse);
     }
 
-    /// <summary>Lines that were cut out of an array still have its commas.</summary>
+    /// <summary>Lines copied from a JSON array still end in commas.</summary>
     private static ReadOnlyMemory<byte> WithoutComma(ReadOnlyMemory<byte> line)
     {
         var text = line.Span.TrimEnd(" \t\r"u8);
         return text is [.., (byte)'}', (byte)','] ? line[..(text.Length - 1)] : line;
     }
 
-    /// <summary>True for an empty row of a spreadsheet too, which is separators alone.</summary>
+    /// <summary>Also true for an empty spreadsheet row, which contains only separators.</summary>
     private static bool IsBlank(ReadOnlySpan<byte> line, byte[] separator) => FileLayout.IsBlank(line) && line.IndexOf(separator) <= 0;
 
     private static ImportRecord ParsePlain(ReadOnlyMemory<byte> line, FileLayout layout)

@@ -4,24 +4,24 @@ namespace AkkaKv.Cli;
 
 internal enum FormatKind
 {
-    /// <summary>JSON objects: one a line, or in an array, or indented.</summary>
+    /// <summary>JSON objects: one per line, in an array, or indented.</summary>
     Json,
 
-    /// <summary>Lines of key, separator and value, without quotes: every byte counts.</summary>
+    /// <summary>Lines of key, separator and value. There is no quoting, and all bytes are preserved.</summary>
     Tsv,
 
-    /// <summary>A table whose first line names the columns, with quotes where cells need them.</summary>
+    /// <summary>A table with a header row and optionally quoted fields.</summary>
     Csv,
 }
 
-/// <summary>The format of a file of records, as the user has named it.</summary>
+/// <summary>The file format that the user specified.</summary>
 /// <param name="Kind">The format.</param>
-/// <param name="Separator">What stands between key and value, or between cells; null for the usual one.</param>
+/// <param name="Separator">The field separator, or null for the default.</param>
 internal sealed record RecordFormat(FormatKind Kind, string? Separator = null)
 {
     public static RecordFormat Json { get; } = new(FormatKind.Json);
 
-    /// <summary>True if the user has named only a separator, and not the format.</summary>
+    /// <summary>True if the user specified only a separator, not the format.</summary>
     public bool IsImplied { get; init; }
 
     /// <summary>The bytes between key and value in plain lines.</summary>

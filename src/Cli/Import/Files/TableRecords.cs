@@ -5,7 +5,7 @@ using CsvHelper;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads a table with quotes where cells need them. Its first line names the columns, unless there are only two: then they are key and value.
+/// Reads CSV. The first row must be a header, unless there are exactly two columns, which are then the key and the value.
 /// </summary>
 internal sealed class TableRecords
 {
@@ -21,7 +21,7 @@ internal sealed class TableRecords
 
     /// <param name="input">The text of the file.</param>
     /// <param name="name">The display name of the file.</param>
-    /// <param name="layout">Has the separator, if it is known.</param>
+    /// <param name="layout">Provides the separator, if it is known.</param>
     /// <param name="rules">Turns cells into a record.</param>
     /// <param name="notices">Receives notices about how the file is interpreted.</param>
     public TableRecords(InputText input, string name, FileLayout layout, RecordFields rules, ImportNotices notices)
@@ -51,7 +51,7 @@ internal sealed class TableRecords
                     continue;
             }
 
-            // A line inside quotes does not count: the position is that of the row.
+            // The position refers to the whole row, even if a quoted field spans several lines.
             var end = new ImportPosition(table.LineNumber, _input.MarkBytes + table.ByteOffset + table.RawRecord.Length);
             yield return new SourceItem(table.LineNumber, end, columns is null || IsBlank(table) ? null : () => Parse(table, columns));
         }
@@ -115,7 +115,7 @@ internal sealed class TableRecords
         }
     }
 
-    /// <summary>Reads the names of the columns; if there are none, but two columns, these are key and value.</summary>
+    /// <summary>Reads the column names. Two columns without a header are the key and the value.</summary>
     private (List<string> Columns, bool IsHeader) ReadHeader(CsvReader table)
     {
         var names = Enumerable.Range(0, table.FieldCount).Select(column => table.GetString(column).Trim()).ToList();
@@ -187,7 +187,7 @@ internal sealed class TableRecords
         return _rules.ToRecord(fields);
     }
 
-    /// <summary>True for a row of separators alone, or of spaces that nobody has put in quotes.</summary>
+    /// <summary>True for a row that contains only separators and unquoted whitespace.</summary>
     private static bool IsBlank(CsvReader table) => table.RawRecord.IndexOfAnyExcept([.. " \t"u8, (byte)table.Separator]) < 0;
 
     private static bool IsExported(List<string> columns) => columns.SequenceEqual(CsvRowWriter.Columns);

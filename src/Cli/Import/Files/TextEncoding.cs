@@ -4,10 +4,10 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Finds the encoding of a file by its byte order mark, or by its first bytes.</summary>
+/// <summary>Detects a file's encoding from its byte order mark or its first bytes.</summary>
 internal static class TextEncoding
 {
-    /// <summary>The encoding, and the length of the byte order mark. UTF-8 if there is no sign of another one.</summary>
+    /// <summary>Returns the encoding, which defaults to UTF-8, and the length of the byte order mark.</summary>
     public static (Encoding Encoding, int MarkBytes) Of(ReadOnlySpan<byte> head) => head switch
     {
         [0xef, 0xbb, 0xbf, ..] => (Encoding.UTF8, 3),
@@ -20,8 +20,8 @@ internal static class TextEncoding
         _ => (Encoding.UTF8, 0),
     };
 
-    /// <summary>The encoding that the user has named.</summary>
-    /// <exception cref="CliException">There is none of that name.</exception>
+    /// <summary>Looks up an encoding by name.</summary>
+    /// <exception cref="CliException">The name is unknown.</exception>
     public static Encoding Named(string name)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
@@ -36,12 +36,12 @@ internal static class TextEncoding
     }
 
     /// <summary>
-    /// True if the bytes are ordinary text in UTF-16, and in UTF-8 would be no text, or one with many NUL characters. UTF-16 without a mark has
-    /// nothing else to tell it by.
+    /// Detects UTF-16 without a byte order mark: the bytes are ordinary text as UTF-16, but as UTF-8 they are invalid or contain many NUL
+    /// characters.
     /// </summary>
     private static bool IsUtf16(ReadOnlySpan<byte> head, bool isBigEndian)
     {
-        // The head may end in the middle of a letter.
+        // The head may end in the middle of a character.
         var lines = head[..(head.LastIndexOf((byte)'\n') + 1)];
         if (head.Count((byte)0) < (Utf8.IsValid(lines) ? head.Length / 4 : 1))
             return false;

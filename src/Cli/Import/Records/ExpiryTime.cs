@@ -3,19 +3,19 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Reads the time at which a value expires, as people, programs and databases write it.</summary>
+/// <summary>Parses expiration times in the formats that users, programs and databases commonly write.</summary>
 internal static partial class ExpiryTime
 {
     public const string NoZone = "the expiration time has no time zone; assuming UTC";
 
-    /// <summary>The longest time to live that a node accepts. What lives longer does not expire.</summary>
+    /// <summary>The maximum TTL that a node accepts. Values with a longer TTL are imported without one.</summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(36_500);
 
     /// <param name="field">An ISO 8601 time, or the seconds or milliseconds since 1970.</param>
-    /// <param name="now">The present time.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="remark">Set if the time has no zone.</param>
     /// <returns>The time; null if the value never expires.</returns>
-    /// <exception cref="FormatException">The text is not a time, or an ambiguous one.</exception>
+    /// <exception cref="FormatException">The text is not a time, or is ambiguous.</exception>
     public static DateTimeOffset? At(Field field, DateTimeOffset now, ref string? remark)
     {
         var text = field.Text.Trim();
@@ -33,8 +33,8 @@ internal static partial class ExpiryTime
         return end;
     }
 
-    /// <param name="field">The seconds that the value has left; -1 means that it does not expire, as in Redis.</param>
-    /// <param name="now">The present time.</param>
+    /// <param name="field">The remaining seconds. As in Redis, -1 means that the value does not expire.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="notices">Receives a notice if the number is a Unix time, as in DynamoDB, instead of a duration.</param>
     /// <returns>The time; null if the value never expires.</returns>
     /// <exception cref="FormatException">The text is not a valid TTL.</exception>
@@ -49,11 +49,11 @@ internal static partial class ExpiryTime
         const NumberStyles Digits = NumberStyles.AllowDecimalPoint | NumberStyles.AllowLeadingSign;
         var isNumber = decimal.TryParse(field.Text.Trim(), Digits, CultureInfo.InvariantCulture, out var seconds);
         if (!isNumber || (seconds <= 0 && seconds != -1))
-            throw new FormatException($"\"{field.Name}\" is not a number of seconds greater than 0; -1 means that the value does not expire");
+            throw new FormatException($"\"{field.Name}\" is not a number of seconds greater than 0; use -1 for no expiration");
         return seconds == -1 || seconds > (decimal)LongestLife.TotalSeconds ? null : now + TimeSpan.FromSeconds((double)seconds);
     }
 
-    /// <summary>Ten digits are seconds, thirteen are milliseconds; both are years from 2001 to 2286.</summary>
+    /// <summary>Ten digits are seconds and thirteen are milliseconds. Both cover the years 2001 to 2286.</summary>
     private static DateTimeOffset? FromUnix(string text) =>
         !decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var number)
             ? null

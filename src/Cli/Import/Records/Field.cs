@@ -6,7 +6,7 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What a source says about the type of a value.</summary>
+/// <summary>The type that the source declares for a value.</summary>
 internal enum FieldType
 {
     Null,
@@ -23,12 +23,12 @@ internal enum FieldType
 /// <summary>A named value of a record, from a JSON object, a table or a query.</summary>
 /// <param name="Name">The name as the source spells it.</param>
 /// <param name="Type">The type of the value.</param>
-/// <param name="Bytes">Text in UTF-8, a number or other JSON as it is written, or bytes.</param>
+/// <param name="Bytes">UTF-8 text, the original text of a number or other JSON value, or binary data.</param>
 internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>True if the value says nothing: null, or the empty cell of a table.</summary>
+    /// <summary>True for null or an empty cell.</summary>
     public bool IsEmpty => Type == FieldType.Null || Bytes.Length == 0;
 
     public string Text => Encoding.UTF8.GetString(Bytes);

@@ -1,17 +1,18 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Recognises records as other stores print them, by the fields that only they have: <c>etcdctl get -w json</c>, <c>consul kv export</c>, the HTTP
-/// API of Consul, and redis-dump. Without this, the base64 of etcd and Consul would be taken for text.
+/// Recognizes records from other stores by their distinctive fields: <c>etcdctl get -w json</c>, <c>consul kv export</c>, Consul's HTTP API
+/// and redis-dump. Otherwise, base64 from etcd and Consul would be imported as text.
 /// </summary>
 internal static class ForeignRecord
 {
     private static readonly string[] EtcdFields = ["create_revision", "mod_revision", "version", "lease"];
-    private static readonly string[] ConsulFields = ["flags", "lockindex", "createindex", "modifyindex", "session", "namespace", "partition"];
+    private static readonly string[] ConsulFields =
+        ["flags", "lockindex", "createindex", "modifyindex", "session", "namespace", "partition"];
     private static readonly string[] RedisFields = ["db", "type", "size"];
 
-    /// <summary>Returns the fields as AkkaKv names them; the same fields if the record is of no other store.</summary>
-    /// <exception cref="FormatException">The record is of another store, but not as that store writes it.</exception>
+    /// <summary>Converts another store's fields to AkkaKv's. Returns any other record unchanged.</summary>
+    /// <exception cref="FormatException">The record has another store's fields, but their content is invalid.</exception>
     public static List<Field> Translate(List<Field> fields, ImportNotices? notices, ref string? remark)
     {
         if (Has(fields, "create_revision") && Has(fields, "mod_revision"))
@@ -54,7 +55,7 @@ internal static class ForeignRecord
     private static List<Field> Without(List<Field> fields, string[] names) =>
         [.. fields.Where(field => !Array.Exists(names, name => Is(field, name)))];
 
-    /// <summary>Decodes base64. Both stores leave out an empty value, or write null.</summary>
+    /// <summary>Decodes base64. Both stores omit an empty value or write it as null.</summary>
     private static List<Field> Decode(string store, List<Field> fields, bool isKeyEncoded)
     {
         var decoded = fields.Select(field =>

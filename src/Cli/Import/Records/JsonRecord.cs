@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Reads a JSON object as a record: one that export or the HTTP API has written, one made by hand, or one of another store.</summary>
+/// <summary>Parses a JSON object as a record. It can come from export, the HTTP API, another store or a handwritten file.</summary>
 internal static class JsonRecord
 {
     /// <summary>Trailing commas and comments are harmless, but duplicate properties are ambiguous.</summary>
@@ -35,10 +35,10 @@ internal static class JsonRecord
         }
     }
 
-    /// <summary>What is wrong with the text, without the parser's advice to programmers.</summary>
-    /// <param name="fault">The fault of the parser.</param>
-    /// <param name="json">The text from which the parser began.</param>
-    /// <param name="state">The state in which it began.</param>
+    /// <summary>Describes a syntax error, without the parser's advice for programmers.</summary>
+    /// <param name="fault">The parser's exception.</param>
+    /// <param name="json">The parser's input.</param>
+    /// <param name="state">The parser's initial state.</param>
     public static string Reason(JsonException fault, ReadOnlySpan<byte> json, JsonReaderState state = default)
     {
         if (IsCutOff(json, state))
@@ -57,7 +57,7 @@ internal static class JsonRecord
             var reader = new Utf8JsonReader(json, isFinalBlock: false, state);
             while (reader.Read())
             {
-                // Read until the end, or until there is a fault.
+                // Read until the end or the first syntax error.
             }
 
             return reader.CurrentDepth > 0;

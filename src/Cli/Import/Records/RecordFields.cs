@@ -3,9 +3,9 @@ using System.Text;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Turns named fields into records, whatever source they come from. The rules are in <c>docs/import.md</c>: a record has a key and a value, and may
-/// have a content type and an expiry. Other fields are an error, or, if <see cref="TakesObjects"/> allows it and no field is the value, together one
-/// JSON object.
+/// Converts named fields from any source to records, following the rules in <c>docs/guide/import-export.md</c>. A record has a key, a
+/// value, and optionally a content type and an expiration time. Other fields are an error, unless <see cref="TakesObjects"/> is set and
+/// there is no value field; they are then combined into one JSON object.
 /// </summary>
 internal sealed class RecordFields
 {
@@ -21,7 +21,7 @@ internal sealed class RecordFields
 
     private readonly TimeProvider _time;
 
-    /// <summary>The roles of the names that were looked up before. Most sources have the same few names in each record.</summary>
+    /// <summary>Caches each name's role. Most sources repeat the same few names in every record.</summary>
     private readonly Dictionary<string, string?> _roles = new(StringComparer.Ordinal);
 
     public RecordFields(TimeProvider time) => _time = time;
@@ -32,16 +32,16 @@ internal sealed class RecordFields
 
     public string? KeyName => Options.KeyName;
 
-    /// <summary>True if a record without a field for its value is an object of all other fields.</summary>
+    /// <summary>True if a record without a value field stores its other fields as a JSON object.</summary>
     public bool TakesObjects { get; init; }
 
     /// <summary>
-    /// True if <c>Expires At</c> and <c>expires_at</c> mean <c>expiresAt</c>, as in the header of a table: spreadsheets and databases have spellings
-    /// of their own.
+    /// True to match names loosely, so that <c>Expires At</c> and <c>expires_at</c> both mean <c>expiresAt</c>. Spreadsheets and databases
+    /// have their own naming conventions.
     /// </summary>
     public bool IsSpellingFree { get; init; }
 
-    /// <summary>True if one of the names is that of the key.</summary>
+    /// <summary>True if the names include the key field.</summary>
     public bool HasKey(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "key" or "key64");
 
     public bool HasValue(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "value" or "value64");
@@ -49,7 +49,7 @@ internal sealed class RecordFields
     public bool IsIgnored(string name) => RoleOf(name) == Ignored;
 
     /// <summary>Checks the columns of a table before its first row is read.</summary>
-    /// <exception cref="FormatException">A column is unknown or duplicated, or there is none for the key or the value.</exception>
+    /// <exception cref="FormatException">A column is unknown or duplicated, or the key or value column is missing.</exception>
     public void Check(IReadOnlyList<string> names)
     {
         var roles = names.Select(RoleOf).ToList();
@@ -75,7 +75,7 @@ internal sealed class RecordFields
             : new ImportRecord(new KvRow(key, [version]), remark);
     }
 
-    /// <exception cref="FormatException">There is no key, or it is not one.</exception>
+    /// <exception cref="FormatException">The key is missing or invalid.</exception>
     public byte[] ReadKey(IReadOnlyList<Field> fields)
     {
         var key = ReadBytes(fields, "key") ?? throw new FormatException($"{MissingKey}; {MissingKeyAdvice(fields)}");
@@ -84,7 +84,7 @@ internal sealed class RecordFields
         return CheckKey(key.Bytes);
     }
 
-    /// <exception cref="FormatException">No key has that length.</exception>
+    /// <exception cref="FormatException">The key is empty or too long.</exception>
     public static byte[] CheckKey(byte[] key) => key.Length is > 0 and <= KeyArgument.LimitBytes
         ? key
         : throw new FormatException($"the key has {key.Length:N0} bytes; the allowed range is 1 to {KeyArgument.LimitBytes:N0}");
@@ -117,13 +117,13 @@ internal sealed class RecordFields
         return new KvVersion(given.Bytes, null, contentType ?? (isStructure ? JsonType : null), ReadExpiry(fields, ref remark));
     }
 
-    /// <summary>The time at which the value expires; <c>expiresAt</c> wins over <c>ttl</c>, which counts from now.</summary>
+    /// <summary>Returns the expiration time. <c>expiresAt</c> takes precedence over <c>ttl</c>, which is relative to now.</summary>
     private DateTimeOffset? ReadExpiry(IReadOnlyList<Field> fields, ref string? remark) =>
         Find(fields, "expiresAt") is { IsEmpty: false } end ? ExpiryTime.At(end, _time.GetUtcNow(), ref remark)
         : Find(fields, "ttl") is { IsEmpty: false } rest ? ExpiryTime.After(rest, _time.GetUtcNow(), Notices)
         : null;
 
-    /// <summary>The field of that name, or the one with base64 under the name with <c>64</c>, decoded; null if there is neither.</summary>
+    /// <summary>Returns the named field or its decoded base64 variant (suffix <c>64</c>), or null if neither exists.</summary>
     private Field? ReadBytes(IReadOnlyList<Field> fields, string name)
     {
         var (text, base64) = (Find(fields, name), Find(fields, name + "64"));
@@ -152,7 +152,7 @@ internal sealed class RecordFields
         return null;
     }
 
-    /// <summary>The known name of what the field means; null for any other field.</summary>
+    /// <summary>Returns the field's canonical name, or null if it is application data.</summary>
     private string? RoleOf(string name)
     {
         if (!_roles.TryGetValue(name, out var role))
@@ -181,12 +181,13 @@ internal sealed class RecordFields
     private bool IsSame(string name, string? known) =>
         known is not null && (name == known || (IsSpellingFree && Plain(name) == Plain(known)));
 
-    /// <summary>The name in lower case and without spaces, hyphens and underscores: <c>Expires At</c> and <c>expires_at</c> are <c>expiresat</c>.</summary>
+    /// <summary>Lowercases a name and removes spaces, hyphens and underscores: <c>Expires At</c> becomes <c>expiresat</c>.</summary>
     private static string Plain(string name) =>
         string.Concat(name.Where(letter => letter is not ('_' or '-') && !char.IsWhiteSpace(letter)).Select(char.ToLowerInvariant));
 
     /// <exception cref="FormatException">A field is neither part of a record nor metadata.</exception>
-    public void RefuseUnknown(IReadOnlyList<Field> fields) => RefuseOthers(fields.Select(field => field.Name).Where(name => RoleOf(name) is null));
+    public void RefuseUnknown(IReadOnlyList<Field> fields) =>
+        RefuseOthers(fields.Select(field => field.Name).Where(name => RoleOf(name) is null));
 
     private static void RefuseOthers(IEnumerable<string> names)
     {

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>Wrong and unusual command lines, and what becomes of them.</summary>
+/// <summary>Invalid and unusual command lines.</summary>
 public sealed class CommandLineReaderTests
 {
     [Theory]

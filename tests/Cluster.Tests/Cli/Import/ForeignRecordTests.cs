@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>The texts are what the tools of the other stores print, with shorter numbers.</summary>
+/// <summary>The inputs are the output of other stores' tools, with shortened numbers.</summary>
 public sealed class ForeignRecordTests
 {
     private const string Header = """{"header":{"cluster_id":67,"member_id":27,"revision":4,"raft_term":2}""";

@@ -15,7 +15,7 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_write_every_record_of_a_plain_file_byte_for_byte()
     {
         await using var door = await FakeDoor.OpenAsync();
-        // Latin-1 stands for the bytes of the file, of which some are no UTF-8.
+        // Latin-1 represents the file's bytes, some of which are not valid UTF-8.
         var file = _folder.Write("f.txt", Encoding.Latin1.GetBytes("k1\tv1\r\n\n\u00ff\t\u00fe\0\nlast\ta\tb"));
 
         var run = await RunAsync([door], file);
@@ -168,7 +168,7 @@ public sealed class ImportCommandTests : IDisposable
         var died = 0;
         dies.Script = async (seen, context) =>
         {
-            // Takes 20 requests, then is gone: the write may have been done, the answer never comes.
+            // This server fails after 20 requests. The last write may be applied, but its response never arrives.
             if (Interlocked.Increment(ref died) <= 20)
                 return false;
             if (died % 2 == 0)
@@ -355,7 +355,7 @@ public sealed class ImportCommandTests : IDisposable
 
     private static long Number(CliRun run, string name) => run.Json.GetProperty(name).GetInt64();
 
-    /// <summary>A file without an end, a line at each read.</summary>
+    /// <summary>An endless file that returns one line per read.</summary>
     private sealed class EndlessRecords(int signalAt) : MemoryStream
     {
         private readonly TaskCompletionSource _signal = new(TaskCreationOptions.RunContinuationsAsynchronously);

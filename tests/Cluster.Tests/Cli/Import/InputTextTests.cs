@@ -89,7 +89,7 @@ public sealed class InputTextTests
         return bytes.ToArray();
     }
 
-    /// <summary>Cannot be wound back, and gives at most so many bytes at a time.</summary>
+    /// <summary>A non-seekable stream that returns a limited number of bytes per read.</summary>
     private sealed class Pipe(Stream inner, int step) : MemoryStream
     {
         public override bool CanSeek => false;

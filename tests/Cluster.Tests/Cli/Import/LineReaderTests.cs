@@ -85,7 +85,7 @@ public sealed class LineReaderTests
         return lines;
     }
 
-    /// <summary>Gives at most so many bytes at a time, as a pipe may.</summary>
+    /// <summary>Returns a limited number of bytes per read, as a pipe can.</summary>
     private sealed class SteppingStream(byte[] bytes, int step) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>What import understands of a file, without a server.</summary>
-/// <param name="Records">Each record, or the reason why it is none.</param>
-/// <param name="Notices">What the user is told before the first record.</param>
+/// <summary>The result of parsing a file for import, without a server.</summary>
+/// <param name="Records">Each record, or the reason that it is invalid.</param>
+/// <param name="Notices">The notices printed for the user.</param>
 internal sealed record ReadSource(List<(long Line, ImportRecord? Record, string? Fault)> Records, List<string> Notices)
 {
     public static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -4,7 +4,7 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>What export writes, import restores: random records of everything that has ever stood in somebody's way.</summary>
+/// <summary>Import restores what export writes. The records are random combinations of known edge cases.</summary>
 public sealed class RoundTripTests : IDisposable
 {
     private static readonly byte[][] Parts =
@@ -51,7 +51,7 @@ public sealed class RoundTripTests : IDisposable
             if (writer.Warnings.Any(warning => warning.Contains("carriage return", StringComparison.Ordinal)))
                 continue;
 
-            // Nobody has to name the format of lines that are cut at tabs, unless told so.
+            // Tab-separated lines need no --format unless export warned about them.
             var isTold = format.Separator is not null || writer.Warnings.Any(warning => warning.Contains("--format tsv", StringComparison.Ordinal));
             var where = $"seed {seed}, file {count}, {(isTold ? "told" : "not told")}: {Convert.ToBase64String(file.ToArray())}";
             ReadSource read;
@@ -84,7 +84,7 @@ public sealed class RoundTripTests : IDisposable
                 var (key, context) = (Bytes(random, 1), (string?)null);
                 foreach (var version in Row(random, siblings: random.Next(1, 6)).Versions)
                 {
-                    // All but the first replace the first, and do not know of each other.
+                    // The later versions replace the first and are concurrent with each other.
                     var answer = await client.SendAsync(Write(key, version, context), TimeSpan.FromSeconds(60), CancellationToken.None);
                     Assert.True(answer.IsSuccess, $"{KvJson.Display(key)}: {answer.Error.Message}");
                     context ??= answer.Context;
@@ -99,7 +99,7 @@ public sealed class RoundTripTests : IDisposable
         Assert.Contains(exported, row => row.Contains(" | ", StringComparison.Ordinal));
         Assert.Equal(exported, await ExportAsync(target, "second"));
 
-        // And once more over what is there already.
+        // Import again, over the existing data.
         await CliRun.Of("import", _folder["first"], "--server", target.HttpAddress.ToString());
         Assert.Equal(exported, await ExportAsync(target, "third"));
     }
@@ -141,7 +141,7 @@ public sealed class RoundTripTests : IDisposable
 
     private static byte[] Bytes(Random random, int least) => [.. Enumerable.Range(0, random.Next(least, 6)).SelectMany(_ => Parts[random.Next(Parts.Length)])];
 
-    /// <summary>All but the versions' names, which every cluster gives anew; expiries to the hour, because the way takes time.</summary>
+    /// <summary>Omits versions, which each cluster assigns, and rounds expiration times to the hour to allow for transfer time.</summary>
     private static string Text(KvRow row) => Convert.ToHexString(row.Key) + ": " + string.Join(" | ", row.Versions.Select(version =>
         $"{(version.Value is null ? "deleted" : Convert.ToHexString(version.Value))} {version.ContentType} {version.ExpiresAt?.AddMinutes(30).UtcDateTime:yyyy-MM-dd HH}").Order(StringComparer.Ordinal));
 }

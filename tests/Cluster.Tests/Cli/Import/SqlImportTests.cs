@@ -175,7 +175,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             return Task.FromResult(false);
         };
 
-        // The server makes the rows as they are read. The whole of them would take hours.
+        // The server generates rows on demand. Reading all of them would take hours.
         var run = await CliRun.In(
             new() { Stop = stop }, "import", "--sql", _postgres.Url, "--query", "select generate_series(1, 1000000000) as key, repeat('x', 100000) as value",
             "--server", door.Address.ToString());
