@@ -32,9 +32,9 @@ internal static class CliApplication
             };
             return (ExitCode)await parsed.InvokeAsync(invocation, terminal.Stop.Token);
         }
-        catch (Exception fault)
+        catch (Exception exception)
         {
-            return ErrorReport.Write(fault, new CommandText(terminal.Program, parsed), args, IsJson(args), terminal);
+            return ErrorReport.Write(exception, new CommandText(terminal.Program, parsed), args, IsJson(args), terminal);
         }
     }
 

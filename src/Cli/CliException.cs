@@ -14,9 +14,9 @@ internal sealed class CliException : Exception
     public static CliException Usage(string message, string? nextStep = null) => new(ExitCode.Usage, message, nextStep, "Usage");
 
     /// <summary>A server sent a malformed response.</summary>
-    public static CliException BadResponse(Uri server, FormatException fault) => new(
+    public static CliException BadResponse(Uri server, FormatException exception) => new(
         ExitCode.Failed,
-        $"{server.Authority} sent a response that akkakv cannot read: {fault.Message}",
+        $"{server.Authority} sent a response that akkakv cannot read: {exception.Message}",
         "Is it an AkkaKv node running a compatible version?",
         "BadAnswer");
 

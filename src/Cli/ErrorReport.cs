@@ -8,13 +8,13 @@ namespace AkkaKv.Cli;
 internal static class ErrorReport
 {
     /// <summary>Reports a failure, and returns the exit code for it.</summary>
-    public static ExitCode Write(Exception fault, CommandText commands, IReadOnlyList<string> args, bool isJson, Terminal terminal)
+    public static ExitCode Write(Exception exception, CommandText commands, IReadOnlyList<string> args, bool isJson, Terminal terminal)
     {
-        if (fault is OutputClosedException) return ExitCode.OutputClosed;
-        if (Explain(fault, terminal) is not { } explained)
+        if (exception is OutputClosedException) return ExitCode.OutputClosed;
+        if (Explain(exception, terminal) is not { } explained)
         {
             terminal.Error.WriteLine(CliApplication.FaultPrefix + "this is a bug in akkakv; please report it with these lines:");
-            terminal.Error.WriteLine(ArgumentSecrets.Mask(fault.ToString(), args));
+            terminal.Error.WriteLine(ArgumentSecrets.Mask(exception.ToString(), args));
             return ExitCode.Failed;
         }
 
@@ -28,30 +28,30 @@ internal static class ErrorReport
     }
 
     /// <summary>Converts errors that the user can fix. Returns null for a bug, which is printed with its stack trace.</summary>
-    private static CliException? Explain(Exception fault, Terminal terminal) => fault switch
+    private static CliException? Explain(Exception exception, Terminal terminal) => exception switch
     {
         CliException explained => explained,
         OperationCanceledException when terminal.Stop.Token.IsCancellationRequested =>
             new CliException(ExitCode.Interrupted, "Interrupted.", error: "Interrupted"),
-        NodeStartException => new CliException(ExitCode.Failed, fault.Message, error: "NodeStart"),
-        SettingsException => new CliException(ExitCode.Usage, fault.Message, error: "Settings"),
-        FileNotFoundException or DirectoryNotFoundException => new CliException(ExitCode.Usage, fault.Message, error: "NoFile"),
-        StorageException => new CliException(ExitCode.Failed, fault.Message, error: "Storage"),
-        UnauthorizedAccessException or IOException => new CliException(ExitCode.Failed, fault.Message, error: "InputOutput"),
+        NodeStartException => new CliException(ExitCode.Failed, exception.Message, error: "NodeStart"),
+        SettingsException => new CliException(ExitCode.Usage, exception.Message, error: "Settings"),
+        FileNotFoundException or DirectoryNotFoundException => new CliException(ExitCode.Usage, exception.Message, error: "NoFile"),
+        StorageException => new CliException(ExitCode.Failed, exception.Message, error: "Storage"),
+        UnauthorizedAccessException or IOException => new CliException(ExitCode.Failed, exception.Message, error: "InputOutput"),
         _ => null,
     };
 
-    private static void WriteJson(CliException fault, string message, string? nextStep, Terminal terminal)
+    private static void WriteJson(CliException exception, string message, string? nextStep, Terminal terminal)
     {
         using var line = new MemoryStream();
         KvJson.Write(line, writer =>
         {
             writer.WriteStartObject();
-            writer.WriteString("error", fault.Error);
+            writer.WriteString("error", exception.Error);
             writer.WriteString("message", message);
             if (nextStep is not null)
                 writer.WriteString("nextStep", nextStep);
-            writer.WriteNumber("exitCode", (int)fault.ExitCode);
+            writer.WriteNumber("exitCode", (int)exception.ExitCode);
             writer.WriteEndObject();
         });
         terminal.Error.WriteLine(Encoding.UTF8.GetString(line.ToArray()));

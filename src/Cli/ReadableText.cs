@@ -14,7 +14,7 @@ internal static class ReadableText
         var readable = new StringBuilder(text.Length);
         for (var at = 0; at < text.Length; at++)
         {
-            if (IsOrder(text[at]) && !(text[at..] is ['\r', '\n', ..]))
+            if (IsUnsafe(text[at]) && !(text[at..] is ['\r', '\n', ..]))
                 readable.Append("\\u").Append(((int)text[at]).ToString("X4", System.Globalization.CultureInfo.InvariantCulture));
             else
                 readable.Append(text[at]);
@@ -24,9 +24,9 @@ internal static class ReadableText
     }
 
     /// <summary>True for C0 and C1 control characters, line and paragraph separators, and bidirectional controls.</summary>
-    private static bool IsOrder(char letter) =>
-        (char.IsControl(letter) && letter is not ('\n' or '\t'))
-        || letter is '\u2028' or '\u2029' or (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');
+    private static bool IsUnsafe(char character) =>
+        (char.IsControl(character) && character is not ('\n' or '\t'))
+        || character is '\u2028' or '\u2029' or (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');
 }
 
 /// <summary>A stream to a terminal that makes all text safe (<see cref="ReadableText"/>).</summary>

@@ -6,7 +6,7 @@ const TIMEOUT = 15_000;
 const TOKEN = 'akkakv-admin-token';
 
 /** The node returned an error response. The message includes the next step. */
-export class Refusal extends Error {
+export class HttpError extends Error {
   constructor(status, { error, message }) {
     super(message ?? `The node returned HTTP ${status}.`);
     this.status = status;
@@ -15,7 +15,7 @@ export class Refusal extends Error {
 }
 
 /** No response arrived. A write may still have taken effect. */
-export class Silence extends Error {
+export class NoResponseError extends Error {
   constructor() {
     super('The node is not responding.');
   }
@@ -26,7 +26,7 @@ export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
 export const setToken = token => sessionStorage.setItem(TOKEN, token);
 export const dropToken = () => sessionStorage.removeItem(TOKEN);
 
-/** Sends a request and returns the response. Throws Refusal for an unexpected status, or Silence if there is no response. */
+/** Sends a request and returns the response. Throws HttpError for an unexpected status, or NoResponseError if there is no response. */
 async function send(method, path, { query = {}, headers = {}, body, signal, timeout = TIMEOUT, expect = [200, 204] } = {}) {
   // Without the leading dot, "kv:get" would be parsed as a URL with the scheme "kv".
   const url = new URL(`./${path}`, ROOT);
@@ -35,43 +35,43 @@ async function send(method, path, { query = {}, headers = {}, body, signal, time
   // Not Authorization: the browser may need that header for a proxy's basic authentication.
   if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, 'X-AkkaKv-Token': sessionStorage.getItem(TOKEN) };
   const limit = AbortSignal.timeout(timeout);
-  let answer;
+  let response;
   try {
-    answer = await fetch(url, { method, headers, body, cache: 'no-cache', signal: signal ? AbortSignal.any([signal, limit]) : limit });
-  } catch (fault) {
-    if (signal?.aborted) throw fault;
-    throw new Silence();
+    response = await fetch(url, { method, headers, body, cache: 'no-cache', signal: signal ? AbortSignal.any([signal, limit]) : limit });
+  } catch (error) {
+    if (signal?.aborted) throw error;
+    throw new NoResponseError();
   }
 
-  if (expect.includes(answer.status)) return answer;
-  throw new Refusal(answer.status, await answer.json().catch(() => ({})));
+  if (expect.includes(response.status)) return response;
+  throw new HttpError(response.status, await response.json().catch(() => ({})));
 }
 
 const text = value => encodeURIComponent(String(value).toWellFormed());
 const texts = query => Object.fromEntries(Object.entries(query).map(([name, value]) => [name, value == null ? null : text(value)]));
-const ask = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
-const order = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
+const get = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
+const post = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
 
 /** The cluster status, including each member's statistics. Until the ring forms, it says what the node is waiting for. */
 export async function status(figures) {
-  const answer = await send('GET', 'cluster/status', { query: { figures }, timeout: 5000, expect: [200, 503] });
-  const status = await answer.json();
-  if (status.error) throw new Refusal(answer.status, status);
+  const response = await send('GET', 'cluster/status', { query: { figures }, timeout: 5000, expect: [200, 503] });
+  const status = await response.json();
+  if (status.error) throw new HttpError(response.status, status);
   return status;
 }
 
-export const ring = () => ask('cluster/ring', { form: 'short' });
+export const ring = () => get('cluster/ring', { form: 'short' });
 
 /** The recent events that this node observed, newest first. */
-export const events = async () => (await ask('cluster/events')).events;
+export const events = async () => (await get('cluster/events')).events;
 
-export const plan = () => ask('cluster/plan', { ring: true });
-export const stage = (edit, parameters) => order(`cluster/plan:${edit}`, { ...parameters, ring: true });
+export const plan = () => get('cluster/plan', { ring: true });
+export const stage = (edit, parameters) => post(`cluster/plan:${edit}`, { ...parameters, ring: true });
 
 /** The members vote on a change, and the node times out after 15 seconds without a majority. */
 const VOTE = 2 * TIMEOUT;
-export const commit = () => order('cluster/commit', {}, VOTE);
-export const cancelMoves = () => order('cluster/moves:cancel', {}, VOTE);
+export const commit = () => post('cluster/commit', {}, VOTE);
+export const cancelMoves = () => post('cluster/moves:cancel', {}, VOTE);
 
 /** Keys are bytes. Text keys are represented as text, and binary keys as base64. */
 const keyOf = row => row.key64 === undefined ? { text: row.key } : { base64: row.key64 };
@@ -86,26 +86,26 @@ export const explain = async key => (await send('GET', 'cluster/explain', { quer
 
 /** Returns a page of keys with their version counts, and the next page's cursor (null after the last page). */
 export async function list(prefix, cursor, signal) {
-  const answer = await send('GET', 'kv', { query: { prefix: prefix ? text(prefix) : null, values: false, cursor, limit: 1000 }, signal });
-  const lines = (await answer.text()).split('\n').filter(line => line !== '');
+  const response = await send('GET', 'kv', { query: { prefix: prefix ? text(prefix) : null, values: false, cursor, limit: 1000 }, signal });
+  const lines = (await response.text()).split('\n').filter(line => line !== '');
   const rows = lines.map(line => JSON.parse(line)).map(row => ({ key: keyOf(row), versions: row.siblings?.length ?? 1 }));
-  return { rows, cursor: answer.headers.get('X-AkkaKv-Cursor') };
+  return { rows, cursor: response.headers.get('X-AkkaKv-Cursor') };
 }
 
 /** Returns a key's versions and the context that supersedes exactly those. Unlike GET, this route includes content types. */
 export async function read(key) {
   const name = key.text === undefined ? { key64: key.base64 } : { key: key.text };
-  const answer = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ keys: [name] }) });
-  const [found] = (await answer.json()).replies;
-  if (found.error) throw new Refusal(found.status, found);
+  const response = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ keys: [name] }) });
+  const [found] = (await response.json()).replies;
+  if (found.error) throw new HttpError(found.status, found);
   return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context };
 }
 
 /** Replaces the versions that were read and returns the new version. Takes bytes, because fetch adds a content type for a string. */
 export async function write(key, value, { context, contentType, ttl }) {
   const headers = { ...contentType && { 'Content-Type': contentType }, ...context && { 'X-AkkaKv-Context': context } };
-  const answer = await send('PUT', 'kv', { query: { key: encoded(key), ttl }, headers, body: value });
-  return answer.headers.get('X-AkkaKv-Version');
+  const response = await send('PUT', 'kv', { query: { key: encoded(key), ttl }, headers, body: value });
+  return response.headers.get('X-AkkaKv-Version');
 }
 
 export const remove = (key, { context }) =>

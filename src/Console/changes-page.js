@@ -1,17 +1,17 @@
 // The Changes page: stage a ring change, preview it, then commit it.
 
 import * as api from './api.js';
-import { confirmed, h, patch, say, show, svg } from './dom.js';
+import { confirmed, h, patch, announce, show, svg } from './dom.js';
 import { EditForm } from './edit-form.js';
 import { bytes, count, duration, list, number } from './format.js';
 import { guarded } from './guard.js';
-import { awayNow, isAnswering, live, near, refresh } from './live.js';
+import { downMembers, isResponding, live, near, refresh } from './live.js';
 import { shares, survival } from './plan-figures.js';
 import { Ring } from './ring.js';
 import { RingView } from './ring-view.js';
 
 const VIEWS = { before: 'Before', moves: 'Moves', after: 'After' };
-const SIGNS = {
+const LEGENDS = {
   moves: [['first', 'incoming'], ['stays', 'unchanged'], ['leaves', 'outgoing']],
   other: [['first', 'first replica'], ['further', 'other replica']],
 };
@@ -25,14 +25,14 @@ export class ChangesPage {
   #ring = live.ring;
 
   /** The most pending replica moves that this page has seen, which is the total for the progress bar. */
-  #mostArrivals = 0;
+  #totalMoves = 0;
   #view = 'moves';
   #sentence = h('div');
   #commit = h('button', { class: 'main', type: 'button', onclick: () => this.#commitPlan() }, 'Commit');
   #decision = h('div', { hidden: true }, guarded(this.#commit));
   #ringView = new RingView(live.ring, {}, () => this.#middle());
   #legend = h('div', { class: 'legend' });
-  #views = h('fieldset', { class: 'views', onchange: ({ target }) => this.#look(target.value) },
+  #views = h('fieldset', { class: 'views', onchange: ({ target }) => this.#setView(target.value) },
     h('legend', { class: 'sr' }, 'Ring'),
     Object.entries(VIEWS).map(([value, text]) =>
       h('label', {}, h('input', { type: 'radio', name: 'view', value, checked: value === this.#view }), text)));
@@ -40,8 +40,8 @@ export class ChangesPage {
   #cancel = h('button', { class: 'after', type: 'button', onclick: () => this.#cancelMoves() }, 'Cancel remaining moves');
   #moving = h('section', { hidden: true }, this.#progress, guarded(this.#cancel));
   #staged = h('div', { onclick: ({ target }) => target.dataset.edit && this.#stage('clear', { edit: target.dataset.edit }) });
-  #form = new EditForm((kind, parameters) => this.#stage(kind, parameters), fault => show(this.#fault, fault));
-  #fault = h('p', { class: 'bad', role: 'alert' });
+  #form = new EditForm((kind, parameters) => this.#stage(kind, parameters), error => show(this.#error, error));
+  #error = h('p', { class: 'bad', role: 'alert' });
   #survival = h('section', { hidden: true });
   #shares = h('section');
 
@@ -52,7 +52,7 @@ export class ChangesPage {
         h('section', { 'aria-label': 'Ring' }, this.#ringView.element, this.#legend, this.#views),
         h('div', { class: 'right' },
           this.#moving,
-          h('section', {}, h('h2', {}, 'Changes'), guarded(this.#staged, this.#form.element), this.#fault),
+          h('section', {}, h('h2', {}, 'Changes'), guarded(this.#staged, this.#form.element), this.#error),
           this.#survival,
           this.#shares)));
     this.#load(api.plan).then(() => this.go(parameters));
@@ -65,7 +65,7 @@ export class ChangesPage {
 
   update() {
     // Reload if the ring changed, its moves progressed, or the first request failed.
-    if (isAnswering() && live.ring.epoch !== this.#plan?.ringEpoch) this.#load(api.plan);
+    if (isResponding() && live.ring.epoch !== this.#plan?.ringEpoch) this.#load(api.plan);
   }
 
   get #isStaged() {
@@ -77,27 +77,27 @@ export class ChangesPage {
   }
 
   /** Serializes requests, so that a late response cannot overwrite a newer plan. */
-  #load(ask) {
-    this.#loaded = this.#loaded.then(() => this.#take(ask));
+  #load(request) {
+    this.#loaded = this.#loaded.then(() => this.#take(request));
     return this.#loaded;
   }
 
   /** Shows the plan that a request returns. If the request fails, shows the error and keeps the current plan. */
-  async #take(ask) {
+  async #take(request) {
     try {
-      this.#plan = await ask();
-      show(this.#fault);
-    } catch (fault) {
-      show(this.#fault, fault.message);
+      this.#plan = await request();
+      show(this.#error);
+    } catch (error) {
+      show(this.#error, error.message);
       return;
     }
 
     this.#ring = new Ring(this.#plan.ring);
-    this.#mostArrivals = this.#isStaged ? 0 : Math.max(this.#mostArrivals, this.#ring.arrivals);
+    this.#totalMoves = this.#isStaged ? 0 : Math.max(this.#totalMoves, this.#ring.arrivals);
     this.#draw();
   }
 
-  #look(view) {
+  #setView(view) {
     this.#view = view;
     this.#drawRing();
   }
@@ -110,10 +110,10 @@ export class ChangesPage {
     this.#decision.hidden = !isStaged;
     patch(this.#staged, edits.map(edit => h('div', { class: 'edit' },
       h('strong', {}, edit), h('button', { class: 'plain', type: 'button', 'data-edit': edit }, 'Discard'))));
-    this.#form.offer(waiting.filter(name => this.#ring.placeOf(name) < 0));
+    this.#form.offer(waiting.filter(name => this.#ring.indexOf(name) < 0));
     this.#showProgress(this.#ring.isMoving && !isStaged);
     this.#survival.hidden = !isStaged;
-    patch(this.#survival, isStaged && survival(this.#ring, awayNow(), near()));
+    patch(this.#survival, isStaged && survival(this.#ring, downMembers(), near()));
     patch(this.#shares, shares(this.#ring));
   }
 
@@ -121,8 +121,8 @@ export class ChangesPage {
     const { isMoving } = this.#ring;
     const view = isMoving ? this.#view : 'now';
     // The member list is append-only, so member indexes are the same in every ring.
-    this.#ringView.draw(this.#ring, { view, away: awayNow(), near: near() });
-    patch(this.#legend, (SIGNS[view] ?? SIGNS.other).map(([sign, text]) => h('span', {}, h('i', { class: `sign ${sign}` }), text)));
+    this.#ringView.draw(this.#ring, { view, down: downMembers(), near: near() });
+    patch(this.#legend, (LEGENDS[view] ?? LEGENDS.other).map(([sign, text]) => h('span', {}, h('i', { class: `sign ${sign}` }), text)));
     this.#views.hidden = !isMoving;
   }
 
@@ -150,13 +150,13 @@ export class ChangesPage {
   #showProgress(isMoving) {
     this.#moving.hidden = !isMoving;
     if (!isMoving) return;
-    const done = this.#mostArrivals - this.#ring.arrivals;
+    const done = this.#totalMoves - this.#ring.arrivals;
     const bar = (className, width) => svg('rect', { class: className, width, height: 1 });
     patch(this.#progress,
       h('h2', {}, 'Replicas moved since this page was opened'),
       svg('svg', { class: 'progress', viewBox: '0 0 100 1', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-        bar('track', 100), bar('done', 100 * done / this.#mostArrivals)),
-      h('p', { class: 'dim' }, `${number(done)} of ${number(this.#mostArrivals)}`));
+        bar('track', 100), bar('done', 100 * done / this.#totalMoves)),
+      h('p', { class: 'dim' }, `${number(done)} of ${number(this.#totalMoves)}`));
   }
 
   async #commitPlan() {
@@ -173,14 +173,14 @@ export class ChangesPage {
   }
 
   /** Submits a change to a vote of the members, which may take seconds. */
-  async #decide(order, done) {
+  async #decide(submit, done) {
     this.#commit.disabled = true;
     try {
-      await order();
-      say(done);
-    } catch (fault) {
-      const isSilent = fault instanceof api.Silence;
-      say(isSilent ? 'No response. The change may have been committed; check the ring before retrying.' : fault.message);
+      await submit();
+      announce(done);
+    } catch (error) {
+      const hasNoResponse = error instanceof api.NoResponseError;
+      announce(hasNoResponse ? 'No response. The change may have been committed; check the ring before retrying.' : error.message);
     }
 
     await refresh();

@@ -2,11 +2,11 @@
 
 import * as api from './api.js';
 import { chart, Scale } from './charts.js';
-import { h, icon, patch, say, show } from './dom.js';
+import { h, icon, patch, announce, show } from './dom.js';
 import { showFindings } from './findings.js';
 import { byName, bytes, count, duration, list, number, time } from './format.js';
 import { greatest, sum } from './history.js';
-import { awayNow, live, near } from './live.js';
+import { downMembers, live, near } from './live.js';
 import { NodeTable } from './node-table.js';
 import { rackOf } from './ring.js';
 import { RingView } from './ring-view.js';
@@ -16,7 +16,7 @@ const EVENTS = 20;
 
 export class ClusterPage {
   /** The simulated failure: "node n1", "rack r1", or empty for none. */
-  #supposed = '';
+  #simulated = '';
 
   /** The ring that the failure menu was built from, and the cluster's health under the simulated failure. */
   #offered = null;
@@ -25,13 +25,13 @@ export class ClusterPage {
   #sentence = h('div');
   #charts = h('div', { class: 'charts' });
   #findings = h('section', { class: 'findings', 'aria-label': 'Findings' });
-  #upkeep = h('dl', { class: 'upkeep' });
+  #maintenance = h('dl', { class: 'maintenance' });
   #rules = h('section', { class: 'rules', 'aria-label': 'Consistency rules' });
   #events = h('section', { class: 'events', hidden: true });
   #legend = h('div', { class: 'legend' });
-  #suppose = h('select', { onchange: ({ target }) => this.#letFail(target.value) });
+  #simulate = h('select', { onchange: ({ target }) => this.#simulateFailure(target.value) });
   #find = h('input', { type: 'search', class: 'mono', autocomplete: 'off', spellcheck: 'false' });
-  #table = new NodeTable(() => this.update(), name => this.#letFail(name && `node ${name}`));
+  #table = new NodeTable(() => this.update(), name => this.#simulateFailure(name && `node ${name}`));
   #view = new RingView(live.ring, {}, () => this.#middle());
 
   constructor(parameters) {
@@ -43,11 +43,11 @@ export class ClusterPage {
           this.#legend,
           h('div', { class: 'tools' },
             h('form', { onsubmit: event => this.#findKey(event) }, h('label', {}, 'Find key ', this.#find)),
-            h('label', {}, 'Simulate failure ', this.#suppose))),
+            h('label', {}, 'Simulate failure ', this.#simulate))),
         h('div', { class: 'right' },
           this.#findings,
           h('section', {}, this.#table.element),
-          h('section', { 'aria-label': 'Maintenance' }, this.#upkeep),
+          h('section', { 'aria-label': 'Maintenance' }, this.#maintenance),
           this.#rules,
           this.#events)));
     this.go(parameters);
@@ -67,8 +67,8 @@ export class ClusterPage {
     patch(this.#charts, this.#load());
     this.#findings.hidden = status.allFindings.length === 0;
     patch(this.#findings, showFindings(status));
-    this.#table.update(this.#supposed.replace(/^node /, ''));
-    patch(this.#upkeep, upkeep(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
+    this.#table.update(this.#simulated.replace(/^node /, ''));
+    patch(this.#maintenance, maintenance(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
     patch(this.#rules, status.conflicts && showRules(status.conflicts));
     this.#events.hidden = live.events.length === 0;
     patch(this.#events, h('h2', {}, 'Recent events'),
@@ -78,16 +78,16 @@ export class ClusterPage {
   #drawRing() {
     const { ring } = live;
     if (this.#offered !== ring) this.#offerFailures();
-    const away = awayNow();
-    const isFailing = member => this.#supposed === `node ${member.name}` || this.#supposed === `rack ${rackOf(member)}`;
-    const supposed = new Set(ring.present.filter(member => isFailing(member) && !away.has(member.place)).map(({ place }) => place));
-    const all = new Set([...away, ...supposed]);
+    const down = downMembers();
+    const isFailing = member => this.#simulated === `node ${member.name}` || this.#simulated === `rack ${rackOf(member)}`;
+    const simulated = new Set(ring.present.filter(member => isFailing(member) && !down.has(member.index)).map(({ index }) => index));
+    const all = new Set([...down, ...simulated]);
     this.#health = ring.health(all, near());
-    this.#view.draw(ring, { away: all, supposed, chosen: ring.placeOf(this.#table.chosen), near: near() });
-    patch(this.#legend, this.#signs());
+    this.#view.draw(ring, { down: all, simulated, chosen: ring.indexOf(this.#table.chosen), near: near() });
+    patch(this.#legend, this.#legendItems());
   }
 
-  #signs() {
+  #legendItems() {
     const { present, racks } = live.ring;
     const sign = (className, text) => h('span', {}, h('i', { class: `sign ${className}` }), text);
     const hueOf = rack => live.ring.hueOf(present.find(member => rackOf(member) === rack));
@@ -95,22 +95,22 @@ export class ClusterPage {
       racks.length > 1 && racks.length <= 6 && racks.map(rack => sign(`hue${hueOf(rack)}`, rack)),
       sign('first', 'first replica'),
       sign('further', 'other replica'),
-      this.#health.incomplete > this.#health.refusing && sign('missing', 'under-replicated'),
-      this.#health.refusing > 0 && sign('refusing', 'unavailable'),
+      this.#health.degraded > this.#health.unavailable && sign('missing', 'under-replicated'),
+      this.#health.unavailable > 0 && sign('unavailable', 'unavailable'),
     ];
   }
 
   /** How many more failures the cluster tolerates, after the simulated one. */
   #middle() {
     if (this.#health === null) return [];
-    const { refusing, spare } = this.#health;
-    const isSupposed = this.#supposed !== '';
-    const tolerated = `more node failure${spare === 1 ? '' : 's'} tolerated${isSupposed ? '; all keys still available' : ''}`;
-    const [figure, className, caption] = refusing > 0
-      ? [refusing, 'bad', `of ${number(live.ring.partitions)} partitions unavailable`]
+    const { unavailable, spare } = this.#health;
+    const isSimulated = this.#simulated !== '';
+    const tolerated = `more node failure${spare === 1 ? '' : 's'} tolerated${isSimulated ? '; all keys still available' : ''}`;
+    const [figure, className, caption] = unavailable > 0
+      ? [unavailable, 'bad', `of ${number(live.ring.partitions)} partitions unavailable`]
       : [spare, spare === 0 ? 'warn' : '', tolerated];
     return [
-      isSupposed && h('div', { class: 'title' }, `Without ${this.#supposed.replace(/^\w+ /, '')}`),
+      isSimulated && h('div', { class: 'title' }, `Without ${this.#simulated.replace(/^\w+ /, '')}`),
       h('div', { class: `big ${className}` }, number(figure)),
       h('div', { class: 'caption' }, caption),
     ];
@@ -135,17 +135,17 @@ export class ClusterPage {
     this.#offered = live.ring;
     const { present, racks } = live.ring;
     const option = (value, text) => h('option', { value }, text);
-    show(this.#suppose,
+    show(this.#simulate,
       option('', 'none'),
       racks.length > 1 && h('optgroup', { label: 'Racks' }, racks.map(rack => option(`rack ${rack}`, rack))),
       h('optgroup', { label: 'Nodes' }, present.map(member => member.name).sort(byName).map(name => option(`node ${name}`, name))));
-    this.#suppose.value = this.#supposed;
+    this.#simulate.value = this.#simulated;
     // The selected node or rack may have left the ring.
-    if (this.#suppose.selectedIndex < 0) this.#suppose.value = this.#supposed = '';
+    if (this.#simulate.selectedIndex < 0) this.#simulate.value = this.#simulated = '';
   }
 
-  #letFail(who) {
-    this.#suppose.value = this.#supposed = who;
+  #simulateFailure(target) {
+    this.#simulate.value = this.#simulated = target;
     this.update();
   }
 
@@ -157,47 +157,47 @@ export class ClusterPage {
       const { partition, replicas } = await api.explain({ text: key });
       const owners = replicas.filter(({ role }) => role === 'owner').map(({ name }) => name);
       this.#view.draw(live.ring, { pin: partition, pinName: key });
-      say(`${key} is replicated on ${list(owners)}.`);
-    } catch (fault) {
-      say(fault.message);
+      announce(`${key} is replicated on ${list(owners)}.`);
+    } catch (error) {
+      announce(error.message);
     }
   }
 }
 
 /** The health summary: icon, headline and explanation. */
-function verdict({ ring, silentSince, status }) {
-  if (silentSince !== null) {
-    return ['care', 'Cluster status unknown', `Showing the last status from ${status.node}. Retrying every two seconds.`];
+function verdict({ ring, unresponsiveSince, status }) {
+  if (unresponsiveSince !== null) {
+    return ['warning', 'Cluster status unknown', `Showing the last status from ${status.node}. Retrying every two seconds.`];
   }
 
-  const { incomplete, refusing, spare } = ring.health(awayNow(), near());
+  const { degraded, unavailable, spare } = ring.health(downMembers(), near());
   const all = number(ring.partitions);
-  if (refusing > 0) {
-    const others = refusing < ring.partitions ? ' All other keys are available.' : '';
-    return ['trouble', `${number(refusing)} of ${all} partitions unavailable`, `Too few of their replicas are reachable.${others}`];
+  if (unavailable > 0) {
+    const others = unavailable < ring.partitions ? ' All other keys are available.' : '';
+    return ['critical', `${number(unavailable)} of ${all} partitions unavailable`, `Too few of their replicas are reachable.${others}`];
   }
 
-  const missing = `${incomplete === ring.partitions ? 'all' : `${number(incomplete)} of ${all}`} partitions are under-replicated`;
+  const missing = `${degraded === ring.partitions ? 'all' : `${number(degraded)} of ${all}`} partitions are under-replicated`;
   const copies = `every key has ${count(status.replicas, 'replica')}`;
   if (spare > 0) {
     const nodes = `${count(ring.present.length, 'node')}${ring.racks.length > 1 ? ` in ${ring.racks.length} racks` : ''}`;
-    return ['well', 'All keys are available', incomplete === 0 ? `${nodes} up; ${copies}.` : `However, ${missing}.`];
+    return ['ok', 'All keys are available', degraded === 0 ? `${nodes} up; ${copies}.` : `However, ${missing}.`];
   }
 
-  return ['care', 'Cannot tolerate another node failure', `All keys are still available; ${incomplete === 0 ? copies : missing}.`];
+  return ['warning', 'Cannot tolerate another node failure', `All keys are still available; ${degraded === 0 ? copies : missing}.`];
 }
 
 /** Background maintenance across all members. */
-function upkeep({ members, moving }) {
-  const told = members.filter(member => member.figures?.repair);
-  if (told.length === 0) return [];
-  const compared = Math.max(...told.map(({ figures }) => figures.repair.oldestExchangeSeconds));
+function maintenance({ members, moving }) {
+  const reporting = members.filter(member => member.figures?.repair);
+  if (reporting.length === 0) return [];
+  const compared = Math.max(...reporting.map(({ figures }) => figures.repair.oldestExchangeSeconds));
   const free = member => member.figures.space.freeBytes ?? Infinity;
-  const fullest = told.reduce((least, member) => free(member) < free(least) ? member : least);
-  const clocks = Math.max(1, ...told.map(({ figures }) => Math.abs(figures.clock.leadMilliseconds)));
+  const fullest = reporting.reduce((least, member) => free(member) < free(least) ? member : least);
+  const clocks = Math.max(1, ...reporting.map(({ figures }) => Math.abs(figures.clock.leadMilliseconds)));
   const partitions = moving.pending + moving.moved;
   return [
-    ['Last anti-entropy', told.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'disabled'],
+    ['Last anti-entropy', reporting.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'disabled'],
     ['Partition moves', partitions === 0 ? 'none' : count(partitions, 'partition')],
     ['Lowest free space', free(fullest) === Infinity ? 'unknown' : `${bytes(free(fullest))} on ${fullest.name}`],
     ['Clock skew', `within ${number(clocks)} ms`],

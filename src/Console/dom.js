@@ -31,8 +31,8 @@ export const show = (element, ...children) => element.replaceChildren(...present
  */
 export function patch(element, ...children) {
   const wanted = present(children).map(child => child instanceof Node ? child : document.createTextNode(child));
-  wanted.forEach((child, place) => {
-    const held = element.childNodes[place];
+  wanted.forEach((child, index) => {
+    const held = element.childNodes[index];
     if (held === undefined) element.append(child);
     else if (held.nodeName !== child.nodeName) held.replaceWith(child);
     else if (held.nodeType === Node.TEXT_NODE) held.data !== child.data && (held.data = child.data);
@@ -50,13 +50,13 @@ function patchAttributes(held, wanted) {
 }
 
 const ICONS = {
-  well: ['M3.5 10.5l4 4 9-9'],
+  ok: ['M3.5 10.5l4 4 9-9'],
   note: ['M10 1.8a8.2 8.2 0 100 16.4 8.2 8.2 0 000-16.4z', 'M10 9v5', 'M10 5.8v.4'],
-  care: ['M10 2.5L18.5 17.5H1.5z', 'M10 8v4.5', 'M10 14.8v.4'],
-  trouble: ['M6.3 1.8h7.4l4.5 4.5v7.4l-4.5 4.5H6.3l-4.5-4.5V6.3z', 'M7 7l6 6M13 7l-6 6'],
+  warning: ['M10 2.5L18.5 17.5H1.5z', 'M10 8v4.5', 'M10 14.8v.4'],
+  critical: ['M6.3 1.8h7.4l4.5 4.5v7.4l-4.5 4.5H6.3l-4.5-4.5V6.3z', 'M7 7l6 6M13 7l-6 6'],
 };
 
-/** A decorative status icon: well, note, care or trouble. */
+/** A decorative status icon: ok, note, warning or critical. */
 export const icon = kind =>
   svg('svg', { viewBox: '0 0 20 20', class: `icon ${kind}`, 'aria-hidden': 'true' }, ICONS[kind].map(d => svg('path', { d })));
 
@@ -79,4 +79,4 @@ export function confirmed(question, explanation, verb) {
 }
 
 /** Shows a status message, which screen readers also announce. */
-export const say = text => show(document.getElementById('said'), text);
+export const announce = text => show(document.getElementById('said'), text);

@@ -16,7 +16,7 @@ const EDITS = {
   remove: { text: 'Remove lost node', fields: ['member'], parameters: ({ member }) => ({ node: member }) },
 };
 
-const standingOf = name => live.status.members.find(member => member.name === name)?.state;
+const stateOf = name => live.status.members.find(member => member.name === name)?.state;
 
 export class EditForm {
   #waiting = [];
@@ -31,14 +31,14 @@ export class EditForm {
     lost: h('label', { class: 'row' }, this.#isLost, 'its data is permanently lost'),
   };
 
-  /** @param onStage Called with an edit's kind and parameters. @param onFault Called with a validation error. */
-  constructor(onStage, onFault) {
+  /** @param onStage Called with an edit's kind and parameters. @param onError Called with a validation error. */
+  constructor(onStage, onError) {
     const stage = event => {
       event.preventDefault();
       const { fields, parameters } = EDITS[this.#kind.value];
       const { member, waiting, weight } = this.#fields;
       if (fields.includes('waiting') && waiting.value === '') {
-        onFault('No nodes are waiting to join. Start a new node with the seed nodes of this cluster and it will appear here.');
+        onError('No nodes are waiting to join. Start a new node with the seed nodes of this cluster and it will appear here.');
       } else {
         const values = { member: member.value, waiting: waiting.value, weight: weight.value, isLost: this.#isLost.checked };
         onStage(this.#kind.value, parameters(values));
@@ -60,8 +60,8 @@ export class EditForm {
   propose(node) {
     const isWaiting = this.#waiting.includes(node);
     // The node may already be staged or removed.
-    if (!isWaiting && live.ring.placeOf(node) < 0) return;
-    this.#kind.value = isWaiting ? 'join' : standingOf(node) === 'up' ? 'weight' : 'replace';
+    if (!isWaiting && live.ring.indexOf(node) < 0) return;
+    this.#kind.value = isWaiting ? 'join' : stateOf(node) === 'up' ? 'weight' : 'replace';
     this.#fields[isWaiting ? 'waiting' : 'member'].value = node;
     this.#fit(true);
   }
@@ -71,7 +71,7 @@ export class EditForm {
     choices(this.#fields.member, live.ring.present.map(({ name }) => name));
     choices(this.#fields.waiting, this.#waiting);
     for (const [name, field] of Object.entries(this.#fields)) field.hidden = !EDITS[this.#kind.value].fields.includes(name);
-    if (isNew) this.#isLost.checked = standingOf(this.#fields.member.value) === 'down';
+    if (isNew) this.#isLost.checked = stateOf(this.#fields.member.value) === 'down';
   }
 }
 

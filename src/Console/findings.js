@@ -4,9 +4,9 @@ import { h, icon } from './dom.js';
 import { bytes, count, some, time } from './format.js';
 import { linkTo } from './routes.js';
 
-const TROUBLE = new Set(['no-write-quorum', 'disk', 'lost-rows']);
+const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows']);
 const NOTE = new Set(['node-waits', 'moves-paused']);
-const kindOf = ({ kind }) => TROUBLE.has(kind) ? 'trouble' : NOTE.has(kind) ? 'note' : 'care';
+const kindOf = ({ kind }) => CRITICAL.has(kind) ? 'critical' : NOTE.has(kind) ? 'note' : 'warning';
 
 export function showFindings(status) {
   return findingsOf(status).map(({ kind, what, details, nextStep, command, link }) => h('article', { class: 'finding' },
@@ -22,11 +22,11 @@ const findingsOf = status => status.allFindings.map(finding => ({
   kind: kindOf(finding),
   what: finding.what.replace(/\.$/, ''),
   details: finding.since && `Since ${time(finding.since)} UTC.`,
-  ...ownWords(finding, status),
+  ...consoleDetails(finding, status),
 }));
 
 /** Adds details about unreachable members, and links to next steps within the console. */
-function ownWords({ kind, subject }, status) {
+function consoleDetails({ kind, subject }, status) {
   const changes = linkTo('changes', { node: subject });
   if (kind === 'node-waits') return { details: '', nextStep: '', link: { href: changes, text: 'Preview adding it to the ring' } };
   const member = status.members.find(({ name }) => name === subject);

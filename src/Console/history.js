@@ -8,9 +8,9 @@ export class History {
 
   /** Adds the member statistics from a status response. */
   take(status, now) {
-    const told = status.members.filter(member => member.figures);
-    if (told.some(member => member.figures.history)) this.#frames = past(told, now);
-    const members = new Map(told.filter(member => member.figures.load).map(({ name, figures: { load } }) => [name, {
+    const reporting = status.members.filter(member => member.figures);
+    if (reporting.some(member => member.figures.history)) this.#frames = past(reporting, now);
+    const members = new Map(reporting.filter(member => member.figures.load).map(({ name, figures: { load } }) => [name, {
       reads: load.reads.perSecond,
       writes: load.writes.perSecond,
       p99: Math.max(load.reads.p99Milliseconds, load.writes.p99Milliseconds),

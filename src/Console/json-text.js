@@ -24,9 +24,9 @@ export function indent(text) {
   let depth = 0;
   let out = '';
   const newLine = () => `\n${'  '.repeat(depth)}`;
-  tokens.forEach((token, place) => {
-    const isEmpty = (token === '{' && tokens[place + 1] === '}') || (token === '[' && tokens[place + 1] === ']');
-    const closesEmpty = (token === '}' && tokens[place - 1] === '{') || (token === ']' && tokens[place - 1] === '[');
+  tokens.forEach((token, index) => {
+    const isEmpty = (token === '{' && tokens[index + 1] === '}') || (token === '[' && tokens[index + 1] === ']');
+    const closesEmpty = (token === '}' && tokens[index - 1] === '{') || (token === ']' && tokens[index - 1] === '[');
     if (token === '{' || token === '[') {
       out += token;
       depth++;

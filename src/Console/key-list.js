@@ -20,7 +20,7 @@ export class KeyList {
   /** The cursor of the next page; null after the last page. */
   #cursor = null;
   #isReading = false;
-  #fault = '';
+  #error = '';
   #reading = new AbortController();
   #timer = null;
   #input = h('input', {
@@ -76,7 +76,7 @@ export class KeyList {
   async #read() {
     this.#reading.abort();
     const { signal } = this.#reading = new AbortController();
-    [this.#isReading, this.#fault] = [true, ''];
+    [this.#isReading, this.#error] = [true, ''];
     const limit = this.#rows.length + KEYS_AT_ONCE;
     try {
       do {
@@ -86,9 +86,9 @@ export class KeyList {
         this.#rows.push(...page.rows);
         this.#cursor = page.cursor;
       } while (this.#cursor !== null && this.#rows.length < limit);
-    } catch (fault) {
+    } catch (error) {
       if (signal.aborted) return;
-      this.#fault = fault.message;
+      this.#error = error.message;
     }
 
     this.#isReading = false;
@@ -115,16 +115,16 @@ export class KeyList {
   }
 
   get #isComplete() {
-    return this.#cursor === null && !this.#isReading && this.#fault === '';
+    return this.#cursor === null && !this.#isReading && this.#error === '';
   }
 
   get #isEmpty() {
-    return this.#rows.length === 0 && !this.#isReading && this.#fault === '';
+    return this.#rows.length === 0 && !this.#isReading && this.#error === '';
   }
 
   #howMany() {
     const keys = count(this.#rows.length, 'key');
-    return this.#fault || (this.#isReading ? `${keys} so far` : this.#cursor === null ? keys : `first ${keys} only`);
+    return this.#error || (this.#isReading ? `${keys} so far` : this.#cursor === null ? keys : `first ${keys} only`);
   }
 
   /** Groups keys into folders by their prefix up to the next separator. */

@@ -1,10 +1,10 @@
 // Shows one key: its value, its versions and the state of each replica.
 
 import * as api from './api.js';
-import { confirmed, h, patch, say, show } from './dom.js';
+import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guarded } from './guard.js';
-import { awayNow, live } from './live.js';
+import { downMembers, live } from './live.js';
 import { MergeView } from './merge-view.js';
 import { RingView } from './ring-view.js';
 import { policyLabel } from './rules.js';
@@ -30,7 +30,7 @@ export class KeyView {
   #ringView = null;
   #title = h('h1', { class: 'mono' });
   #actions = h('div', { class: 'row' });
-  #fault = h('p', { class: 'bad', role: 'alert' });
+  #error = h('p', { class: 'bad', role: 'alert' });
   #body = h('div');
   #side = h('div');
 
@@ -39,22 +39,22 @@ export class KeyView {
     [this.#key, this.#onChange] = [key, onChange];
     show(this.#title, api.nameOf(key));
     this.element = h('div', {},
-      h('header', { class: 'key-head' }, this.#title, this.#actions), this.#fault,
+      h('header', { class: 'key-head' }, this.#title, this.#actions), this.#error,
       h('div', { class: 'key-grid' }, this.#body, this.#side));
     this.#load();
   }
 
   async #load() {
     // The explain route may require a token. The value is shown even without one.
-    const explaining = api.explain(this.#key).catch(fault => {
-      const isLocked = fault.status === 401;
-      this.#obstacle = isLocked ? 'Sign in on the Cluster page to see the replicas of this key.' : fault.message;
+    const explaining = api.explain(this.#key).catch(error => {
+      const isLocked = error.status === 401;
+      this.#obstacle = isLocked ? 'Sign in on the Cluster page to see the replicas of this key.' : error.message;
       return null;
     });
     try {
       this.#found = await api.read(this.#key);
-    } catch (fault) {
-      show(this.#fault, fault.message);
+    } catch (error) {
+      show(this.#error, error.message);
       return;
     }
 
@@ -64,14 +64,14 @@ export class KeyView {
 
   #draw() {
     const { versions } = this.#found;
-    show(this.#fault);
+    show(this.#error);
     if (versions.length > 1) this.#merge();
     else if (drafts.has(api.idOf(this.#key)) || versions.length === 0) this.#edit();
-    else this.#look();
+    else this.#showValue();
     this.#showSide();
   }
 
-  #look() {
+  #showValue() {
     const [version] = this.#found.versions;
     const text = readable(version);
     const value = h('pre', { tabindex: 0, class: version.value64 === undefined ? null : 'bytes' }, text.slice(0, SHOWN));
@@ -172,10 +172,10 @@ export class KeyView {
     const buttons = this.element.querySelectorAll('button');
     for (const button of buttons) button.disabled = true;
     try {
-      say(await make());
-    } catch (fault) {
-      const isSilent = fault instanceof api.Silence;
-      show(this.#fault, isSilent ? 'No response. The change may have been applied; reload the key before retrying.' : fault.message);
+      announce(await make());
+    } catch (error) {
+      const hasNoResponse = error instanceof api.NoResponseError;
+      show(this.#error, hasNoResponse ? 'No response. The change may have been applied; reload the key before retrying.' : error.message);
       for (const button of buttons) button.disabled = false;
       return;
     }
@@ -194,7 +194,7 @@ export class KeyView {
     const { replicas, partition, token } = this.#explained;
     const others = replicas.filter(({ role, state, hintsFor }) => role !== 'owner' && (state === 'held' || hintsFor?.length > 0));
     if (live.ring) this.#ringView ??= new RingView(live.ring);
-    this.#ringView?.draw(live.ring, { pin: partition, isQuiet: true, away: awayNow() });
+    this.#ringView?.draw(live.ring, { pin: partition, isQuiet: true, down: downMembers() });
     return h('section', { class: 'where' },
       h('h2', {}, agreement(this.#explained)),
       this.#ringView?.element,
@@ -202,15 +202,15 @@ export class KeyView {
         h('table', {},
           h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Replica'), h('th', { scope: 'col' }, 'Version'))),
           h('tbody', {},
-            ownersOf(this.#explained).map((owner, index) => holding(owner, h('span', { class: 'badge' }, index + 1), ' ', owner.name)),
-            others.map(other => holding(other, other.name, h('span', { class: 'dim' }, ' (fallback)'))))),
+            ownersOf(this.#explained).map((owner, index) => replicaRow(owner, h('span', { class: 'badge' }, index + 1), ' ', owner.name)),
+            others.map(other => replicaRow(other, other.name, h('span', { class: 'dim' }, ' (fallback)'))))),
         h('p', { class: 'dim after' }, `Partition ${partition}, token `, h('span', { class: 'mono' }, token))));
   }
 
   /** Refreshes the ring, which may have loaded late or changed membership. */
   update() {
     if (!live.ring || !this.#explained) return;
-    if (this.#ringView) this.#ringView.draw(live.ring, { away: awayNow() });
+    if (this.#ringView) this.#ringView.draw(live.ring, { down: downMembers() });
     else this.#showSide();
   }
 }
@@ -219,14 +219,14 @@ const ownersOf = ({ replicas }) => replicas.filter(({ role }) => role === 'owner
 
 function agreement(explained) {
   const owners = ownersOf(explained);
-  const answering = owners.filter(({ state }) => state === 'held' || state === 'nothing').length;
+  const responding = owners.filter(({ state }) => state === 'held' || state === 'nothing').length;
   return explained.ownersAgree ? 'All replicas are in sync'
-    : answering < owners.length ? `${answering} of ${owners.length} replicas responded`
+    : responding < owners.length ? `${responding} of ${owners.length} replicas responded`
     : 'Replicas are out of sync until the next repair';
 }
 
 /** A table row with one replica's state. */
-function holding({ state, vector, reason }, ...name) {
+function replicaRow({ state, vector, reason }, ...name) {
   const [className, text] = state === 'held' ? ['mono', vector]
     : state === 'nothing' ? ['dim', 'no data']
     : ['bad', `no response${reason ? `: ${reason}` : ''}`];

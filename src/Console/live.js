@@ -15,24 +15,24 @@ export const live = {
 
   /** Recent events, newest first. */
   events: [],
-  answeredAt: 0,
+  respondedAt: 0,
 
   /** When the node stopped responding; null while it responds. */
-  silentSince: null,
+  unresponsiveSince: null,
 
-  /** The api.Refusal from the last status request, if it was rejected. */
-  refusal: null,
+  /** The api.HttpError from the last status request, if it was rejected. */
+  httpError: null,
 };
 
 const listeners = new Set();
 let missed = [];
 let timer = null;
-let isAsking = false;
+let isPolling = false;
 
 /** The ring indexes of the members that this node cannot reach. */
-export function awayNow() {
-  const away = new Set(live.status?.members?.filter(({ state }) => state !== 'up').map(({ name }) => name));
-  return new Set(live.ring.present.filter(({ name }) => away.has(name)).map(({ place }) => place));
+export function downMembers() {
+  const down = new Set(live.status?.members?.filter(({ state }) => state !== 'up').map(({ name }) => name));
+  return new Set(live.ring.present.filter(({ name }) => down.has(name)).map(({ index }) => index));
 }
 
 /** The connected node's data center, whose replicas form the quorum for its requests; empty with a single data center. */
@@ -42,33 +42,33 @@ export const near = () => live.status.dataCenters.length > 0 ? live.status.membe
 export const follow = listener => listeners.add(listener);
 
 /** True if the node is returning the cluster status. */
-export const isAnswering = () => live.status !== null && live.silentSince === null && live.refusal === null;
+export const isResponding = () => live.status !== null && live.unresponsiveSince === null && live.httpError === null;
 
 /** True if the user's token is read-only. */
-export const isViewer = () => live.refusal === null && live.status?.access === 'viewer';
+export const isViewer = () => live.httpError === null && live.status?.access === 'viewer';
 
 /** The reason that the user cannot make changes; empty if changes are possible. */
 export const whyNoChange = () =>
-  live.silentSince !== null ? 'The node is not responding.'
+  live.unresponsiveSince !== null ? 'The node is not responding.'
   : isViewer() ? 'Your token is read-only.'
   : '';
 
 /** Polls immediately, for example after the user makes a change. */
 export async function refresh() {
   clearTimeout(timer);
-  if (isAsking) return;
-  isAsking = true;
+  if (isPolling) return;
+  isPolling = true;
   try {
-    take(await api.status(Date.now() - live.answeredAt > 5 * INTERVAL ? 'history' : 'now'));
+    take(await api.status(Date.now() - live.respondedAt > 5 * INTERVAL ? 'history' : 'now'));
     if (live.status.latestEvent !== live.events[0]?.at) live.events = await api.events();
     if (live.status.ringEpoch && live.status.ringEpoch !== live.ring?.epoch) live.ring = new Ring(await api.ring());
-  } catch (fault) {
-    miss(fault);
+  } catch (error) {
+    miss(error);
   } finally {
-    isAsking = false;
+    isPolling = false;
   }
 
-  const isWaitingForToken = live.refusal !== null && live.refusal.status !== 503;
+  const isWaitingForToken = live.httpError !== null && live.httpError.status !== 503;
   if (!document.hidden && !isWaitingForToken) timer = setTimeout(refresh, INTERVAL);
   for (const listener of listeners) listener();
 }
@@ -76,18 +76,18 @@ export async function refresh() {
 document.addEventListener('visibilitychange', () => document.hidden ? clearTimeout(timer) : refresh());
 
 function take(status) {
-  [live.status, live.answeredAt, live.silentSince, live.refusal, missed] = [status, Date.now(), null, null, []];
-  if (status.ringEpoch) live.history.take(status, live.answeredAt);
+  [live.status, live.respondedAt, live.unresponsiveSince, live.httpError, missed] = [status, Date.now(), null, null, []];
+  if (status.ringEpoch) live.history.take(status, live.respondedAt);
 }
 
-function miss(fault) {
-  if (fault instanceof api.Refusal) {
-    live.refusal = fault;
-    live.silentSince = null;
+function miss(error) {
+  if (error instanceof api.HttpError) {
+    live.httpError = error;
+    live.unresponsiveSince = null;
   } else {
     // A malformed response, such as a proxy's error page, also counts as no response.
-    if (!(fault instanceof api.Silence)) console.warn(fault);
+    if (!(error instanceof api.NoResponseError)) console.warn(error);
     missed.push(Date.now());
-    if (missed.length >= MISSES) live.silentSince = missed[0];
+    if (missed.length >= MISSES) live.unresponsiveSince = missed[0];
   }
 }

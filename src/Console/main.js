@@ -3,7 +3,7 @@
 import { dropToken } from './api.js';
 import { ChangesPage } from './changes-page.js';
 import { ClusterPage } from './cluster-page.js';
-import { h, patch, say, show } from './dom.js';
+import { h, patch, announce, show } from './dom.js';
 import { time } from './format.js';
 import { guardAll } from './guard.js';
 import { KeysPage } from './keys-page.js';
@@ -11,7 +11,7 @@ import { follow, isViewer, live, refresh } from './live.js';
 import { formingPage, refusedPage, signInPage, waitingPage } from './other-pages.js';
 import { consoleAt, linkTo, PAGES, route } from './routes.js';
 
-const MAKERS = { cluster: ClusterPage, keys: KeysPage, changes: ChangesPage };
+const PAGE_TYPES = { cluster: ClusterPage, keys: KeysPage, changes: ChangesPage };
 
 const main = document.getElementById('main');
 
@@ -22,15 +22,15 @@ let madeFor = '';
 /** Shows the page in the URL, or the reason that it is unavailable. */
 function update({ hasMoved = false } = {}) {
   const { page: name, parameters } = route();
-  const { refusal, ring, status } = live;
+  const { httpError, ring, status } = live;
   // Key routes are open to any client that can reach the node. Only cluster routes require a token.
   const other = name === 'keys' ? ''
-    : refusal ? (refusal.status === 401 ? 'sign in' : 'refused')
+    : httpError ? (httpError.status === 401 ? 'sign in' : 'refused')
     : status && !status.ringEpoch ? 'forming'
     : ring ? '' : 'waiting';
   if ((other || name) !== madeFor) {
     madeFor = other || name;
-    page = other ? OTHERS[other]() : new MAKERS[name](parameters);
+    page = other ? OTHERS[other]() : new PAGE_TYPES[name](parameters);
     show(main, page.element);
     document.title = `${PAGES[name]} – AkkaKv`;
     if (hasMoved) {
@@ -44,7 +44,7 @@ function update({ hasMoved = false } = {}) {
   }
 
   guardAll(main);
-  document.body.classList.toggle('silent', live.silentSince !== null);
+  document.body.classList.toggle('silent', live.unresponsiveSince !== null);
   patch(document.getElementById('nav'), Object.entries(PAGES).map(([key, title]) =>
     h('a', { href: linkTo(key), 'aria-current': key === name ? 'page' : null }, title)));
   patch(document.getElementById('who'), who());
@@ -54,22 +54,22 @@ const OTHERS = { 'sign in': signInPage, refused: refusedPage, forming: formingPa
 
 /** The connection indicator: the cluster, the connected node and whether it is responding. */
 function who() {
-  const { silentSince, status } = live;
+  const { unresponsiveSince, status } = live;
   if (!status) return [];
-  if (silentSince === null) {
+  if (unresponsiveSince === null) {
     return [
       status.clusterId && h('span', { class: 'roomy' }, `Cluster ${status.clusterId.slice(0, 8)}`),
       h('span', { class: 'roomy' }, `Connected to ${status.node}`),
-      h('span', { class: 'beat' }, h('i'), `live ${time(live.answeredAt)}`),
+      h('span', { class: 'beat' }, h('i'), `live ${time(live.respondedAt)}`),
       isViewer() && h('button', { class: 'plain', type: 'button', 'data-sign-out': true }, 'Use another token'),
     ];
   }
 
   const others = status.members.filter(member => !member.isSelf && consoleAt(member.figures?.http)).slice(0, 3);
   return [
-    h('span', { class: 'beat bad', role: 'alert' }, h('i'), `${status.node} has not responded since ${time(silentSince)}`),
-    others.length > 0 && h('span', {}, 'Open ', others.map(({ figures, name }, place) =>
-      [place > 0 && ' or ', h('a', { href: consoleAt(figures.http) }, name)])),
+    h('span', { class: 'beat bad', role: 'alert' }, h('i'), `${status.node} has not responded since ${time(unresponsiveSince)}`),
+    others.length > 0 && h('span', {}, 'Open ', others.map(({ figures, name }, index) =>
+      [index > 0 && ' or ', h('a', { href: consoleAt(figures.http) }, name)])),
   ];
 }
 
@@ -79,7 +79,7 @@ document.getElementById('who').addEventListener('click', ({ target }) => {
   refresh();
 });
 addEventListener('hashchange', () => {
-  say('');
+  announce('');
   update({ hasMoved: true });
 });
 follow(() => update());

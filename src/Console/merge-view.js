@@ -44,7 +44,7 @@ export class MergeView {
     this.#fields = this.#isWhole ? versions.map(whole) : objects;
     this.#names = [...new Set(this.#fields.flatMap(fields => [...fields?.keys() ?? []]))];
     this.#unions = new Map(this.#names.filter(field => this.#isList(field)).map(field => [field, this.#union(field)]));
-    for (const field of this.#names) this.#taken.set(field, this.#unions.has(field) ? ALL : this.#likeliest(field));
+    for (const field of this.#names) this.#taken.set(field, this.#unions.has(field) ? ALL : this.#defaultChoice(field));
     this.element = h('div', {},
       h('section', {}, this.#table),
       h('section', {}, h('h2', {}, 'Merged value'), this.#text, this.#note, this.#warning));
@@ -132,9 +132,9 @@ export class MergeView {
   }
 
   /** The default selection: the latest non-null value, or else any version that has the field. */
-  #likeliest(field) {
-    const indexs = this.#inOrder.filter(index => this.#fields[index]?.has(field));
-    return indexs.findLast(index => this.#fields[index].get(field) !== 'null') ?? indexs[0];
+  #defaultChoice(field) {
+    const indexes = this.#inOrder.filter(index => this.#fields[index]?.has(field));
+    return indexes.findLast(index => this.#fields[index].get(field) !== 'null') ?? indexes[0];
   }
 
   /** The distinct items of all versions. Among items with the same "id", the latest wins. */

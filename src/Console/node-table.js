@@ -20,7 +20,7 @@ export class NodeTable {
   #open = null;
 
   /** The member whose failure is simulated. */
-  #supposed = '';
+  #simulated = '';
 
   /** Member statuses by name, and partition counts by ring index. */
   #standing = new Map();
@@ -30,14 +30,14 @@ export class NodeTable {
 
   /**
    * @param onChange Called when the user expands or collapses a row.
-   * @param onSuppose Called with the name of the member whose failure to simulate; empty for none.
+   * @param onSimulate Called with the name of the member whose failure to simulate; empty for none.
    */
-  constructor(onChange, onSuppose) {
+  constructor(onChange, onSimulate) {
     this.#rows.addEventListener('click', ({ target }) => {
-      const { group, node, suppose } = target.closest('button')?.dataset ?? {};
+      const { group, node, simulate } = target.closest('button')?.dataset ?? {};
       if (group !== undefined) this.#open = this.#isOpen(group) ? '' : group;
       if (node !== undefined) this.chosen = this.chosen === node ? '' : node;
-      if (suppose !== undefined) onSuppose(suppose);
+      if (simulate !== undefined) onSimulate(simulate);
       else onChange();
     });
     const column = (text, className) => h('th', { scope: 'col', class: className }, text);
@@ -49,8 +49,8 @@ export class NodeTable {
       this.#rows);
   }
 
-  update(supposed) {
-    this.#supposed = supposed;
+  update(simulated) {
+    this.#simulated = simulated;
     this.#standing = new Map(live.status.members.map(member => [member.name, member]));
     this.#owned = live.ring.owned();
     this.element.className = live.ring.present.length <= FEW ? 'tall' : '';
@@ -69,8 +69,8 @@ export class NodeTable {
   /** A row for each member, below the name of its rack. */
   #single(groups) {
     const { present, racks } = live.ring;
-    return groups.map((group, place) => [
-      racks.length > 1 && group.rack !== groups[place - 1]?.rack && h('tr', { class: 'rack' },
+    return groups.map((group, index) => [
+      racks.length > 1 && group.rack !== groups[index - 1]?.rack && h('tr', { class: 'rack' },
         h('th', { scope: 'rowgroup', colspan: 7 },
           `${group.rack}, ${this.#howMany(present.filter(member => rackOf(member) === group.rack))}`)),
       this.#memberRows(group.members[0]),
@@ -109,9 +109,9 @@ export class NodeTable {
     const isChosen = this.chosen === name;
     const row = h('tr', { class: isChosen ? 'chosen' : null },
       h('th', { scope: 'row', class: className },
-        h('i', { class: `dot hue${live.ring.hueOf(member)} ${isUp ? '' : 'away'}` }),
+        h('i', { class: `dot hue${live.ring.hueOf(member)} ${isUp ? '' : 'down'}` }),
         h('button', { class: 'plain', type: 'button', 'data-node': name, 'aria-expanded': String(isChosen) }, name),
-        standing?.isSelf && live.silentSince === null && h('span', { class: 'dim' }, ' (local)')),
+        standing?.isSelf && live.unresponsiveSince === null && h('span', { class: 'dim' }, ' (local)')),
       h('td', { class: isUp ? 'dim' : 'bad' }, isUp && state !== 'member' ? state : standing?.state ?? 'unknown'),
       this.#figures([member], name));
     return [row, isChosen && this.#details(member, standing)];
@@ -122,7 +122,7 @@ export class NodeTable {
     const requests = live.history.line(names, sum(load => load.reads + load.writes));
     const last = requests.at(-1)?.y ?? null;
     const p99 = live.history.line(names, greatest(load => load.p99)).at(-1)?.y ?? null;
-    const owned = members.reduce((total, { place }) => total + this.#owned.all[place], 0);
+    const owned = members.reduce((total, { index }) => total + this.#owned.all[index], 0);
     const waiting = names.reduce((total, name) => total + hintsFor(name, live.status).hints, 0);
     if (!this.#scales.has(scale)) this.#scales.set(scale, new Scale());
     return [
@@ -135,17 +135,17 @@ export class NodeTable {
     ];
   }
 
-  #details({ name, place }, { address = '', figures, isSelf, reason, state } = {}) {
+  #details({ name, index }, { address = '', figures, isSelf, reason, state } = {}) {
     const { all, first } = this.#owned;
     const console = isSelf ? null : consoleAt(figures?.http);
-    const isSupposed = this.#supposed === name;
-    const owns = `Owns ${number(all[place])} of ${number(live.ring.partitions)} partitions (${number(first[place])} as first replica).`;
+    const isSimulated = this.#simulated === name;
+    const owns = `Owns ${number(all[index])} of ${number(live.ring.partitions)} partitions (${number(first[index])} as first replica).`;
     return h('tr', { class: 'details' }, h('td', { colspan: 7 },
       h('p', {}, `${address.replace(/^.*@/, '')}. ${owns} `, figures?.space && spaceOf(figures.space)),
       state !== 'up' && reason && h('p', {}, `Marked ${state}: ${reason}.`),
       h('p', { class: 'links' },
-        h('button', { class: 'plain', type: 'button', 'data-suppose': isSupposed ? '' : name },
-          isSupposed ? 'End simulation' : 'Simulate failure'),
+        h('button', { class: 'plain', type: 'button', 'data-simulate': isSimulated ? '' : name },
+          isSimulated ? 'End simulation' : 'Simulate failure'),
         h('a', { href: linkTo('changes', { node: name }) }, 'Reweight or replace'),
         console && h('a', { href: console }, 'Open its console'))));
   }

@@ -5,7 +5,7 @@ import { h, icon, patch, show } from './dom.js';
 import { list } from './format.js';
 import { live, refresh } from './live.js';
 
-const NOT_THIS = 'Invalid token.';
+const INVALID_TOKEN = 'Invalid token.';
 
 const page = (kind, title, text, ...rest) => {
   const reason = h('p', {}, text());
@@ -16,32 +16,32 @@ const page = (kind, title, text, ...rest) => {
 };
 
 export const waitingPage = () => page('note', 'Connecting', () =>
-  live.silentSince === null ? 'One moment.' : 'The node is not responding. Retrying every two seconds.');
+  live.unresponsiveSince === null ? 'One moment.' : 'The node is not responding. Retrying every two seconds.');
 
 /** Shown when the node denies access or is not ready. */
 export function refusedPage() {
-  const title = live.refusal.status === 403 ? 'Access denied' : 'The node is not ready';
-  return page('care', title, () => live.refusal?.message ?? '');
+  const title = live.httpError.status === 403 ? 'Access denied' : 'The node is not ready';
+  return page('warning', title, () => live.httpError?.message ?? '');
 }
 
 export function signInPage() {
   const wasRefused = hasToken();
   if (wasRefused) dropToken();
   const token = h('input', { id: 'token', type: 'password', class: 'mono', autocomplete: 'off' });
-  const fault = h('p', { class: 'bad', role: 'alert' }, wasRefused && NOT_THIS);
+  const error = h('p', { class: 'bad', role: 'alert' }, wasRefused && INVALID_TOKEN);
   const signIn = async event => {
     event.preventDefault();
     if (token.value === '') return;
     setToken(token.value);
     await refresh();
-    if (live.refusal?.status !== 401) return;
+    if (live.httpError?.status !== 401) return;
     dropToken();
-    show(fault, NOT_THIS);
+    show(error, INVALID_TOKEN);
     token.select();
   };
   return page('note', 'Sign in', () => 'A token is required to view this cluster.',
     h('form', { class: 'sign-in', onsubmit: signIn },
-      h('label', { for: 'token' }, 'Token'), token, fault, h('button', { class: 'main' }, 'Sign in'),
+      h('label', { for: 'token' }, 'Token'), token, error, h('button', { class: 'main' }, 'Sign in'),
       h('p', { class: 'dim' }, 'The token is kept until you close this tab and is sent only to this node. Use the value of ',
         h('code', { class: 'command' }, 'akkakv.http.admin-token'), ', or ', h('code', { class: 'command' }, 'akkakv.http.viewer-token'),
         ' for read-only access.')));

@@ -1,4 +1,4 @@
-// The effect of a ring change: fault tolerance, and each node's ownership before and after.
+// The effect of a ring change: error tolerance, and each node's ownership before and after.
 
 import { h, svg } from './dom.js';
 import { count, number } from './format.js';
@@ -8,38 +8,38 @@ import { rackOf } from './ring.js';
 const MOST = 48;
 const FEW = 16;
 
-/** The impact of further failures during and after the change. @param away The members that are already down. */
-export function survival(ring, away, near) {
-  const places = new Set([...ring.before, ...ring.after].flat());
-  const owners = ring.present.filter(({ place }) => places.has(place) && !away.has(place));
-  const refusing = ring.failures(away, near);
+/** The impact of further failures during and after the change. @param down The members that are already down. */
+export function survival(ring, down, near) {
+  const indexes = new Set([...ring.before, ...ring.after].flat());
+  const owners = ring.present.filter(({ index }) => indexes.has(index) && !down.has(index));
+  const unavailable = ring.failures(down, near);
   const pairs = owners.flatMap((one, at) => owners.slice(at + 1).map(other => [one, other]));
-  const worst = tried => tried.reduce((most, [one, other]) => Math.max(most, refusing(one.place, other.place)), 0);
-  const isNear = ([one, other]) => rackOf(one) === rackOf(other);
+  const worst = tried => tried.reduce((most, [one, other]) => Math.max(most, unavailable(one.index, other.index)), 0);
+  const isSameRack = ([one, other]) => rackOf(one) === rackOf(other);
   const hasRacks = ring.racks.length > 1;
-  const fates = [
+  const scenarios = [
     ['Any one node', worst(owners.map(owner => [owner, owner]))],
-    hasRacks && ring.racks.length <= MOST && ['Any one rack', worstRack(ring, owners, away, near)],
-    hasRacks && pairs.some(isNear) && ['Two nodes in the same rack', worst(pairs.filter(isNear))],
-    hasRacks ? ['Two nodes in different racks', worst(pairs.filter(pair => !isNear(pair)))] : ['Any two nodes', worst(pairs)],
+    hasRacks && ring.racks.length <= MOST && ['Any one rack', worstRack(ring, owners, down, near)],
+    hasRacks && pairs.some(isSameRack) && ['Two nodes in the same rack', worst(pairs.filter(isSameRack))],
+    hasRacks ? ['Two nodes in different racks', worst(pairs.filter(pair => !isSameRack(pair)))] : ['Any two nodes', worst(pairs)],
   ];
-  const told = partitions => partitions === 0
+  const describe = partitions => partitions === 0
     ? h('strong', {}, 'all keys stay available')
     : `up to ${number(partitions)} of ${number(ring.partitions)} partitions unavailable`;
   return [
-    h('h2', {}, `Impact of ${away.size > 0 ? 'another' : 'a'} failure during or after the move`),
+    h('h2', {}, `Impact of ${down.size > 0 ? 'another' : 'a'} failure during or after the move`),
     h('div', { class: 'survival' },
-      h('table', {}, h('tbody', {}, fates.filter(Boolean).map(([who, partitions]) =>
-        h('tr', {}, h('th', { scope: 'row' }, who), h('td', {}, told(partitions)))))),
-      owners.length <= MOST && picture(ring, owners, refusing, worst(pairs))),
+      h('table', {}, h('tbody', {}, scenarios.filter(Boolean).map(([who, partitions]) =>
+        h('tr', {}, h('th', { scope: 'row' }, who), h('td', {}, describe(partitions)))))),
+      owners.length <= MOST && picture(ring, owners, unavailable, worst(pairs))),
   ];
 }
 
-const worstRack = (ring, owners, away, near) => Math.max(...ring.racks.map(rack =>
-  ring.health(new Set([...away, ...owners.filter(owner => rackOf(owner) === rack).map(({ place }) => place)]), near).refusing));
+const worstRack = (ring, owners, down, near) => Math.max(...ring.racks.map(rack =>
+  ring.health(new Set([...down, ...owners.filter(owner => rackOf(owner) === rack).map(({ index }) => index)]), near).unavailable));
 
 /** A matrix with one cell per pair of nodes. Darker cells mean that more partitions are unavailable if both fail. */
-function picture(ring, owners, refusing, most) {
+function picture(ring, owners, unavailable, most) {
   const size = Math.min(24, Math.max(3, 136 / owners.length));
   const edge = 6;
   const side = size * owners.length + edge;
@@ -51,7 +51,7 @@ function picture(ring, owners, refusing, most) {
         square(-edge, row * size, 3, size - 1, { class: `hue${ring.hueOf(one)}` }),
         square(row * size, -edge, size - 1, 3, { class: `hue${ring.hueOf(one)}` }),
         owners.map((other, column) => {
-          const partitions = refusing(one.place, other.place);
+          const partitions = unavailable(one.index, other.index);
           return square(column * size, row * size, size - 1, size - 1, { 'fill-opacity': shade(one, other, partitions) },
             svg('title', {}, `${one.name} and ${other.name}: ${count(partitions, 'partition')}`));
         }),
@@ -63,7 +63,7 @@ function picture(ring, owners, refusing, most) {
 export function shares(ring) {
   const [before, after] = [ring.before, ring.after].map(lists => ring.owned(lists).all);
   const most = Math.max(...before, ...after);
-  const shown = ring.present.filter(({ place }) => !ring.isMoving || ring.present.length <= FEW || before[place] !== after[place]);
+  const shown = ring.present.filter(({ index }) => !ring.isMoving || ring.present.length <= FEW || before[index] !== after[index]);
   const column = text => h('th', { scope: 'col', class: 'number' }, text);
   const figure = (text, className = '') => h('td', { class: `number ${className}` }, text);
   const bar = (owned, y, className) => svg('rect', { class: className, y, width: 100 * owned / most, height: 5 });
@@ -75,7 +75,7 @@ export function shares(ring) {
         h('th', { scope: 'col' }, 'Node'), h('th', { scope: 'col', class: 'roomy' }, h('span', { class: 'sr' }, 'Chart')), column('Weight'),
         ring.isMoving ? [column('Before'), column('After'), column('Change')] : column('Owns'))),
       h('tbody', {}, shown.map(member => {
-        const [was, is] = [before[member.place], after[member.place]];
+        const [was, is] = [before[member.index], after[member.index]];
         const hue = `hue${ring.hueOf(member)}`;
         return h('tr', {},
           h('th', { scope: 'row' }, h('i', { class: `dot ${hue}` }), member.name),

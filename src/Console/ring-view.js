@@ -16,7 +16,7 @@ export class RingView {
   #ring;
 
   /** The drawing options, including the members that are down and which of those failures are simulated. */
-  #options = { view: 'now', away: new Set(), supposed: new Set(), chosen: -1, pin: null, pinName: '', isQuiet: false, near: '' };
+  #options = { view: 'now', down: new Set(), simulated: new Set(), chosen: -1, pin: null, pinName: '', isQuiet: false, near: '' };
 
   /** The options with which the ring was last drawn. */
   #drawn = '';
@@ -43,12 +43,12 @@ export class RingView {
   }
 
   /** Redraws when the size or color scheme changes, until the element is removed. */
-  #follow(colours) {
+  #follow(colorScheme) {
     const redraw = () => this.#drawAll();
-    colours.addEventListener('change', redraw);
+    colorScheme.addEventListener('change', redraw);
     new ResizeObserver((_, observer) => {
       if (this.element.isConnected) return redraw();
-      colours.removeEventListener('change', redraw);
+      colorScheme.removeEventListener('change', redraw);
       return observer.disconnect();
     }).observe(this.element);
   }
@@ -75,25 +75,25 @@ export class RingView {
   }
 
   #drawTracks(pen) {
-    const { away, supposed, chosen, isQuiet, view } = this.#options;
+    const { down, simulated, chosen, isQuiet, view } = this.#options;
     const tones = this.#tones();
-    this.#shape.tracks.forEach((track, place) => {
-      const isAway = [...track.places].every(member => away.has(member));
-      const isChosen = track.places.has(chosen);
-      const strength = isAway ? 0.22 : chosen >= 0 && !isChosen ? 0.3 : isQuiet ? 0.6 : 1;
+    this.#shape.tracks.forEach((track, index) => {
+      const isDown = [...track.indexes].every(member => down.has(member));
+      const isChosen = track.indexes.has(chosen);
+      const strength = isDown ? 0.22 : chosen >= 0 && !isChosen ? 0.3 : isQuiet ? 0.6 : 1;
       pen.fill('--ink', 0.055).band(track.inner, track.outer);
-      pen.fill(isAway ? '--ink' : `--c${track.hue}`);
-      pen.arcs(tones.owned[place], track.inner, track.outer, strength);
+      pen.fill(isDown ? '--ink' : `--c${track.hue}`);
+      pen.arcs(tones.owned[index], track.inner, track.outer, strength);
       if (view === 'moves') {
-        pen.arcs(tones.arriving[place], track.inner, track.outer, 1);
+        pen.arcs(tones.arriving[index], track.inner, track.outer, 1);
         const [middle, half] = [(track.inner + track.outer) / 2, Math.max(0.8, (track.outer - track.inner) * 0.11)];
-        pen.fill('--ink').arcs(tones.leaving[place], middle - half, middle + half, 0.7);
+        pen.fill('--ink').arcs(tones.leaving[index], middle - half, middle + half, 0.7);
       }
 
-      if (isAway) pen.strike((track.inner + track.outer) / 2, [...track.places].some(member => supposed.has(member)));
-      const isStrong = isAway || isChosen;
+      if (isDown) pen.strike((track.inner + track.outer) / 2, [...track.indexes].some(member => simulated.has(member)));
+      const isStrong = isDown || isChosen;
       const alpha = chosen >= 0 && !isStrong ? 0.55 : 1;
-      const color = isAway ? '--bad' : '--ink';
+      const color = isDown ? '--bad' : '--ink';
       if (this.#shape.labels === 'tracks') pen.label(track.name, (track.inner + track.outer) / 2, color, isStrong, alpha);
     });
     if (this.#shape.labels === 'racks') for (const { name, radius } of this.#shape.racks()) pen.label(name, radius, '--ink', false, 1);
@@ -104,10 +104,10 @@ export class RingView {
     const { tracks, arcs, perArc } = this.#shape;
     const { view, chosen } = this.#options;
     const trackOf = new Int16Array(this.#ring.members.length).fill(-1);
-    tracks.forEach((track, place) => track.places.forEach(member => { trackOf[member] = place; }));
+    tracks.forEach((track, index) => track.indexes.forEach(member => { trackOf[member] = index; }));
     // If one member of a group is selected, draw only that member.
-    const group = tracks.find(track => track.members.length > 1 && track.places.has(chosen));
-    for (const member of group?.places ?? []) if (member !== chosen) trackOf[member] = -1;
+    const group = tracks.find(track => track.members.length > 1 && track.indexes.has(chosen));
+    for (const member of group?.indexes ?? []) if (member !== chosen) trackOf[member] = -1;
 
     const [owned, arriving, leaving] = [0, 1, 2].map(() => tracks.map(() => new Float32Array(arcs)));
     const add = (tones, member, arc, tone) => { if (trackOf[member] >= 0) tones[trackOf[member]][arc] += tone; };
@@ -131,19 +131,19 @@ export class RingView {
 
   /** The rim marks under-replicated and unavailable partitions. */
   #drawRim(pen) {
-    const { away, near } = this.#options;
+    const { down, near } = this.#options;
     const { arcs, perArc, radius } = this.#shape;
     pen.circle(radius + 5);
-    if (away.size === 0) return;
-    const [incomplete, refusing] = [new Float32Array(arcs), new Float32Array(arcs)];
+    if (down.size === 0) return;
+    const [degraded, unavailable] = [new Float32Array(arcs), new Float32Array(arcs)];
     for (let partition = 0; partition < this.#ring.partitions; partition++) {
       const arc = Math.floor(partition / perArc);
-      if (this.#ring.spare(partition, away, near) < 0) refusing[arc] = 1;
-      else if (this.#ring.lacksCopy(partition, away)) incomplete[arc] = 1;
+      if (this.#ring.spare(partition, down, near) < 0) unavailable[arc] = 1;
+      else if (this.#ring.isUnderReplicated(partition, down)) degraded[arc] = 1;
     }
 
-    pen.fill('--warn').arcs(incomplete, radius + 3.5, radius + 6.5, 1);
-    pen.fill('--bad').arcs(refusing, radius + 3, radius + 11, 1);
+    pen.fill('--warn').arcs(degraded, radius + 3.5, radius + 6.5, 1);
+    pen.fill('--bad').arcs(unavailable, radius + 3, radius + 11, 1);
   }
 
   #drawTokens(pen) {
@@ -160,7 +160,7 @@ export class RingView {
     if (partition !== null && partition < this.#ring.partitions) {
       pen.spoke((partition + 0.5) / this.#ring.partitions);
       this.#ownersOf(partition).forEach((owner, order) => {
-        const track = this.#shape.tracks.find(track => track.places.has(owner));
+        const track = this.#shape.tracks.find(track => track.indexes.has(owner));
         if (track) pen.badge(order + 1, (partition + 0.5) / this.#ring.partitions, (track.inner + track.outer) / 2);
       });
     }
@@ -180,7 +180,7 @@ export class RingView {
       return;
     }
 
-    const { pin, pinName, away } = this.#options;
+    const { pin, pinName, down } = this.#options;
     const owners = this.#ownersOf(partition);
     const names = owners.map(owner => this.#ring.members[owner].name);
     const token = Math.floor(partition / this.#ring.partitions * 65536).toString(16).padStart(4, '0');
@@ -188,7 +188,7 @@ export class RingView {
       h('div', { class: 'title' }, pinName && partition === pin && this.#hover === null ? pinName : `Partition ${number(partition)}`),
       h('div', { class: 'dim' }, 'from ', h('span', { class: 'mono' }, `${token}…`)),
       this.#shape.width > 320 && h('ol', {}, owners.slice(0, 6).map((owner, order) =>
-        h('li', {}, h('span', { class: 'badge' }, order + 1), names[order], away.has(owner) && h('span', { class: 'bad' }, 'down')))));
+        h('li', {}, h('span', { class: 'badge' }, order + 1), names[order], down.has(owner) && h('span', { class: 'bad' }, 'down')))));
     this.element.setAttribute('aria-valuenow', partition);
     this.element.setAttribute('aria-valuetext', `Partition ${partition}, owned by ${list(names)}`);
   }
@@ -241,8 +241,8 @@ function brighten(tones) {
 class Shape {
   constructor(width, ring) {
     this.width = width;
-    this.centre = width / 2;
-    this.radius = this.centre - (width < 420 ? 18 : 26);
+    this.center = width / 2;
+    this.radius = this.center - (width < 420 ? 18 : 26);
     this.arcs = ring.partitions;
     while (this.arcs > ARCS) this.arcs /= 2;
     this.perArc = ring.partitions / this.arcs;
@@ -252,13 +252,13 @@ class Shape {
   }
 
   #placeTracks() {
-    const isNewRack = (track, place) => place > 0 && track.members.length === 1 && track.rack !== this.tracks[place - 1].rack;
+    const isNewRack = (track, index) => index > 0 && track.members.length === 1 && track.rack !== this.tracks[index - 1].rack;
     const gap = Math.max(2, this.width / 110);
     const gaps = gap * this.tracks.filter(isNewRack).length;
     this.pitch = Math.min(this.width / 15, (this.radius * 0.6 - gaps) / this.tracks.length);
     let radius = this.radius;
-    this.tracks.forEach((track, place) => {
-      if (isNewRack(track, place)) radius -= gap;
+    this.tracks.forEach((track, index) => {
+      if (isNewRack(track, index)) radius -= gap;
       track.outer = radius;
       track.inner = radius - this.pitch * (this.pitch > 9 ? 0.84 : 0.88);
       radius -= this.pitch;
@@ -293,7 +293,7 @@ class Shape {
 
   /** Returns a point's position around the ring, from 0 to 1, or null if it is outside the tracks. */
   partAt(x, y) {
-    const [dx, dy] = [x - this.centre, y - this.centre];
+    const [dx, dy] = [x - this.center, y - this.center];
     const distance = Math.hypot(dx, dy);
     if (distance > this.radius + 20 || distance < this.innermost - 6) return null;
     const angle = (Math.atan2(dy, dx) - this.from + 4 * Math.PI) % (2 * Math.PI);
@@ -336,25 +336,25 @@ class Pen {
     this.#context.clearRect(0, 0, shape.width, shape.width);
   }
 
-  #colour(name) {
+  #color(name) {
     return this.#style.getPropertyValue(name).trim();
   }
 
   #at(angle, radius) {
-    return [this.#shape.centre + Math.cos(angle) * radius, this.#shape.centre + Math.sin(angle) * radius];
+    return [this.#shape.center + Math.cos(angle) * radius, this.#shape.center + Math.sin(angle) * radius];
   }
 
-  fill(colour, alpha = 1) {
-    this.#context.fillStyle = this.#colour(colour);
+  fill(color, alpha = 1) {
+    this.#context.fillStyle = this.#color(color);
     this.#context.globalAlpha = alpha;
     return this;
   }
 
   #arc(inner, outer, from, until) {
-    const { centre } = this.#shape;
+    const { center } = this.#shape;
     this.#context.beginPath();
-    this.#context.arc(centre, centre, outer, from, until);
-    this.#context.arc(centre, centre, inner, until, from, true);
+    this.#context.arc(center, center, outer, from, until);
+    this.#context.arc(center, center, inner, until, from, true);
     this.#context.closePath();
     this.#context.fill();
   }
@@ -375,22 +375,22 @@ class Pen {
     }
   }
 
-  #stroke(colour, width, alpha = 1) {
-    Object.assign(this.#context, { strokeStyle: this.#colour(colour), lineWidth: width, globalAlpha: alpha });
+  #stroke(color, width, alpha = 1) {
+    Object.assign(this.#context, { strokeStyle: this.#color(color), lineWidth: width, globalAlpha: alpha });
     this.#context.stroke();
   }
 
   circle(radius) {
     this.#context.beginPath();
-    this.#context.arc(this.#shape.centre, this.#shape.centre, radius, this.#shape.angle(0), this.#shape.angle(1));
+    this.#context.arc(this.#shape.center, this.#shape.center, radius, this.#shape.angle(0), this.#shape.angle(1));
     this.#stroke('--ink', 1, 0.35);
   }
 
   /** Strikes through the track of a member that is down. The line is dashed for a simulated failure. */
-  strike(radius, isSupposed) {
-    this.#context.setLineDash(isSupposed ? [7, 5] : []);
+  strike(radius, isSimulated) {
+    this.#context.setLineDash(isSimulated ? [7, 5] : []);
     this.#context.beginPath();
-    this.#context.arc(this.#shape.centre, this.#shape.centre, radius, this.#shape.angle(0), this.#shape.angle(1));
+    this.#context.arc(this.#shape.center, this.#shape.center, radius, this.#shape.angle(0), this.#shape.angle(1));
     this.#stroke('--bad', this.#shape.pitch > 14 ? 3 : 2);
     this.#context.setLineDash([]);
   }
@@ -400,17 +400,17 @@ class Pen {
     this.#context.fillText(text, x, y);
   }
 
-  label(name, radius, colour, isStrong, alpha) {
-    const { centre, fontSize, labelWidth } = this.#shape;
+  label(name, radius, color, isStrong, alpha) {
+    const { center, fontSize, labelWidth } = this.#shape;
     const font = `${isStrong ? 700 : 500} ${fontSize}px ${FONT}`;
-    this.fill(colour, alpha).#write(shortened(name, fontSize, labelWidth), centre, centre - radius + 0.5, font);
+    this.fill(color, alpha).#write(shortened(name, fontSize, labelWidth), center, center - radius + 0.5, font);
   }
 
   token(text, part, turn) {
     this.#context.save();
     this.#context.translate(...this.#at(this.#shape.angle(part), this.#shape.radius + 16));
     this.#context.rotate(turn);
-    this.fill('--ink2').#write(text, 0, 0, `11px ${this.#colour('--mono')}`);
+    this.fill('--ink2').#write(text, 0, 0, `11px ${this.#color('--mono')}`);
     this.#context.restore();
   }
 

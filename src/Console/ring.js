@@ -1,4 +1,4 @@
-// Partition ownership and fault tolerance. This module does not use the DOM or the network.
+// Partition ownership and error tolerance. This module does not use the DOM or the network.
 
 import { byName } from './format.js';
 
@@ -24,30 +24,30 @@ export class Ring {
 
     /** The number of responses needed for both reads and writes, indexed by replica count. */
     this.quorums = writeQuorums.map((write, count) => Math.max(write, readQuorums[count]));
-    const present = members.map((member, place) => ({ ...member, place })).filter(member => !['removed', 'lost'].includes(member.state));
+    const present = members.map((member, index) => ({ ...member, index })).filter(member => !['removed', 'lost'].includes(member.state));
     this.present = present.sort((one, other) => byName(rackOf(one), rackOf(other)) || byName(one.name, other.name));
     this.racks = [...new Set(this.present.map(rackOf))];
   }
 
   /** Returns a current member's index, or -1 if there is no member with this name. */
-  placeOf(name) {
-    return this.present.find(member => member.name === name)?.place ?? -1;
+  indexOf(name) {
+    return this.present.find(member => member.name === name)?.index ?? -1;
   }
 
   /** Colors distinguish racks, or members if there is only one rack. */
   hueOf(member) {
     const index = this.racks.length > 1
       ? this.racks.indexOf(rackOf(member))
-      : this.present.findIndex(({ place }) => place === member.place);
+      : this.present.findIndex(({ index }) => index === member.index);
     return index % HUES;
   }
 
   /** Groups the members for display: individually if there are few, otherwise by rack or by data center. */
   groups() {
     if (this.present.length <= SEVERAL) return this.present.map(member => this.#group(member.name, rackOf(member), [member]));
-    for (const placeIn of [rackOf, member => member.dataCenter]) {
-      const names = [...new Set(this.present.map(placeIn))];
-      const membersIn = name => this.present.filter(member => placeIn(member) === name);
+    for (const locationOf of [rackOf, member => member.dataCenter]) {
+      const names = [...new Set(this.present.map(locationOf))];
+      const membersIn = name => this.present.filter(member => locationOf(member) === name);
       if (names.length <= SEVERAL) return names.map(name => this.#group(name || 'all nodes', name, membersIn(name)));
     }
 
@@ -55,7 +55,7 @@ export class Ring {
   }
 
   #group(name, rack, members) {
-    return { name, rack, members, hue: this.hueOf(members[0]), places: new Set(members.map(member => member.place)) };
+    return { name, rack, members, hue: this.hueOf(members[0]), indexes: new Set(members.map(member => member.index)) };
   }
 
   /** Counts the partitions that each member owns, in total and as the first replica. */
@@ -72,66 +72,66 @@ export class Ring {
   /**
    * How many more replicas of a partition can fail before its requests are rejected; negative if they already are. While a partition
    * is moving, a write needs a quorum of both its old and its new owners.
-   * @param away The indexes of the members that are down.
+   * @param down The indexes of the members that are down.
    * @param near The data center that receives the requests. Only its replicas count, unless it has none.
    */
-  spare(partition, away, near = '') {
+  spare(partition, down, near = '') {
     const [before, after] = [this.before[partition], this.after[partition]];
-    const now = this.#spare(before, away, near);
-    return before === after ? now : Math.min(now, this.#spare(after, away, near));
+    const now = this.#spare(before, down, near);
+    return before === after ? now : Math.min(now, this.#spare(after, down, near));
   }
 
-  #spare(owners, away, near) {
+  #spare(owners, down, near) {
     let [count, left] = [0, 0];
     for (const owner of owners) {
       if (near !== '' && this.members[owner].dataCenter !== near) continue;
       count++;
-      if (!away.has(owner)) left++;
+      if (!down.has(owner)) left++;
     }
 
-    return count > 0 || near === '' ? left - this.quorums[count] : this.#spare(owners, away, '');
+    return count > 0 || near === '' ? left - this.quorums[count] : this.#spare(owners, down, '');
   }
 
-  lacksCopy(partition, away) {
-    return this.readers[partition].some(owner => away.has(owner));
+  isUnderReplicated(partition, down) {
+    return this.readers[partition].some(owner => down.has(owner));
   }
 
   /** Counts the under-replicated partitions, the unavailable partitions, and the further failures that can be tolerated. */
-  health(away, near) {
-    let [incomplete, refusing, spare] = [0, 0, Infinity];
+  health(down, near) {
+    let [degraded, unavailable, spare] = [0, 0, Infinity];
     for (let partition = 0; partition < this.partitions; partition++) {
-      const left = this.spare(partition, away, near);
-      if (left < 0) refusing++;
+      const left = this.spare(partition, down, near);
+      if (left < 0) unavailable++;
       if (left < spare) spare = left;
-      if (away.size > 0 && this.lacksCopy(partition, away)) incomplete++;
+      if (down.size > 0 && this.isUnderReplicated(partition, down)) degraded++;
     }
 
-    return { incomplete, refusing, spare: Math.max(0, spare) };
+    return { degraded, unavailable, spare: Math.max(0, spare) };
   }
 
   /**
    * Computes how many partitions would be unavailable if two members failed. Pass the same index twice for a single failure.
    * @returns A function of two member indexes.
    */
-  failures(away, near) {
+  failures(down, near) {
     const size = this.members.length;
     const counts = new Int32Array(size * size);
-    let refusing = 0;
+    let unavailable = 0;
     for (let partition = 0; partition < this.partitions; partition++) {
-      const lists = this.#tight(partition, away, near);
-      if (lists.some(({ spare }) => spare < 0)) refusing++;
-      else if (lists.length > 0) countFailures(lists, away, (one, other, more) => { counts[one * size + other] += more; });
+      const lists = this.#tight(partition, down, near);
+      if (lists.some(({ spare }) => spare < 0)) unavailable++;
+      else if (lists.length > 0) countFailures(lists, down, (one, other, more) => { counts[one * size + other] += more; });
     }
 
-    const alone = place => counts[place * size + place];
-    return (one, other) => refusing + alone(one) + (one === other ? 0 : alone(other) + counts[one * size + other]);
+    const alone = index => counts[index * size + index];
+    return (one, other) => unavailable + alone(one) + (one === other ? 0 : alone(other) + counts[one * size + other]);
   }
 
   /** A partition's old and new owner lists that cannot tolerate two failures. */
-  #tight(partition, away, near) {
+  #tight(partition, down, near) {
     const [before, after] = [this.before[partition], this.after[partition]];
     const lists = before === after ? [before] : [before, after];
-    return lists.map(owners => ({ owners, spare: this.#spare(owners, away, near) })).filter(({ spare }) => spare < 2);
+    return lists.map(owners => ({ owners, spare: this.#spare(owners, down, near) })).filter(({ spare }) => spare < 2);
   }
 
   /** The number of replicas that the moves in progress transfer to other members. */
@@ -142,12 +142,12 @@ export class Ring {
 }
 
 /** Counts the effect of each owner failing alone, and the additional effect of each pair failing together. */
-function countFailures(lists, away, count) {
-  const refuses = (...failed) => lists.some(({ owners, spare }) => failed.filter(owner => owners.includes(owner)).length > spare) ? 1 : 0;
-  const left = [...new Set(lists.flatMap(({ owners }) => owners))].filter(owner => !away.has(owner));
-  const alone = left.map(owner => refuses(owner));
-  left.forEach((one, at) => left.forEach((other, place) =>
-    count(one, other, one === other ? alone[at] : refuses(one, other) - alone[at] - alone[place])));
+function countFailures(lists, down, count) {
+  const isUnavailable = (...failed) => lists.some(({ owners, spare }) => failed.filter(owner => owners.includes(owner)).length > spare) ? 1 : 0;
+  const left = [...new Set(lists.flatMap(({ owners }) => owners))].filter(owner => !down.has(owner));
+  const alone = left.map(owner => isUnavailable(owner));
+  left.forEach((one, at) => left.forEach((other, index) =>
+    count(one, other, one === other ? alone[at] : isUnavailable(one, other) - alone[at] - alone[index])));
 }
 
 /** Racks in different data centers can have the same name. */

@@ -58,7 +58,7 @@ internal sealed class ConsolePage : IAsyncDisposable
     public ConsolePage(IPage tab)
     {
         Tab = tab;
-        tab.PageError += (_, fault) => _complaints.Add(fault);
+        tab.PageError += (_, exception) => _complaints.Add(exception);
         // The browser also logs 401 responses and unreachable nodes, which some tests cause on purpose.
         tab.Console += (_, message) =>
         {

@@ -12,7 +12,7 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
     ];
 
     [BrowserFact]
-    public async Task Json_should_be_indented_and_made_compact_again_without_any_loss()
+    public async Task Json_should_survive_indenting_and_compacting()
     {
         await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");
         var (indented, restored) = (new List<string>(), new List<string>());
@@ -45,18 +45,18 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
 
     /// <summary>Two partitions of four nodes, the second of which moves from n4 to n1.</summary>
     [BrowserFact]
-    public async Task Ring_should_count_what_one_failure_or_two_do_to_its_partitions()
+    public async Task Ring_should_count_unavailable_partitions_for_one_or_two_failures()
     {
         const string Count =
             """
-            async away => {
+            async down => {
               const { Ring } = await import('./console/ring.js');
               const members = [1, 2, 3, 4].map(number => ({ name: `n${number}`, state: 'member', dataCenter: '', rack: 'r1', weight: 1 }));
               const ring = new Ring({
                 ringEpoch: 1, members, owners: [[0, 1, 2], [1, 2, 3]], next: { 1: [1, 2, 0] }, moved: [], writeQuorums: [1, 1, 2, 2], readQuorums: [1, 1, 2, 2],
               });
-              const refusing = ring.failures(new Set([away]));
-              return [[0, 0], [0, 1], [1, 2], [0, 3], [2, 3]].map(([one, other]) => refusing(one, other)).join(' ');
+              const unavailable = ring.failures(new Set([down]));
+              return [[0, 0], [0, 1], [1, 2], [0, 3], [2, 3]].map(([one, other]) => unavailable(one, other)).join(' ');
             }
             """;
         await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");

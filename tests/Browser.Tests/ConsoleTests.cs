@@ -16,7 +16,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     private KvHttp Http => Cluster.Http;
 
     [BrowserFact]
-    public async Task Cluster_page_should_tell_by_itself_that_a_node_goes_and_comes_back()
+    public async Task Cluster_page_should_update_when_a_node_stops_and_restarts()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "cluster");
         await ConsolePage.SeesAsync(page.Heading, "All keys are available");
@@ -33,7 +33,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Page_should_say_since_when_its_own_node_is_silent_and_lead_to_others()
+    public async Task Page_should_report_an_unresponsive_node_and_link_to_others()
     {
         await using var page = await browser.OpenAsync(Cluster[1], "cluster");
         await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Table).First, "n3");
@@ -47,7 +47,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Ring_should_be_used_by_keyboard_and_say_who_owns_what()
+    public async Task Ring_should_support_the_keyboard_and_announce_owners()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "cluster");
         var ring = page.Tab.GetByRole(AriaRole.Slider);
@@ -73,7 +73,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Edited_value_should_keep_its_type_and_every_digit_and_a_deleted_one_be_gone()
+    public async Task Value_should_be_edited_without_loss_and_deleted()
     {
         await Http.PutAsync("/kv/order", """{"id":12345678901234567890,"state":"new"}""", ("Content-Type", "application/json"));
         await using var page = await browser.OpenAsync(Cluster[0], "keys?key=order");
@@ -179,7 +179,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Change_should_be_seen_before_it_is_committed()
+    public async Task Change_should_be_previewed_before_it_is_committed()
     {
         var isPlanShown = new TaskCompletionSource();
         await using var page = await browser.OpenAsync(Cluster[0], "changes?node=n2", prepare: tab => tab.RouteAsync("**/cluster/plan?*", async route =>
@@ -210,7 +210,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Cluster_of_200_nodes_and_65536_partitions_should_be_read_on_a_phone()
+    public async Task Cluster_of_200_nodes_and_65536_partitions_should_fit_on_a_phone()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "cluster", width: 390, prepare: ScriptedCluster.AnswerAsync);
         await ConsolePage.SeesAsync(page.Heading, "Cannot tolerate another node failure");
@@ -223,7 +223,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Cluster_should_take_the_admin_token_and_keys_none()
+    public async Task Cluster_page_should_require_the_admin_token_but_keys_page_should_not()
     {
         await using var cluster = new TestCluster(1, $"{OneNode.Hocon}akkakv.http.admin-token = a-token-of-a-test");
         await cluster[0].StartAndServeAsync();
@@ -232,11 +232,11 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Tab.Locator("pre"), "to all");
 
         await page.Tab.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Cluster", Exact = true }).ClickAsync();
-        foreach (var (token, answer) in new[] { ("a-wrong-token-of-a-test", "Invalid token."), ("a-token-of-a-test", "1") })
+        foreach (var (token, response) in new[] { ("a-wrong-token-of-a-test", "Invalid token."), ("a-token-of-a-test", "1") })
         {
             await page.Tab.GetByLabel("Token").FillAsync(token);
             await page.Button("Sign in").ClickAsync();
-            await ConsolePage.SeesAsync(page.Tab.Locator("main"), answer);
+            await ConsolePage.SeesAsync(page.Tab.Locator("main"), response);
         }
 
         await ConsolePage.SeesAsync(page.Heading, "Cannot tolerate another node failure");
@@ -244,7 +244,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Viewer_should_see_every_page_and_why_its_buttons_are_off()
+    public async Task Viewer_should_see_every_page_with_its_buttons_disabled()
     {
         const string Reason = "Your token is read-only.";
         await using var cluster = new TestCluster(

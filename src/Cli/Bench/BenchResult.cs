@@ -7,7 +7,7 @@ namespace AkkaKv.Cli;
 /// <param name="Reads">The successful reads.</param>
 /// <param name="Writes">The acknowledged writes.</param>
 /// <param name="Failures">The number of failed requests by error code.</param>
-internal sealed record BenchResult(BenchShape Shape, BenchTimes Reads, BenchTimes Writes, IReadOnlyDictionary<string, long> Failures);
+internal sealed record BenchResult(BenchWorkload Shape, BenchTimes Reads, BenchTimes Writes, IReadOnlyDictionary<string, long> Failures);
 
 /// <summary>Number of requests of one kind, and their latencies in milliseconds.</summary>
 internal sealed record BenchTimes(long Count, double PerSecond, double P50, double P90, double P99, double P999, double Longest)

@@ -16,30 +16,30 @@ internal sealed class BenchRun
     private const int Digits = 3;
 
     /// <summary>How long the benchmark's keys outlive the run before they expire.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
-    private static readonly long LongestMicroseconds = (long)TimeSpan.FromMinutes(2).TotalMicroseconds;
+    private static readonly long MaxMicroseconds = (long)TimeSpan.FromMinutes(2).TotalMicroseconds;
 
     private readonly IAkkaKvClient _client;
-    private readonly BenchShape _shape;
+    private readonly BenchWorkload _workload;
     private readonly TimeProvider _time;
     private readonly KeyChooser _chooser;
     private readonly byte[] _source = new byte[SourceBytes];
-    private readonly LongConcurrentHistogram _reads = new(1, LongestMicroseconds, Digits);
-    private readonly LongConcurrentHistogram _writes = new(1, LongestMicroseconds, Digits);
+    private readonly LongConcurrentHistogram _reads = new(1, MaxMicroseconds, Digits);
+    private readonly LongConcurrentHistogram _writes = new(1, MaxMicroseconds, Digits);
     private readonly ConcurrentDictionary<string, long> _failures = new();
-    private long _begun;
+    private long _started;
 
-    public BenchRun(IAkkaKvClient client, BenchShape shape, TimeProvider time)
+    public BenchRun(IAkkaKvClient client, BenchWorkload workload, TimeProvider time)
     {
-        (_client, _shape, _time) = (client, shape, time);
-        _chooser = new KeyChooser(shape.Keys, shape.HasHotKeys);
+        (_client, _workload, _time) = (client, workload, time);
+        _chooser = new KeyChooser(workload.Keys, workload.HasHotKeys);
         // Use random bytes so that the values cannot be compressed.
         new Random(1).NextBytes(_source);
     }
 
     /// <summary>The number of successful requests so far.</summary>
-    public long Answered => _reads.TotalCount + _writes.TotalCount;
+    public long Completed => _reads.TotalCount + _writes.TotalCount;
 
     /// <summary>Writes every key once, so that reads find values.</summary>
     /// <exception cref="AkkaKvException">A key could not be written.</exception>
@@ -48,7 +48,7 @@ internal sealed class BenchRun
         var next = -1;
         return InParallelAsync(async random =>
         {
-            while (Interlocked.Increment(ref next) is var key && key < _shape.Keys)
+            while (Interlocked.Increment(ref next) is var key && key < _workload.Keys)
             {
                 stop.ThrowIfCancellationRequested();
                 if (await _client.SendAsync(PutOf(key, random), CancellationToken.None) is RequestFailure failure)
@@ -67,16 +67,16 @@ internal sealed class BenchRun
         });
         var seconds = _time.GetElapsedTime(start).TotalSeconds;
         return new BenchResult(
-            _shape with { Seconds = Math.Round(seconds, 1) }, BenchTimes.Of(_reads, seconds), BenchTimes.Of(_writes, seconds), _failures);
+            _workload with { Seconds = Math.Round(seconds, 1) }, BenchTimes.Of(_reads, seconds), BenchTimes.Of(_writes, seconds), _failures);
     }
 
     /// <summary>Returns the next request's scheduled start, or null when the run is over.</summary>
     private async Task<long?> NextAsync(long start, CancellationToken stop)
     {
         var now = _time.GetTimestamp();
-        if (_shape.Rate == 0) return _time.GetElapsedTime(start, now).TotalSeconds < _shape.Seconds ? now : null;
-        var due = (double)(Interlocked.Increment(ref _begun) - 1) / _shape.Rate;
-        if (due >= _shape.Seconds) return null;
+        if (_workload.Rate == 0) return _time.GetElapsedTime(start, now).TotalSeconds < _workload.Seconds ? now : null;
+        var due = (double)(Interlocked.Increment(ref _started) - 1) / _workload.Rate;
+        if (due >= _workload.Seconds) return null;
         var wait = TimeSpan.FromSeconds(due) - _time.GetElapsedTime(start, now);
         if (wait >= TimeSpan.FromMilliseconds(1))
             await Task.Delay(wait, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -85,7 +85,7 @@ internal sealed class BenchRun
 
     private async Task SendAsync(long begin, Random random)
     {
-        var isRead = random.Next(100) < _shape.ReadPercent;
+        var isRead = random.Next(100) < _workload.ReadPercent;
         var key = _chooser.Next(random);
         var reply = await _client.SendAsync(isRead ? new Get(KeyOf(key)) : PutOf(key, random), CancellationToken.None);
         if (reply is RequestFailure failure)
@@ -94,18 +94,18 @@ internal sealed class BenchRun
             return;
         }
 
-        var microseconds = Math.Clamp((long)_time.GetElapsedTime(begin).TotalMicroseconds, 1, LongestMicroseconds);
+        var microseconds = Math.Clamp((long)_time.GetElapsedTime(begin).TotalMicroseconds, 1, MaxMicroseconds);
         (isRead ? _reads : _writes).RecordValue(microseconds);
     }
 
     private Put PutOf(int key, Random random) =>
-        new(KeyOf(key), _source.AsMemory(random.Next(SourceBytes - _shape.ValueBytes + 1), _shape.ValueBytes))
+        new(KeyOf(key), _source.AsMemory(random.Next(SourceBytes - _workload.ValueBytes + 1), _workload.ValueBytes))
         {
-            TimeToLive = TimeSpan.FromSeconds(_shape.Seconds) + Rest,
+            TimeToLive = TimeSpan.FromSeconds(_workload.Seconds) + Retention,
         };
 
     private static byte[] KeyOf(int key) => Encoding.UTF8.GetBytes(FormattableString.Invariant($"bench/{key}"));
 
     private Task InParallelAsync(Func<Random, Task> work) =>
-        Task.WhenAll(Enumerable.Range(0, _shape.Parallel).Select(worker => Task.Run(() => work(new Random(worker)))));
+        Task.WhenAll(Enumerable.Range(0, _workload.Parallel).Select(worker => Task.Run(() => work(new Random(worker)))));
 }

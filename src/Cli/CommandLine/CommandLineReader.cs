@@ -72,7 +72,7 @@ internal static class CommandLineReader
             if (word == EndOfOptions) return [.. checkedWords, .. words.Skip(at)];
             if (!LooksLikeOption(word) && command.Arguments.ElementAtOrDefault(arguments++) is TrailingCommandArgument)
                 return [.. checkedWords, EndOfOptions, .. words.Skip(at)];
-            if (!LooksLikeOption(word) || IsGlued(options, word))
+            if (!LooksLikeOption(word) || HasAttachedValue(options, word))
             {
                 checkedWords.Add(word);
                 continue;
@@ -89,7 +89,7 @@ internal static class CommandLineReader
             else if (isAlone && option.Arity.MinimumNumberOfValues > 0 && at + 1 < words.Count)
             {
                 var value = words[++at];
-                if (value == EndOfOptions || IsRatherAnOption(options, value)) throw UsageError.OptionForValue(name, value);
+                if (value == EndOfOptions || ResemblesOption(options, value)) throw UsageError.OptionForValue(name, value);
                 checkedWords.AddRange(value.StartsWith('-') ? [$"{name}={value}"] : [name, value]);
             }
             else
@@ -119,7 +119,7 @@ internal static class CommandLineReader
         word.TrimStart('-') is [(>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '?', ..] name && word.Length - name.Length is 1 or 2;
 
     /// <summary>A token or context may happen to start with a dash, so only values that resemble an option are rejected.</summary>
-    private static bool IsRatherAnOption(Dictionary<string, Option> options, string value) =>
+    private static bool ResemblesOption(Dictionary<string, Option> options, string value) =>
         LooksLikeOption(value)
         && (value.StartsWith("--", StringComparison.Ordinal) || Typo.Nearest(NameOf(value), options.Keys) is not null);
 
@@ -127,7 +127,7 @@ internal static class CommandLineReader
     /// True for a short option with an attached value, such as <c>-w2</c>. <c>-server</c> is a misspelled <c>--server</c>, and must not
     /// send a request to a host named "erver".
     /// </summary>
-    private static bool IsGlued(Dictionary<string, Option> options, string word) =>
+    private static bool HasAttachedValue(Dictionary<string, Option> options, string word) =>
         word is ['-', not '-', _, ..] && options.ContainsKey(word[..2])
-        && !options.Keys.Any(name => name.Length > 4 && name[2..] != word[2..] && Typo.IsSlip(word, name));
+        && !options.Keys.Any(name => name.Length > 4 && name[2..] != word[2..] && Typo.IsTypo(word, name));
 }

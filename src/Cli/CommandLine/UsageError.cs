@@ -6,12 +6,12 @@ namespace AkkaKv.Cli;
 /// <summary>Usage errors: the invalid argument, the likely correction, and where to find help.</summary>
 internal static class UsageError
 {
-    private const int ShownLetters = 60;
+    private const int ShownLength = 60;
 
     public static CliException UnknownCommand(Command group, string typed)
     {
-        if ((CommandSuggestions.CommandFor(group is RootCommand ? "" : group.Name, typed) ?? InAGroup(group, typed)) is { } habit)
-            return Unknown(CommandIn(habit), $"Use `akkakv {habit}`.");
+        if ((CommandSuggestions.CommandFor(group is RootCommand ? "" : group.Name, typed) ?? InAGroup(group, typed)) is { } suggestion)
+            return Unknown(CommandIn(suggestion), $"Use `akkakv {suggestion}`.");
         return Typo.Nearest(typed, group.Subcommands.Where(command => !command.Hidden).Select(command => command.Name)) is { } near
             ? Unknown(near, $"Run `{PathOf(group)} {near} --help` for usage.")
             : CliException.Usage($"Unknown command {Shown(typed)}.", $"Run `{PathOf(group)} --help` to list the commands.");
@@ -27,7 +27,7 @@ internal static class UsageError
     {
         var names = known.Where(name => name.StartsWith("--", StringComparison.Ordinal)).ToList();
         var meant = Typo.Nearest(typed, names)
-            ?? (CommandSuggestions.OptionFor(typed) is { } habit && names.Contains(habit) ? habit : null);
+            ?? (CommandSuggestions.OptionFor(typed) is { } suggestion && names.Contains(suggestion) ? suggestion : null);
         var nextStep = command.Subcommands.Count > 0 ? $"Specify a command. Run `{PathOf(command)} --help` to list the commands."
             : meant is null && command.Arguments.Count > 0 ? "Put values that start with a dash after `--`."
             : $"Run `{PathOf(command)} --help` to list the options.";
@@ -92,7 +92,7 @@ internal static class UsageError
     private static string Shown(string word) => ArgumentSecrets.Mask(word) switch
     {
         "" => "''",
-        { Length: > ShownLetters } masked => masked[..ShownLetters] + "...",
+        { Length: > ShownLength } masked => masked[..ShownLength] + "...",
         var masked => masked,
     };
 }

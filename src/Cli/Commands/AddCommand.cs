@@ -35,27 +35,27 @@ internal static class AddCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var request = KvRequest.Add(key.Read(parsed), parsed.GetValue(by), parsed.GetValue(timeToLive));
-            var answer = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            if (!answer.IsSuccess)
-                throw answer.ToException();
-            client.Show(parsed, terminal, answer, _ => terminal.WriteLine(SumOf(answer)));
+            var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            if (!response.IsSuccess)
+                throw response.ToException();
+            client.Show(parsed, terminal, response, _ => terminal.WriteLine(SumOf(response)));
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    private static string SumOf(KvResponse answer)
+    private static string SumOf(KvResponse response)
     {
         try
         {
-            using var json = JsonDocument.Parse(answer.Body);
+            using var json = JsonDocument.Parse(response.Body);
             var sum = long.Parse(json.RootElement.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
             return sum.ToString(CultureInfo.InvariantCulture);
         }
-        catch (Exception fault)
-            when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
+        catch (Exception exception)
+            when (exception is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
-            throw CliException.BadResponse(answer.Server, new FormatException("the counter value is missing or invalid.", fault));
+            throw CliException.BadResponse(response.Server, new FormatException("the counter value is missing or invalid.", exception));
         }
     }
 }

@@ -30,8 +30,8 @@ internal static class BenchCommand
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var earlier = parsed.GetValue(compare) is { } file ? BenchReport.Load(file) : null;
-            var shape = new BenchShape
+            var baseline = parsed.GetValue(compare) is { } file ? BenchReport.Load(file) : null;
+            var workload = new BenchWorkload
             {
                 ReadPercent = parsed.GetValue(reads),
                 ValueBytes = parsed.GetValue(bytes),
@@ -42,36 +42,36 @@ internal static class BenchCommand
                 Seconds = (parsed.GetValue(time) ?? TimeSpan.FromSeconds(10)).TotalSeconds,
             };
             await using var connection = AkkaKvCluster.Connect(client.ForLanes(parsed, terminal));
-            var result = await RunAsync(new BenchRun(connection, shape, terminal.Time), shape, terminal, cancellationToken);
+            var result = await RunAsync(new BenchRun(connection, workload, terminal.Time), workload, terminal, cancellationToken);
             if (parsed.GetValue(save) is { } target) BenchReport.Save(target, result);
             if (client.IsJson(parsed)) terminal.WriteJsonLine(json => JsonSerializer.Serialize(json, result, JsonSerializerOptions.Web));
-            else BenchReport.Print(result, earlier, terminal.OutputConsole());
+            else BenchReport.Print(result, baseline, terminal.OutputConsole());
             return (int)(result.Failures.Count == 0 ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
     }
 
-    private static async Task<BenchResult> RunAsync(BenchRun run, BenchShape shape, Terminal terminal, CancellationToken stop)
+    private static async Task<BenchResult> RunAsync(BenchRun run, BenchWorkload workload, Terminal terminal, CancellationToken stop)
     {
         try
         {
             terminal.Error.WriteLine(
-                string.Create(CultureInfo.InvariantCulture, $"Writing {shape.Keys:N0} keys, then measuring for {shape.Seconds:0.#} s"));
+                string.Create(CultureInfo.InvariantCulture, $"Writing {workload.Keys:N0} keys, then measuring for {workload.Seconds:0.#} s"));
             await run.FillAsync(stop);
         }
-        catch (AkkaKvException fault)
+        catch (AkkaKvException exception)
         {
             throw new CliException(
-                ExitCode.Unavailable, fault.Failure.Message, "Run `akkakv status` to check the cluster.", fault.Failure.Error);
+                ExitCode.Unavailable, exception.Failure.Message, "Run `akkakv status` to check the cluster.", exception.Failure.Error);
         }
 
         var measured = run.MeasureAsync(stop);
         var before = 0L;
         await foreach (var second in Ticks.UntilAsync(measured, LineInterval, terminal.Time, CancellationToken.None))
         {
-            var answered = run.Answered;
-            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{second,4} s  {answered - before,9:N0} requests/s"));
-            before = answered;
+            var completed = run.Completed;
+            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{second,4} s  {completed - before,9:N0} requests/s"));
+            before = completed;
         }
 
         return await measured;

@@ -63,7 +63,7 @@ internal sealed class ClientOptions
     public TimeSpan TimeoutOf(ParseResult parsed) => parsed.GetValue(_timeout) ?? _defaultTimeout;
 
     /// <summary>Prints a response: as JSON with --json, otherwise as formatted text.</summary>
-    public void Show(ParseResult parsed, Terminal terminal, KvResponse answer, Action<IAnsiConsole> print)
+    public void Show(ParseResult parsed, Terminal terminal, KvResponse response, Action<IAnsiConsole> print)
     {
         if (!IsJson(parsed))
         {
@@ -71,7 +71,7 @@ internal sealed class ClientOptions
             return;
         }
 
-        using var json = JsonDocument.Parse(answer.Body);
+        using var json = JsonDocument.Parse(response.Body);
         terminal.WriteJsonLine(json.WriteTo);
     }
 

@@ -22,8 +22,8 @@ internal static class DeleteCommand
             foreach (var each in keys)
             {
                 var request = KvRequest.Delete(each, parsed.GetValue(quorum), given);
-                var answer = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
-                WriteReport.Print(answer, given, terminal, client.IsJson(parsed), keys.Count > 1 ? each : null);
+                var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
+                WriteReport.Print(response, given, terminal, client.IsJson(parsed), keys.Count > 1 ? each : null);
             }
 
             return (int)ExitCode.Success;

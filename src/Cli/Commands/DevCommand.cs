@@ -12,7 +12,7 @@ internal static class DevCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("dev", Description);
-        var nodes = IntegerOption.Create("--nodes", "Number of nodes", 1, DevPlan.NodesLimit, DevPlan.NodesByDefault);
+        var nodes = IntegerOption.Create("--nodes", "Number of nodes", 1, DevPlan.NodesLimit, DevPlan.DefaultNodeCount);
         var data = new Option<string>("--data", "-d")
         {
             Description = "Directory for data, logs and configuration",
@@ -48,23 +48,23 @@ internal static class DevCommand
         command.SetAction(async (parsed, stop) =>
         {
             terminal.Pipe?.IsOptional = true;
-            var range = parsed.GetValue(autoscale) is { } text ? DevScaling.Parse(text) : ((int Least, int Most)?)null;
+            var range = parsed.GetValue(autoscale) is { } text ? DevScaling.Parse(text) : ((int Minimum, int Maximum)?)null;
             var isCountGiven = parsed.GetResult(nodes) is { Implicit: false };
             if (range is not null && isCountGiven)
                 throw CliException.Usage("--nodes and --autoscale cannot be combined: the cluster starts at the minimum of --autoscale.");
-            await using var door = range is null ? null : await ScalingListener.OpenAsync();
+            await using var listener = range is null ? null : await ScalingListener.OpenAsync();
             var plan = DevPlan.Create(
                 parsed.GetRequiredValue(data),
                 isCountGiven ? parsed.GetValue(nodes) : null,
                 parsed.GetValue(httpPort),
                 parsed.GetValue(remotePort),
-                range is { } between ? new DevScaling(between.Least, between.Most, door!.Address, door.Token) : null) with
+                range is { } between ? new DevScaling(between.Minimum, between.Maximum, listener!.Address, listener.Token) : null) with
             {
                 Settings = parsed.GetValue(settings) ?? [],
             };
             DevPreflight.Run(plan);
             var hasOwnProcesses = parsed.GetValue(processes) || range is not null;
-            await RunAsync(plan, door, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
+            await RunAsync(plan, listener, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
             return (int)ExitCode.Success;
         });
         return command;
@@ -72,7 +72,7 @@ internal static class DevCommand
 
     private static async Task RunAsync(
         DevPlan plan,
-        ScalingListener? door,
+        ScalingListener? listener,
         bool hasOwnProcesses,
         bool restarts,
         bool isJson,
@@ -105,7 +105,7 @@ internal static class DevCommand
 
         report.Ready(plan, [.. cluster.Nodes.Except(cluster.Outside)]);
         foreach (var node in cluster.Outside) report.Outside(node.Plan);
-        door?.Cluster = cluster;
+        listener?.Cluster = cluster;
         await cluster.WatchAsync(stop);
     }
 }

@@ -60,8 +60,8 @@ internal static class ImportCommand
             if (options.Dialect == JsonDialect.Map && (options.BuildsObjects || options.IgnoredFields.Count > 0))
                 throw CliException.Usage("--from map cannot be combined with --key, --as-object or --ignore.");
             var (path, statePath) = (parsed.GetValue(file), parsed.GetValue(state));
-            var asked = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
-            if (asked == path is not null)
+            var isDatabase = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
+            if (isDatabase == path is not null)
                 throw CliException.Usage("Specify either FILE, or --sql with --query or --table.", "Run `akkakv import --help` for usage.");
             if (parsed.GetValue(resume) && statePath is null && path is null or "-")
             {
@@ -109,7 +109,7 @@ internal static class ImportCommand
             ?? throw CliException.Usage($"Specify the database with {SqlAddress.Option} or {SqlAddress.EnvironmentVariable}.");
         var rows = new SqlQuery(query ?? "select * from " + table, table, isResumable);
         var notices = new ImportNotices(terminal.Error.WriteLine);
-        var rules = new RecordFields(terminal.Time) { Options = options, Notices = notices, TakesObjects = true, IsSpellingFree = true };
+        var rules = new RecordFields(terminal.Time) { Options = options, Notices = notices, TakesObjects = true, MatchesNamesLoosely = true };
         return new SqlSource(SqlAddress.Parse(address), rows, rules);
     }
 }

@@ -47,7 +47,7 @@ internal static class LockCommand
         {
             return await client.AcquireAsync(key, duration, wait ?? TimeSpan.MaxValue, stop);
         }
-        catch (AkkaKvException fault) when (fault.Failure is LeaseHeld held)
+        catch (AkkaKvException exception) when (exception.Failure is LeaseHeld held)
         {
             throw new CliException(
                 ExitCode.ConditionFailed,
@@ -55,11 +55,11 @@ internal static class LockCommand
                 "To wait until an abandoned lease expires, use a --wait longer than the holder's --for.",
                 nameof(LeaseHeld));
         }
-        catch (AkkaKvException fault)
+        catch (AkkaKvException exception)
         {
-            var exitCode = fault.IsTransient ? ExitCode.Unavailable : fault.Failure is BadRequest ? ExitCode.Usage : ExitCode.Failed;
-            var nextStep = fault.IsTransient ? "Run `akkakv status` to check the cluster." : null;
-            throw new CliException(exitCode, fault.Failure.Message, nextStep, fault.Failure.Error);
+            var exitCode = exception.IsTransient ? ExitCode.Unavailable : exception.Failure is BadRequest ? ExitCode.Usage : ExitCode.Failed;
+            var nextStep = exception.IsTransient ? "Run `akkakv status` to check the cluster." : null;
+            throw new CliException(exitCode, exception.Failure.Message, nextStep, exception.Failure.Error);
         }
     }
 }

@@ -60,8 +60,8 @@ internal static class PutCommand
                 parsed.GetValue(timeToLive));
 
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            WriteReport.Print(answer, given, terminal, client.IsJson(parsed));
+            var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            WriteReport.Print(response, given, terminal, client.IsJson(parsed));
             return (int)ExitCode.Success;
         });
         return command;

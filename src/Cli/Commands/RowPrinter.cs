@@ -29,43 +29,43 @@ internal sealed class RowPrinter
     public ExitCode ExitCode { get; private set; }
 
     /// <exception cref="CliException">The key could not be read.</exception>
-    public void Print(byte[] key, KvResponse answer)
+    public void Print(byte[] key, KvResponse response)
     {
-        if (!answer.IsSuccess && (int)answer.Status != 300)
+        if (!response.IsSuccess && (int)response.Status != 300)
         {
-            PrintMissing(key, answer.ToException());
+            PrintMissing(key, response.ToException());
             return;
         }
 
-        var row = ParseRow(answer);
+        var row = ParseRow(response);
         if (row.HasSiblings && ExitCode != ExitCode.NotFound)
             ExitCode = ExitCode.Siblings;
         if (_isJson)
-            PrintJson(row, answer);
+            PrintJson(row, response);
         else if (row.HasSiblings)
-            PrintSiblings(row, answer);
+            PrintSiblings(row, response);
         else if (_withKeys)
             _terminal.WriteLine($"{TextOf(row.Key)}\t{TextOf(row.Versions[0].Value!)}");
         else
             PrintValue(row.Versions[0]);
     }
 
-    private static KvRow ParseRow(KvResponse answer)
+    private static KvRow ParseRow(KvResponse response)
     {
         try
         {
-            return KvRow.Parse(answer.Body);
+            return KvRow.Parse(response.Body);
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            throw CliException.BadResponse(answer.Server, fault);
+            throw CliException.BadResponse(response.Server, exception);
         }
     }
 
-    private void PrintMissing(byte[] key, CliException refusal)
+    private void PrintMissing(byte[] key, CliException rejection)
     {
-        if (!_withKeys || refusal.ExitCode != ExitCode.NotFound)
-            throw refusal;
+        if (!_withKeys || rejection.ExitCode != ExitCode.NotFound)
+            throw rejection;
         ExitCode = ExitCode.NotFound;
         if (!_isJson)
         {
@@ -77,16 +77,16 @@ internal sealed class RowPrinter
         {
             writer.WriteStartObject();
             writer.WriteBytes("key", key);
-            writer.WriteString("error", refusal.Error);
+            writer.WriteString("error", rejection.Error);
             writer.WriteEndObject();
         });
     }
 
-    private void PrintJson(KvRow row, KvResponse answer) => _terminal.WriteJsonLine(writer =>
+    private void PrintJson(KvRow row, KvResponse response) => _terminal.WriteJsonLine(writer =>
     {
         writer.WriteStartObject();
         row.WriteFields(writer);
-        answer.WriteTokens(writer);
+        response.WriteTokens(writer);
         writer.WriteEndObject();
     });
 
@@ -102,7 +102,7 @@ internal sealed class RowPrinter
     }
 
     /// <summary>With --raw, nothing goes to standard output, because no single version is the value.</summary>
-    private void PrintSiblings(KvRow row, KvResponse answer)
+    private void PrintSiblings(KvRow row, KvResponse response)
     {
         if (!_isRaw)
         {
@@ -115,9 +115,9 @@ internal sealed class RowPrinter
             }
         }
 
-        var merge = answer.Context is null
+        var merge = response.Context is null
             ? null
-            : _commands.Of(["put", .. KeyArgument.WordsFor(row.Key), "VALUE", "--context", answer.Context]);
+            : _commands.Of(["put", .. KeyArgument.WordsFor(row.Key), "VALUE", "--context", response.Context]);
         _terminal.Warn(
             $"{KvJson.Display(row.Key)} has {row.Versions.Count} concurrent versions.",
             merge is null ? null : "Write the merged value with: " + merge);

@@ -21,8 +21,8 @@ internal static class TourCommand
         command.SetAction(async (parsed, stop) =>
         {
             var chosen = parsed.GetValue(only) is { Length: > 0 } some ? some : names;
-            await using var walk = new Walk(terminal, parsed.GetValue(httpPort), parsed.GetValue(remotePort), stop);
-            await walk.GoAsync([.. Stations.All.Where(station => chosen.Contains(station.Name))]);
+            await using var runner = new TourRunner(terminal, parsed.GetValue(httpPort), parsed.GetValue(remotePort), stop);
+            await runner.RunAsync([.. Stations.All.Where(station => chosen.Contains(station.Name))]);
             return (int)ExitCode.Success;
         });
         return command;

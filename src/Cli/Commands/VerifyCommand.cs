@@ -29,7 +29,7 @@ internal static partial class VerifyCommand
                 throw new CliException(ExitCode.Usage, $"Directory not found: {path}.", error: "NoDirectory");
 
             if (!HoldsData(path)) throw NoData(path);
-            var verdict = OfUnused(path, cancellationToken);
+            var verdict = VerifyStopped(path, cancellationToken);
             if (parsed.GetValue(json))
                 WriteJson(verdict, terminal);
             else
@@ -54,7 +54,7 @@ internal static partial class VerifyCommand
             $"{Paths.Short(path)} is not a data directory.", below.Length == 0 ? null : $"Verify each of its subdirectories: {below}.");
     }
 
-    private static Verdict OfUnused(string path, CancellationToken cancellationToken)
+    private static Verdict VerifyStopped(string path, CancellationToken cancellationToken)
     {
         try
         {

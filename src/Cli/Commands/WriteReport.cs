@@ -6,46 +6,46 @@ namespace AkkaKv.Cli;
 /// <summary>Prints the result of a put or delete.</summary>
 internal static class WriteReport
 {
-    /// <param name="answer">The server's response.</param>
+    /// <param name="response">The server's response.</param>
     /// <param name="conditions">The conditions of the write.</param>
     /// <param name="terminal">The streams of the process.</param>
     /// <param name="isJson">Whether to print JSON.</param>
     /// <param name="key">The key, if the command writes several.</param>
     /// <exception cref="CliException">The write failed.</exception>
-    public static void Print(KvResponse answer, WriteConditions conditions, Terminal terminal, bool isJson, byte[]? key = null)
+    public static void Print(KvResponse response, WriteConditions conditions, Terminal terminal, bool isJson, byte[]? key = null)
     {
-        if (!answer.IsSuccess)
+        if (!response.IsSuccess)
         {
-            var exists = answer.Status == HttpStatusCode.PreconditionFailed && conditions is { Absent: true, Match: null };
-            throw answer.ToException(exists ? "The key already exists." : null);
+            var exists = response.Status == HttpStatusCode.PreconditionFailed && conditions is { Absent: true, Match: null };
+            throw response.ToException(exists ? "The key already exists." : null);
         }
 
         if (isJson)
         {
-            PrintJson(answer, terminal, key);
+            PrintJson(response, terminal, key);
             return;
         }
 
         var prefix = key is null ? "" : KvJson.IsPrintable(key) ? Encoding.UTF8.GetString(key) + "\t" : Convert.ToBase64String(key) + "\t";
-        terminal.WriteLine(prefix + (answer.Version is null ? "OK" : "OK  version " + answer.Version));
-        if (answer.UnseenReplaced > 0)
+        terminal.WriteLine(prefix + (response.Version is null ? "OK" : "OK  version " + response.Version));
+        if (response.UnseenReplaced > 0)
         {
-            terminal.Error.WriteLine($"replaced {answer.UnseenReplaced} concurrent versions that this write had not seen; "
+            terminal.Error.WriteLine($"replaced {response.UnseenReplaced} concurrent versions that this write had not seen; "
                 + "use --context to replace only the versions you have read");
         }
     }
 
-    private static void PrintJson(KvResponse answer, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>
+    private static void PrintJson(KvResponse response, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>
     {
         writer.WriteStartObject();
         if (key is not null)
             writer.WriteBytes("key", key);
         writer.WriteBoolean("ok", true);
-        if (answer.Version is not null)
-            writer.WriteString("version", answer.Version);
-        if (answer.UnseenReplaced > 0)
-            writer.WriteNumber("unseenReplaced", answer.UnseenReplaced);
-        answer.WriteTokens(writer);
+        if (response.Version is not null)
+            writer.WriteString("version", response.Version);
+        if (response.UnseenReplaced > 0)
+            writer.WriteNumber("unseenReplaced", response.UnseenReplaced);
+        response.WriteTokens(writer);
         writer.WriteEndObject();
     });
 }

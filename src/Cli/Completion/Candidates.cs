@@ -16,26 +16,26 @@ internal static class Candidates
     /// <param name="words">The words after the program name. The last one is being completed and may be empty.</param>
     public static IReadOnlyList<Candidate> For(RootCommand root, IReadOnlyList<string> words)
     {
-        var (before, begun) = (words.SkipLast(1).ToList(), words.Count == 0 ? "" : words[^1]);
-        if (begun.StartsWith("--", StringComparison.Ordinal) && begun.IndexOf('=', StringComparison.Ordinal) is > 0 and var end)
+        var (before, prefix) = (words.SkipLast(1).ToList(), words.Count == 0 ? "" : words[^1]);
+        if (prefix.StartsWith("--", StringComparison.Ordinal) && prefix.IndexOf('=', StringComparison.Ordinal) is > 0 and var end)
         {
-            var option = begun[..end];
-            var values = For(root, [.. before, option, begun[(end + 1)..]]);
+            var option = prefix[..end];
+            var values = For(root, [.. before, option, prefix[(end + 1)..]]);
             return [.. values.Select(value => value == Files ? value : value with { Word = $"{option}={value.Word}" })];
         }
 
-        var candidates = After(root.Parse(before), before.LastOrDefault(), begun);
-        return [.. candidates.Where(candidate => candidate == Files || candidate.Word.StartsWith(begun, StringComparison.Ordinal))];
+        var candidates = After(root.Parse(before), before.LastOrDefault(), prefix);
+        return [.. candidates.Where(candidate => candidate == Files || candidate.Word.StartsWith(prefix, StringComparison.Ordinal))];
     }
 
     /// <summary>Returns the possible next words: a pending option's value, an option, a subcommand or an argument.</summary>
-    private static IEnumerable<Candidate> After(ParseResult parsed, string? last, string begun)
+    private static IEnumerable<Candidate> After(ParseResult parsed, string? last, string prefix)
     {
         var command = parsed.CommandResult.Command;
         var options = command.Options.Where(option => !option.Hidden).ToList();
         if (options.Find(option => option.Arity.MinimumNumberOfValues > 0 && option.Aliases.Append(option.Name).Contains(last)) is { } open)
             return ValuesOf(open, open.HelpName, parsed);
-        if (begun.StartsWith('-'))
+        if (prefix.StartsWith('-'))
         {
             return options.Where(option => TakesMore(parsed.GetResult(option), option.Arity))
                 .Select(option => new Candidate(option.Name, Brief(option.Description)));

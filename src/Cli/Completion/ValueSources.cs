@@ -8,7 +8,7 @@ namespace AkkaKv.Cli;
 internal static class ValueSources
 {
     /// <summary>Kept short, because the shell blocks while the user is typing.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Completes node names: waiting nodes for an argument that adds a node, otherwise members.</summary>
     /// <param name="command">A command whose <c>node</c> and <c>with</c> arguments are node names.</param>
@@ -37,9 +37,9 @@ internal static class ValueSources
         try
         {
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.AskEachOnceAsync(KvRequest.Admin("plan"), Patience, terminal.Stop.Token);
-            if (!answer.IsSuccess) return [];
-            var ring = AdminQuery.Read<RingPlanAnswer>(answer);
+            var response = await connection.AskEachOnceAsync(KvRequest.Admin("plan"), Timeout, terminal.Stop.Token);
+            if (!response.IsSuccess) return [];
+            var ring = AdminQuery.Read<RingPlanAnswer>(response);
             return (isWaiting ? ring.Waiting : ring.Members.Select(member => member.Name)).Select(name => new CompletionItem(name));
         }
         catch (CliException)

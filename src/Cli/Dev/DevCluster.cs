@@ -109,7 +109,7 @@ internal sealed class DevCluster : IAsyncDisposable
         await _changing.WaitAsync(_stopping.Token);
         try
         {
-            if (_plan.Scaling is not { } scaling || to < scaling.Least || to > scaling.Most)
+            if (_plan.Scaling is not { } scaling || to < scaling.Minimum || to > scaling.Maximum)
                 throw new CliException(ExitCode.Failed, $"A node count of {to} is outside the --autoscale range.", error: "Scaling");
             if (from != _nodes.Count)
                 throw new CliException(ExitCode.Failed, $"There are {_nodes.Count} nodes, not {from}.", error: "Scaling");
@@ -163,9 +163,9 @@ internal sealed class DevCluster : IAsyncDisposable
         {
             return await _start(plan, cancellationToken);
         }
-        catch (NodeStartException fault)
+        catch (NodeStartException exception)
         {
-            throw new CliException(ExitCode.Failed, $"{plan.Name} cannot start: {fault.Message}", error: "NodeStart");
+            throw new CliException(ExitCode.Failed, $"{plan.Name} cannot start: {exception.Message}", error: "NodeStart");
         }
     }
 
@@ -201,9 +201,9 @@ internal sealed class DevCluster : IAsyncDisposable
         using var others = new KvClient(new ServerSet(addresses, _time), RetryPolicy.Default, _time, _access);
         try
         {
-            var answer = await others.AskEachOnceAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
-            if (!answer.IsSuccess) return false;
-            var ring = AdminQuery.Read<RingPlanAnswer>(answer);
+            var response = await others.AskEachOnceAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
+            if (!response.IsSuccess) return false;
+            var ring = AdminQuery.Read<RingPlanAnswer>(response);
             return ring.Waiting.Contains(node.Plan.Name) && ring.Members.All(member => member.Name != node.Plan.Name);
         }
         catch (CliException)
@@ -217,22 +217,22 @@ internal sealed class DevCluster : IAsyncDisposable
         const string Starting = "starting";
         try
         {
-            var answer = await client.AskEachOnceAsync(KvRequest.Status(), TimeSpan.FromSeconds(1), cancellationToken);
-            if (answer.Status == HttpStatusCode.Unauthorized)
+            var response = await client.AskEachOnceAsync(KvRequest.Status(), TimeSpan.FromSeconds(1), cancellationToken);
+            if (response.Status == HttpStatusCode.Unauthorized)
             {
                 // The status route requires a token, but the readiness check does not.
                 var ready = await client.AskEachOnceAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), cancellationToken);
                 return (ready.IsSuccess, ready.IsSuccess ? "serving" : Starting);
             }
 
-            var status = ClusterStatus.Parse(answer.Body);
+            var status = ClusterStatus.Parse(response.Body);
             // A node has no status while it is opening its stores.
             if (status.State == ClusterStatus.Unknown) return (false, Starting);
             // Omit the details after the colon, which change constantly.
             var state = status.WaitingFor is null ? status.State : $"{status.State}, waiting for {status.WaitingFor.Split(':')[0]}";
             return (status.State == "serving", state);
         }
-        catch (Exception fault) when (fault is CliException or FormatException)
+        catch (Exception exception) when (exception is CliException or FormatException)
         {
             return (false, Starting);
         }
@@ -274,9 +274,9 @@ internal sealed class DevCluster : IAsyncDisposable
             _report.Restarted(next);
             return next;
         }
-        catch (CliException fault)
+        catch (CliException exception)
         {
-            _report.State(ended.Plan, fault.Message);
+            _report.State(ended.Plan, exception.Message);
             return null;
         }
         finally

@@ -12,7 +12,7 @@ internal sealed record DevPlan
     private const int ReplicasWanted = 3;
 
     /// <summary>The default number of nodes in a new cluster.</summary>
-    public const int NodesByDefault = 3;
+    public const int DefaultNodeCount = 3;
 
     private static readonly string[] ExamplePrefixes = ["lock/", "counter/"];
 
@@ -27,8 +27,8 @@ internal sealed record DevPlan
         (Folder, Scaling, _httpPort, _remotePort) = (folder, scaling, httpPort, remotePort);
         var onDisk = CountNodesOnDisk();
         // Include the nodes that the autoscaler added in a previous run.
-        var start = scaling is not null ? Math.Clamp(onDisk, scaling.Least, scaling.Most) : nodes ?? (onDisk > 0 ? onDisk : NodesByDefault);
-        _founders = scaling?.Least ?? start;
+        var start = scaling is not null ? Math.Clamp(onDisk, scaling.Minimum, scaling.Maximum) : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount);
+        _founders = scaling?.Minimum ?? start;
         Nodes = [.. Enumerable.Range(0, start).Select(NodeAt)];
     }
 
@@ -67,14 +67,14 @@ internal sealed record DevPlan
     public static DevPlan Create(string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling = null)
     {
         var plan = new DevPlan(Path.GetFullPath(folder), nodes, httpPort, remotePort, scaling);
-        var most = scaling?.Most ?? plan.Nodes.Count;
-        var lastPort = Math.Max(httpPort, remotePort) + most - 1;
+        var maxNodes = scaling?.Maximum ?? plan.Nodes.Count;
+        var lastPort = Math.Max(httpPort, remotePort) + maxNodes - 1;
         if (lastPort > PortLimit)
-            throw CliException.Usage($"{most} nodes need ports up to {lastPort}; the highest port is {PortLimit}.");
-        if (Math.Abs(httpPort - remotePort) < most)
+            throw CliException.Usage($"{maxNodes} nodes need ports up to {lastPort}; the highest port is {PortLimit}.");
+        if (Math.Abs(httpPort - remotePort) < maxNodes)
         {
             throw CliException.Usage(
-                $"With {most} nodes, the ports from {httpPort} and from {remotePort} overlap.",
+                $"With {maxNodes} nodes, the ports from {httpPort} and from {remotePort} overlap.",
                 "Choose --http-port and --remote-port further apart.");
         }
 

@@ -48,9 +48,9 @@ internal static class DevPreflight
             using var listener = new TcpListener(IPAddress.Loopback, port);
             listener.Start();
         }
-        catch (SocketException fault)
+        catch (SocketException exception)
         {
-            var reason = fault.SocketErrorCode == SocketError.AddressAlreadyInUse ? "is in use" : "cannot be opened: " + fault.Message;
+            var reason = exception.SocketErrorCode == SocketError.AddressAlreadyInUse ? "is in use" : "cannot be opened: " + exception.Message;
             throw new CliException(
                 ExitCode.Failed,
                 $"Port {port}, {purpose}, {reason}.",
@@ -67,11 +67,11 @@ internal static class DevPreflight
             using var file = new StreamWriter(PrivateFile.Open(node.ConfigPath, FileMode.Create));
             file.Write(plan.ConfigOf(node));
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"The data directory {plan.Folder} cannot be written: {fault.Message}",
+                $"The data directory {plan.Folder} cannot be written: {exception.Message}",
                 "Choose another directory with --data.",
                 "DataFolder");
         }

@@ -3,11 +3,11 @@ using System.Globalization;
 namespace AkkaKv.Cli;
 
 /// <summary>A local autoscaler's limits and its connection to this process, which starts and stops the nodes.</summary>
-/// <param name="Least">The minimum number of nodes, which is also the number at the first start.</param>
-/// <param name="Most">The maximum number of nodes.</param>
+/// <param name="Minimum">The minimum number of nodes, which is also the number at the first start.</param>
+/// <param name="Maximum">The maximum number of nodes.</param>
 /// <param name="Address">The address of the <see cref="ScalingListener"/>.</param>
 /// <param name="Token">The bearer token for it.</param>
-internal sealed record DevScaling(int Least, int Most, Uri Address, string Token)
+internal sealed record DevScaling(int Minimum, int Maximum, Uri Address, string Token)
 {
     private const string Separator = "..";
 
@@ -18,8 +18,8 @@ internal sealed record DevScaling(int Least, int Most, Uri Address, string Token
           autoscale {
             mode = on
             provider = local
-            least = {{Least}}
-            most = {{Most}}
+            least = {{Minimum}}
+            most = {{Maximum}}
             interval = 1s
             grow-after = 10s
             shrink-after = 1m
@@ -34,7 +34,7 @@ internal sealed record DevScaling(int Least, int Most, Uri Address, string Token
 
     /// <summary>Parses a range like "3..6".</summary>
     /// <exception cref="CliException">The text is not a valid range.</exception>
-    public static (int Least, int Most) Parse(string text)
+    public static (int Minimum, int Maximum) Parse(string text)
     {
         var parts = text.Split(Separator);
         if (parts is [var first, var last] && IsNumber(first, out var min) && IsNumber(last, out var max)

@@ -49,9 +49,9 @@ internal sealed class EmbeddedNode : LocalNode
             {
                 return NodeEnd.Left;
             }
-            catch (NodeStartException refusal)
+            catch (NodeStartException rejection)
             {
-                return new NodeEnd(null, "failed to start: " + refusal.Message);
+                return new NodeEnd(null, "failed to start: " + rejection.Message);
             }
         }
     }
@@ -65,9 +65,9 @@ internal sealed class EmbeddedNode : LocalNode
             if (_isStopping) await _node.DisposeAsync();
             return null;
         }
-        catch (NodeStartException refusal)
+        catch (NodeStartException rejection)
         {
-            return new NodeEnd(null, "failed to start: " + refusal.Message);
+            return new NodeEnd(null, "failed to start: " + rejection.Message);
         }
     }
 }

@@ -41,12 +41,12 @@ internal sealed class ScalingListener : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = [], ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddSingleton<IHostLifetime, NobodyStops>();
-        var door = new ScalingListener(builder.Build());
-        door._app.Run(door.HandleAsync);
-        await door._app.StartAsync();
-        door.Address = new Uri(door._app.Urls.Single());
-        return door;
+        builder.Services.AddSingleton<IHostLifetime, ManualLifetime>();
+        var listener = new ScalingListener(builder.Build());
+        listener._app.Run(listener.HandleAsync);
+        await listener._app.StartAsync();
+        listener.Address = new Uri(listener._app.Urls.Single());
+        return listener;
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
@@ -93,7 +93,7 @@ internal sealed class ScalingListener : IAsyncDisposable
     }
 
     /// <summary>Leaves Ctrl-C to the command; by default, the web host would handle it too.</summary>
-    private sealed class NobodyStops : IHostLifetime
+    private sealed class ManualLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

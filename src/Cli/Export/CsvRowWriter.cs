@@ -31,7 +31,7 @@ internal sealed class CsvRowWriter : RowWriter
     {
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         if (!Utf8.IsValid(row.Key) || !Utf8.IsValid(value))
-            throw Refuse(row, "or its value is binary, and CSV supports only text", "Use --format json.");
+            throw Reject(row, "or its value is binary, and CSV supports only text", "Use --format json.");
         _table.WriteField(FormulaGuard.Add(row.Key));
         _table.WriteField(FormulaGuard.Add(value!));
         _table.WriteField(FormulaGuard.Add(System.Text.Encoding.UTF8.GetBytes(contentType ?? "")));

@@ -41,10 +41,10 @@ internal sealed class Exporter
         string? cursor = null;
         do
         {
-            var answer = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Prefix, OmitsValues), _timeout, cancellationToken);
-            if (!answer.IsSuccess)
-                throw answer.ToException();
-            foreach (var row in SplitLines(answer.Body).Select(line => Parse(line, answer, OmitsValues)))
+            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Prefix, OmitsValues), _timeout, cancellationToken);
+            if (!response.IsSuccess)
+                throw response.ToException();
+            foreach (var row in SplitLines(response.Body).Select(line => Parse(line, response, OmitsValues)))
             {
                 // Nodes of earlier releases include reserved keys and may ignore the prefix.
                 if (ReservedKeys.Contains(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
@@ -55,7 +55,7 @@ internal sealed class Exporter
                     yield return row;
             }
 
-            cursor = answer.Cursor;
+            cursor = response.Cursor;
         }
         while (cursor is not null);
     }
@@ -72,15 +72,15 @@ internal sealed class Exporter
         }
     }
 
-    private static KvRow Parse(ReadOnlyMemory<byte> line, KvResponse answer, bool omitsValues)
+    private static KvRow Parse(ReadOnlyMemory<byte> line, KvResponse response, bool omitsValues)
     {
         try
         {
             return KvRow.Parse(line, omitsValues);
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            throw CliException.BadResponse(answer.Server, fault);
+            throw CliException.BadResponse(response.Server, exception);
         }
     }
 }

@@ -48,9 +48,9 @@ internal sealed class PlainRowWriter : RowWriter
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         byte[] line = [.. row.Key, .. _separator, .. value!, (byte)'\n'];
         if (line.AsSpan().IndexOf(_separator) < row.Key.Length || row.Key.Contains((byte)'\n'))
-            throw Refuse(row, "contains the separator or a line feed", "Use a different --separator, or --format json.");
+            throw Reject(row, "contains the separator or a line feed", "Use a different --separator, or --format json.");
         if (value.Contains((byte)'\n'))
-            throw Refuse(row, "has a value with a line feed, which TSV does not support", "Use --format json or csv.");
+            throw Reject(row, "has a value with a line feed, which TSV does not support", "Use --format json or csv.");
         _expiries += expiresAt is null ? 0 : 1;
         _contentTypes += contentType is null ? 0 : 1;
 
@@ -73,7 +73,7 @@ internal sealed class PlainRowWriter : RowWriter
         {
             var isWhole = _head.WrittenCount <= HeadStream.LimitBytes;
             var head = isWhole ? _head.WrittenSpan : _head.WrittenSpan[..HeadStream.LimitBytes];
-            var layout = FileLayout.Of(head, isWhole, "", format, new RecordFields(TimeProvider.System) { IsSpellingFree = true });
+            var layout = FileLayout.Of(head, isWhole, "", format, new RecordFields(TimeProvider.System) { MatchesNamesLoosely = true });
             return (_hasMark || format is not null || !InputText.IsEncoded(head))
                 && layout is { Kind: RecordLayout.PlainLines, EndsInReturns: false };
         }

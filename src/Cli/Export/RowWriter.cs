@@ -40,11 +40,11 @@ internal abstract class RowWriter
     {
         const string NextStep = "Use --format json to export all siblings, or --siblings first to export one.";
         return row.HasSiblings
-            ? throw Refuse(row, "has siblings, but this format supports only one value per key", NextStep, ExitCode.Siblings)
+            ? throw Reject(row, "has siblings, but this format supports only one value per key", NextStep, ExitCode.Siblings)
             : row.Versions[0];
     }
 
-    protected static CliException Refuse(KvRow row, string why, string nextStep, ExitCode exitCode = ExitCode.Failed) =>
+    protected static CliException Reject(KvRow row, string why, string nextStep, ExitCode exitCode = ExitCode.Failed) =>
         new(exitCode, $"The key {KvJson.Display(row.Key)} {why}.", nextStep, "NotExportable");
 
     private static KvRow TakeFirst(KvRow row) =>

@@ -11,7 +11,7 @@ namespace AkkaKv.Cli;
 internal sealed class ImportProgress
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, ImportPosition> _doneBehindGap = [];
+    private readonly Dictionary<long, ImportPosition> _doneAfterGap = [];
     private ImportPosition _position;
     private long _done;
     private long _firstFailed = long.MaxValue;
@@ -35,8 +35,8 @@ internal sealed class ImportProgress
         {
             if (number > _firstFailed)
                 return;
-            _doneBehindGap[number] = end;
-            while (_doneBehindGap.Remove(_done + 1, out var next))
+            _doneAfterGap[number] = end;
+            while (_doneAfterGap.Remove(_done + 1, out var next))
             {
                 _done++;
                 _position = next;

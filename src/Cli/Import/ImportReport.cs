@@ -18,7 +18,7 @@ internal sealed class ImportReport
 
     private double PerSecond => _importer.Acknowledged / Math.Max(_elapsed.TotalSeconds, 0.001);
 
-    private string Pace => string.Create(CultureInfo.InvariantCulture, $"in {_elapsed.TotalSeconds:N1} s ({PerSecond:N0}/s)");
+    private string Throughput => string.Create(CultureInfo.InvariantCulture, $"in {_elapsed.TotalSeconds:N1} s ({PerSecond:N0}/s)");
 
     /// <param name="terminal">The streams of the process.</param>
     /// <param name="isJson">True for one JSON object, false for text.</param>
@@ -44,7 +44,7 @@ internal sealed class ImportReport
         if (isJson)
             PrintJson(terminal);
         else
-            terminal.WriteLine($"{_importer.Acknowledged:N0} records acknowledged, {failures.Count:N0} failed, {Pace}");
+            terminal.WriteLine($"{_importer.Acknowledged:N0} records acknowledged, {failures.Count:N0} failed, {Throughput}");
     }
 
     private void PrintLines(Terminal terminal, LineRemarks remarks)

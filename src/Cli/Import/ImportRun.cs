@@ -75,7 +75,7 @@ internal sealed class ImportRun
         {
             _state?.Save(position);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             _terminal.Error.WriteLine($"Progress is not saved: {_state!.Path} cannot be written. Use --state FILE to save it elsewhere.");
             _state = null;

@@ -27,11 +27,11 @@ internal sealed class ImportState
         {
             return null;
         }
-        catch (JsonException fault)
+        catch (JsonException exception)
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{Path} is not a valid import state file: {fault.Message}",
+                $"{Path} is not a valid import state file: {exception.Message}",
                 "Delete it and import from the start.",
                 "BadState");
         }

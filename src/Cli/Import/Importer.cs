@@ -16,7 +16,7 @@ internal sealed class Importer : IDisposable
     private readonly ImportPosition _start;
     private readonly ImportProgress _progress;
     private readonly Channel<Entry>[] _queues;
-    private readonly CancellationTokenSource _giveUp = new();
+    private readonly CancellationTokenSource _abort = new();
     private CliException? _outage;
     private long _acknowledged;
     private long _expired;
@@ -60,7 +60,7 @@ internal sealed class Importer : IDisposable
     /// <exception cref="CliException">The source cannot be read, or no record was acknowledged for an entire timeout.</exception>
     public async Task RunAsync(IRecordSource source, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _giveUp.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _abort.Token);
         var writers = Task.WhenAll(_queues.Select(queue => WriteAllAsync(queue.Reader, either.Token)));
         try
         {
@@ -82,7 +82,7 @@ internal sealed class Importer : IDisposable
         await writers;
     }
 
-    public void Dispose() => _giveUp.Dispose();
+    public void Dispose() => _abort.Dispose();
 
     private async Task ReadAllAsync(IRecordSource source, CancellationToken cancellationToken)
     {
@@ -140,9 +140,9 @@ internal sealed class Importer : IDisposable
             Interlocked.Increment(ref _skipped);
             _progress.Done(number, item.End);
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            Fail(number, item.Line, fault.Message);
+            Fail(number, item.Line, exception.Message);
         }
     }
 
@@ -164,25 +164,25 @@ internal sealed class Importer : IDisposable
         var acknowledgedBefore = Acknowledged;
         try
         {
-            var answer = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
-            if (answer is { IsSuccess: false })
+            var response = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
+            if (response is { IsSuccess: false })
             {
-                Fail(entry.Number, entry.Line, answer.Error.Message);
+                Fail(entry.Number, entry.Line, response.Error.Message);
                 return;
             }
 
-            Interlocked.Increment(ref answer is null ? ref _expired : ref _acknowledged);
+            Interlocked.Increment(ref response is null ? ref _expired : ref _acknowledged);
             _progress.Done(entry.Number, entry.End);
         }
-        catch (CliException fault)
+        catch (CliException exception)
         {
-            Fail(entry.Number, entry.Line, fault.Message);
+            Fail(entry.Number, entry.Line, exception.Message);
 
             // No writer received an acknowledgment during this record's timeout, so the whole cluster is down, not just the key's replicas.
             if (acknowledgedBefore == Acknowledged)
             {
-                Interlocked.CompareExchange(ref _outage, fault, null);
-                await _giveUp.CancelAsync();
+                Interlocked.CompareExchange(ref _outage, exception, null);
+                await _abort.CancelAsync();
             }
         }
     }

@@ -23,27 +23,27 @@ internal sealed class RecordWriter
         // Treat a value that has expired since the export as a delete, as the cluster does. Writing it would resurrect it.
         var now = _time.GetUtcNow();
         var versions = row.Versions.Select(version => version.ExpiresAt <= now ? version with { Value = null } : version)
-            .Select(version => Carried(version, onLoss)).ToList();
+            .Select(version => WithValidContentType(version, onLoss)).ToList();
         if (versions.Find(version => version.Value is not null) is not { } first)
             return null;
-        var answer = await SendAsync(row.Key, first, null, now, cancellationToken);
-        if (versions.Count == 1 || !answer.IsSuccess)
-            return answer;
+        var response = await SendAsync(row.Key, first, null, now, cancellationToken);
+        if (versions.Count == 1 || !response.IsSuccess)
+            return response;
 
         // Write deletes first, because last-write-wins keeps only the last write.
-        var context = answer.Context;
+        var context = response.Context;
         foreach (var version in versions.OrderBy(version => version.Value is not null))
         {
-            answer = await SendAsync(row.Key, version, context, now, cancellationToken);
-            if (!answer.IsSuccess)
-                return answer;
+            response = await SendAsync(row.Key, version, context, now, cancellationToken);
+            if (!response.IsSuccess)
+                return response;
         }
 
-        return answer;
+        return response;
     }
 
     /// <summary>Drops a content type that HTTP cannot carry; earlier releases accepted such types.</summary>
-    private static KvVersion Carried(KvVersion version, Action<string> onLoss)
+    private static KvVersion WithValidContentType(KvVersion version, Action<string> onLoss)
     {
         if (version is not { Value: not null, ContentType: { } type } || ContentTypeLimits.IsCarriedByHttp(type))
             return version;

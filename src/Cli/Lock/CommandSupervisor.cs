@@ -57,9 +57,9 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         {
             tree = ProcessTree.Start(words, pipeDescriptors);
         }
-        catch (Win32Exception fault)
+        catch (Win32Exception exception)
         {
-            return new(StartFailed, fault.NativeErrorCode);
+            return new(StartFailed, exception.NativeErrorCode);
         }
 
         new SupervisorMessage(Started, tree.Id).WriteTo(output);
@@ -139,7 +139,7 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         {
             File.OpenHandle("/dev/tty").Dispose();
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             // Without a terminal there is no Ctrl-C to observe. In its own group, this process also survives if the job is killed.
             _ = Posix.SetProcessGroup(0, 0);

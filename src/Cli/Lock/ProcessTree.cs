@@ -43,7 +43,7 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
             using var process = Process.GetProcessById(id);
             process.Kill(entireProcessTree: true);
         }
-        catch (Exception fault) when (fault is ArgumentException or InvalidOperationException or Win32Exception or AggregateException)
+        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException or Win32Exception or AggregateException)
         {
             // It has exited already, or belongs to another user.
         }
@@ -124,7 +124,7 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
                 ? int.Parse(parent, CultureInfo.InvariantCulture)
                 : 0;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             return 0;
         }

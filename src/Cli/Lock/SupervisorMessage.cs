@@ -52,7 +52,7 @@ internal readonly record struct SupervisorMessage(SupervisorMessageKind Kind, lo
         {
             pipe.Write(MemoryMarshal.AsBytes<long>([(long)Kind, Value]));
         }
-        catch (Exception fault) when (fault is IOException or ObjectDisposedException)
+        catch (Exception exception) when (exception is IOException or ObjectDisposedException)
         {
             // The other process is gone, which the next read reports.
         }

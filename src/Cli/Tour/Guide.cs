@@ -98,8 +98,8 @@ internal sealed class Guide
     /// <summary>Returns the node numbers of a key's replicas, in preference list order.</summary>
     public async Task<int[]> OwnersAsync(string key)
     {
-        var answer = await AskAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), Cluster.Servers);
-        var names = answer.GetProperty("replicas").EnumerateArray().Select(replica => replica.GetProperty("name").GetString()!);
+        var response = await QueryAsync(KvRequest.Explain(Encoding.UTF8.GetBytes(key)), Cluster.Servers);
+        var names = response.GetProperty("replicas").EnumerateArray().Select(replica => replica.GetProperty("name").GetString()!);
         return [.. names.Select(name => int.Parse(name[1..], CultureInfo.InvariantCulture))];
     }
 
@@ -117,20 +117,20 @@ internal sealed class Guide
     }
 
     /// <summary>Waits until the cluster status satisfies a condition.</summary>
-    public Task UntilAsync(Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), holds);
+    public Task UntilAsync(Func<JsonElement, bool> condition) => UntilAsync(KvRequest.Status(), condition);
 
     /// <summary>Repeats a request until its response satisfies a condition.</summary>
-    public Task UntilAsync(KvRequest request, Func<JsonElement, bool> holds) => UntilAsync(request, Cluster.Servers, holds);
+    public Task UntilAsync(KvRequest request, Func<JsonElement, bool> condition) => UntilAsync(request, Cluster.Servers, condition);
 
-    private Task UntilAsync(int number, Func<JsonElement, bool> holds) => UntilAsync(KvRequest.Status(), ServerOf(number), holds);
+    private Task UntilAsync(int number, Func<JsonElement, bool> condition) => UntilAsync(KvRequest.Status(), ServerOf(number), condition);
 
-    private Task UntilAsync(KvRequest request, string servers, Func<JsonElement, bool> holds) =>
-        PollAsync(async () => holds(await AskAsync(request, servers)));
+    private Task UntilAsync(KvRequest request, string servers, Func<JsonElement, bool> condition) =>
+        PollAsync(async () => condition(await QueryAsync(request, servers)));
 
     private async Task PollAsync(Func<Task<bool>> isDone)
     {
         var began = _terminal.Time.GetTimestamp();
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(200), _terminal.Time);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200), _terminal.Time);
         while (!await isDone())
         {
             if (_terminal.Time.GetElapsedTime(began) > WaitLimit)
@@ -141,7 +141,7 @@ internal sealed class Guide
                     "This machine may be overloaded. Run the tour again.");
             }
 
-            await looks.WaitForNextTickAsync(Stop);
+            await timer.WaitForNextTickAsync(Stop);
         }
     }
 
@@ -154,10 +154,10 @@ internal sealed class Guide
 
     private string ServerOf(int number) => Cluster[number].HttpPort.ToString(CultureInfo.InvariantCulture);
 
-    private async Task LinksAsync(int number, string order) =>
-        await AskAsync(new KvRequest { Method = HttpMethod.Post, Target = $"/cluster/links:{order}" }, ServerOf(number));
+    private async Task LinksAsync(int number, string action) =>
+        await QueryAsync(new KvRequest { Method = HttpMethod.Post, Target = $"/cluster/links:{action}" }, ServerOf(number));
 
-    private async Task<JsonElement> AskAsync(KvRequest request, string servers)
+    private async Task<JsonElement> QueryAsync(KvRequest request, string servers)
     {
         using var client = Connect(servers);
         return AdminQuery.Read<JsonElement>(await client.SendAsync(request, WaitLimit, Stop));

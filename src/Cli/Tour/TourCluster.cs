@@ -97,13 +97,13 @@ internal sealed class TourCluster : IAsyncDisposable
     private async Task WaitUntilReadyAsync(int number, CancellationToken stop)
     {
         using var client = new KvClient(new ServerSet([this[number].HttpAddress], _time), RetryPolicy.Default, _time, Access.None);
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100), _time);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), _time);
         while (!await IsReadyAsync())
         {
             var node = this[number];
             if (_nodes[number - 1]!.Ended is { IsCompleted: true } ended)
                 throw new CliException(ExitCode.Failed, $"{node.Name} {(await ended).Reason}", $"See {node.LogPath}.", "NodeStart");
-            await looks.WaitForNextTickAsync(stop);
+            await timer.WaitForNextTickAsync(stop);
         }
 
         async Task<bool> IsReadyAsync()

@@ -7,12 +7,12 @@ namespace AkkaKv.Cli.Tests;
 /// <summary>Runs <c>akkakv bench</c> against an in-memory cluster, with a clock that advances one millisecond per read.</summary>
 public sealed class BenchTests
 {
-    private static readonly BenchShape Shape = new() { ReadPercent = 75, ValueBytes = 100, Keys = 50, Parallel = 1, Seconds = 10 };
+    private static readonly BenchWorkload Shape = new() { ReadPercent = 75, ValueBytes = 100, Keys = 50, Parallel = 1, Seconds = 10 };
 
     private readonly FakeTimeProvider _time = new() { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) };
 
     [Fact]
-    public async Task Run_should_have_the_shape_that_was_asked_for()
+    public async Task Run_should_follow_the_requested_workload()
     {
         await using var kv = new InMemoryAkkaKv();
         var run = new BenchRun(kv, Shape, _time);
@@ -21,15 +21,15 @@ public sealed class BenchTests
 
         var result = await run.MeasureAsync(CancellationToken.None);
 
-        Assert.Equal(run.Answered, result.Reads.Count + result.Writes.Count);
-        Assert.InRange((double)result.Reads.Count / run.Answered, 0.72, 0.78);
+        Assert.Equal(run.Completed, result.Reads.Count + result.Writes.Count);
+        Assert.InRange((double)result.Reads.Count / run.Completed, 0.72, 0.78);
         Assert.InRange(result.Shape.Seconds, 10, 10.1);
         Assert.InRange(result.Reads.P50, 1, 1.01);
         Assert.Empty(result.Failures);
     }
 
     [Fact]
-    public async Task Failures_should_be_counted_by_name_and_not_as_answers()
+    public async Task Failures_should_be_counted_separately_by_error_code()
     {
         await using var kv = new InMemoryAkkaKv();
         kv.FailNext(new NotEnoughReplicas(2, 1));
@@ -39,7 +39,7 @@ public sealed class BenchTests
     }
 
     [Fact]
-    public async Task Late_answers_should_count_against_the_requests_that_waited_for_them()
+    public async Task Latency_should_include_queueing_delay()
     {
         // Reading the clock takes longer than the interval between requests.
         _time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(20);
@@ -61,7 +61,7 @@ public sealed class BenchTests
     }
 
     [Fact]
-    public async Task Results_should_be_kept_and_compared()
+    public async Task Results_should_be_saved_and_compared()
     {
         using var folder = new TemporaryFolder();
         await using var kv = new InMemoryAkkaKv();

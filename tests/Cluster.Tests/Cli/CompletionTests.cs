@@ -36,15 +36,15 @@ public sealed class CompletionTests
     [InlineData("n4", "replace", "n1")]
     public async Task Nodes_should_be_completed_from_the_cluster(string expected, params string[] words)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync(Plan);
             return true;
         };
         // The command times out after half a second, which a busy machine can exceed, so the clock is frozen.
         var patient = new CliRun.Setting { Time = new FakeTimeProvider() };
-        var run = await CliRun.In(patient, ["complete", "--", "cluster", .. words, "--server", door.Address.ToString(), ""]);
+        var run = await CliRun.In(patient, ["complete", "--", "cluster", .. words, "--server", server.Address.ToString(), ""]);
         Assert.Equal(expected, run.Text.Replace("\t", "", StringComparison.Ordinal).Trim().Replace('\n', ' '));
     }
 

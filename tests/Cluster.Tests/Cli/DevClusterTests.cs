@@ -14,10 +14,10 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_report_each_state_until_the_node_serves()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         Queue<string> answers = new([NotReady, Forming, Forming, Serving]);
-        door.Script = (_, context) => AnswerAsync(context, answers.Dequeue());
-        await using var cluster = ClusterAt(door, 1, TimeProvider.System, out var report);
+        server.Script = (_, context) => AnswerAsync(context, answers.Dequeue());
+        await using var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
 
         await cluster.StartAsync(CancellationToken.None);
 
@@ -25,16 +25,16 @@ public sealed class DevClusterTests
     }
 
     [Fact]
-    public async Task Dev_should_start_nodes_that_want_a_token_for_their_state()
+    public async Task Dev_should_start_nodes_that_require_an_admin_token()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         Queue<int> statuses = new([401, 503, 401, 200]);
-        door.Script = (_, context) =>
+        server.Script = (_, context) =>
         {
             context.Response.StatusCode = statuses.Dequeue();
             return AnswerAsync(context, """{"error":"Unauthorized","message":"..."}""");
         };
-        await using var cluster = ClusterAt(door, 1, TimeProvider.System, out var report);
+        await using var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
 
         await cluster.StartAsync(CancellationToken.None);
 
@@ -42,29 +42,29 @@ public sealed class DevClusterTests
     }
 
     [Fact]
-    public async Task Dev_should_not_wait_for_the_others_when_a_node_ends_during_the_start()
+    public async Task Dev_should_stop_waiting_when_a_node_exits_during_startup()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = (_, context) => AnswerAsync(context, Forming);
-        await using var cluster = ClusterAt(door, 2, TimeProvider.System, out _, started: node =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = (_, context) => AnswerAsync(context, Forming);
+        await using var cluster = ClusterAt(server, 2, TimeProvider.System, out _, started: node =>
         {
             if (node.Plan.Name == "n2")
                 node.End(new NodeEnd(1, "exited with code 1: the data directory belongs to another cluster."));
         });
 
-        var fault = await Assert.ThrowsAsync<CliException>(() => cluster.StartAsync(CancellationToken.None));
+        var exception = await Assert.ThrowsAsync<CliException>(() => cluster.StartAsync(CancellationToken.None));
 
-        Assert.Equal("n2 exited with code 1: the data directory belongs to another cluster.", fault.Message);
-        Assert.EndsWith("node.log.", fault.NextStep, StringComparison.Ordinal);
+        Assert.Equal("n2 exited with code 1: the data directory belongs to another cluster.", exception.Message);
+        Assert.EndsWith("node.log.", exception.NextStep, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Dev_should_stay_up_when_a_node_ends_by_itself()
+    public async Task Dev_should_stay_up_when_a_node_exits()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = (_, context) => AnswerAsync(context, Serving);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = (_, context) => AnswerAsync(context, Serving);
         using var stop = new StopSignals();
-        await using var cluster = ClusterAt(door, 1, TimeProvider.System, out var report);
+        await using var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
         await cluster.StartAsync(stop.Token);
 
         var watch = cluster.WatchAsync(stop.Token);
@@ -76,13 +76,13 @@ public sealed class DevClusterTests
     }
 
     [Fact]
-    public async Task Dev_should_start_a_node_again_after_a_second_where_that_is_asked_for()
+    public async Task Dev_should_restart_a_node_after_a_second_if_requested()
     {
         var time = new FakeTimeProvider();
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = (_, context) => AnswerAsync(context, Serving);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = (_, context) => AnswerAsync(context, Serving);
         using var stop = new StopSignals();
-        await using var cluster = ClusterAt(door, 1, time, out var report, restarts: true);
+        await using var cluster = ClusterAt(server, 1, time, out var report, restarts: true);
         await cluster.StartAsync(stop.Token);
         var first = (FakeNode)cluster.Nodes[0];
 
@@ -103,9 +103,9 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_stop_every_node_at_the_end()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = (_, context) => AnswerAsync(context, Serving);
-        var cluster = ClusterAt(door, 1, TimeProvider.System, out var report);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = (_, context) => AnswerAsync(context, Serving);
+        var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
         await cluster.StartAsync(CancellationToken.None);
 
         await cluster.DisposeAsync();
@@ -115,9 +115,9 @@ public sealed class DevClusterTests
     }
 
     private static DevCluster ClusterAt(
-        FakeDoor door, int nodes, TimeProvider time, out RecordedReport report, bool restarts = false, Action<FakeNode>? started = null)
+        FakeDoor server, int nodes, TimeProvider time, out RecordedReport report, bool restarts = false, Action<FakeNode>? started = null)
     {
-        var port = door.Address.Port;
+        var port = server.Address.Port;
         var plan = DevPlan.Create("nowhere", nodes, port, port > 30_000 ? port - 10_000 : port + 10_000);
         report = new RecordedReport();
         return new DevCluster(plan, Start, restarts, report, time);

@@ -47,14 +47,14 @@ public sealed class DevPlanTests : IDisposable
     }
 
     [Fact]
-    public void Dev_should_refuse_a_folder_that_holds_a_cluster_of_another_size()
+    public void Dev_should_reject_a_folder_that_holds_a_cluster_of_another_size()
     {
         for (var node = 1; node <= 3; node++)
             Directory.CreateDirectory(_folder[Path.Combine($"n{node}", "data")]);
 
-        var fault = Assert.Throws<CliException>(() => DevPreflight.Run(DevPlan.Create(_folder.Path, 2, FreePort(), FreePort())));
+        var exception = Assert.Throws<CliException>(() => DevPreflight.Run(DevPlan.Create(_folder.Path, 2, FreePort(), FreePort())));
 
-        Assert.Contains("contains a cluster of 3 nodes, not 2", fault.Message, StringComparison.Ordinal);
+        Assert.Contains("contains a cluster of 3 nodes, not 2", exception.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -79,13 +79,13 @@ public sealed class DevPlanTests : IDisposable
     }
 
     [Fact]
-    public void Dev_should_refuse_a_folder_that_cannot_be_written()
+    public void Dev_should_reject_a_folder_that_cannot_be_written()
     {
         var file = _folder.Write("file", "");
 
-        var fault = Assert.Throws<CliException>(() => DevPreflight.Run(DevPlan.Create(file, 1, FreePort(), FreePort())));
+        var exception = Assert.Throws<CliException>(() => DevPreflight.Run(DevPlan.Create(file, 1, FreePort(), FreePort())));
 
-        Assert.Contains("cannot be written", fault.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be written", exception.Message, StringComparison.Ordinal);
     }
 
     private static int FreePort()

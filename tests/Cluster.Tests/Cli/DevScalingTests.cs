@@ -18,7 +18,7 @@ public sealed class DevScalingTests : IDisposable
     [InlineData("3..33")]
     [InlineData("3..x")]
     [InlineData("-1..3")]
-    public async Task Range_that_is_none_should_be_refused(string range)
+    public async Task Invalid_range_should_be_rejected(string range)
     {
         var run = await CliRun.Of("dev", "--autoscale", range, "--data", _folder.Path);
         Assert.Equal(ExitCode.Usage, run.ExitCode);
@@ -34,7 +34,7 @@ public sealed class DevScalingTests : IDisposable
     }
 
     [Fact]
-    public void Nodes_should_be_told_where_to_ask_and_find_the_cluster_through_those_that_stay()
+    public void Nodes_should_be_configured_with_the_listener_and_the_permanent_seed_nodes()
     {
         var plan = DevPlan.Create(_folder.Path, 3, 8081, 4053, new DevScaling(2, 5, new Uri("http://127.0.0.1:9"), "token")) with
         {
@@ -50,7 +50,7 @@ public sealed class DevScalingTests : IDisposable
     }
 
     [Fact]
-    public void Nodes_that_an_earlier_run_has_added_should_be_started_again()
+    public void Nodes_added_in_a_previous_run_should_be_restarted()
     {
         for (var node = 1; node <= 4; node++) Directory.CreateDirectory(_folder[Path.Combine($"n{node}", "data")]);
         var plan = DevPlan.Create(_folder.Path, 3, 8081, 4053, new DevScaling(3, 5, new Uri("http://127.0.0.1:9"), "token"));
@@ -61,11 +61,11 @@ public sealed class DevScalingTests : IDisposable
     }
 
     [Fact]
-    public async Task Door_should_start_and_stop_nodes_within_the_limits_for_whoever_has_the_token()
+    public async Task Listener_should_require_the_token_and_scale_within_the_limits()
     {
-        await using var door = await ScalingListener.OpenAsync();
+        await using var listener = await ScalingListener.OpenAsync();
         var started = new List<string>();
-        var plan = DevPlan.Create(_folder.Path, 1, FreePorts(), FreePorts(), new DevScaling(1, 3, door.Address, door.Token));
+        var plan = DevPlan.Create(_folder.Path, 1, FreePorts(), FreePorts(), new DevScaling(1, 3, listener.Address, listener.Token));
         await using var cluster = new DevCluster(
             plan,
             (node, _) =>
@@ -74,10 +74,10 @@ public sealed class DevScalingTests : IDisposable
                 return Task.FromResult<LocalNode>(new FakeNode(node));
             },
             restarts: false, new NoReport(), TimeProvider.System);
-        door.Cluster = cluster;
-        using var http = new HttpClient { BaseAddress = door.Address };
+        listener.Cluster = cluster;
+        using var http = new HttpClient { BaseAddress = listener.Address };
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/nodes")).StatusCode);
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", door.Token);
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", listener.Token);
 
         Assert.Equal("""{"nodes":0}""", await http.GetStringAsync("/nodes"));
         Assert.Equal(HttpStatusCode.OK, (await http.PutAsync("/nodes?from=0&to=3&reason=load", null)).StatusCode);

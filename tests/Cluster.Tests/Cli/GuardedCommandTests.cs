@@ -29,8 +29,8 @@ public sealed class GuardedCommandTests : IAsyncDisposable
     {
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         Assert.Equal(7, await RunAsync(lease, isKeptRunning: false, "test $AKKAKV_FENCING_TOKEN = 1 && exit 7"));
-        var fault = await Assert.ThrowsAsync<CliException>(() => GuardedCommand.RunAsync(["/no/such/program"], lease, isKeptRunning: false, Terminal()));
-        Assert.Equal(ExitCode.CommandNotFound, fault.ExitCode);
+        var exception = await Assert.ThrowsAsync<CliException>(() => GuardedCommand.RunAsync(["/no/such/program"], lease, isKeptRunning: false, Terminal()));
+        Assert.Equal(ExitCode.CommandNotFound, exception.ExitCode);
     }
 
     [ProgramFact("setsid")]
@@ -39,12 +39,12 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         using var folder = new TemporaryFolder();
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         await File.WriteAllTextAsync(folder["script"], "test \"$1\" = 'a b' && test $# = 2 && kill -PIPE $$\n");
-        Assert.Equal(ExitCode.CannotExecute, (await Validate(Run(folder["script"]))).ExitCode);
+        Assert.Equal(ExitCode.CannotExecute, (await ErrorOf(Run(folder["script"]))).ExitCode);
         Assert.Equal(0, await Run("chmod", "+x", folder["script"]));
         // The script has no #! line, and SIGPIPE has its default action.
         Assert.Equal(128 + Posix.SigPipe, await Run(folder["script"], "a b", ""));
         // This file is in the working directory, but not in PATH.
-        Assert.Equal(ExitCode.CommandNotFound, (await Validate(Run("akkakv.dll"))).ExitCode);
+        Assert.Equal(ExitCode.CommandNotFound, (await ErrorOf(Run("akkakv.dll"))).ExitCode);
 
         Task<int> Run(params string[] words) => GuardedCommand.RunAsync(words, lease, isKeptRunning: false, Terminal());
     }
@@ -62,7 +62,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         if (isLost)
         {
             await LoseAsync(lease);
-            Assert.Equal("LeaseLost", (await Validate(run)).Error);
+            Assert.Equal("LeaseLost", (await ErrorOf(run)).Error);
         }
         else
         {
@@ -73,16 +73,16 @@ public sealed class GuardedCommandTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Command_should_be_ended_when_the_lock_is_lost()
+    public async Task Command_should_be_terminated_when_the_lock_is_lost()
     {
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         var run = RunAsync(lease, isKeptRunning: false, "trap 'exit 3' TERM; while :; do sleep 0.05; done");
         await LoseAsync(lease);
-        Assert.Equal((ExitCode.Unavailable, "LeaseLost"), await Validate(run));
+        Assert.Equal((ExitCode.Unavailable, "LeaseLost"), await ErrorOf(run));
     }
 
     [Fact]
-    public async Task Command_should_run_on_without_the_lock_if_that_was_asked_for()
+    public async Task Command_should_keep_running_without_the_lock_if_requested()
     {
         using var folder = new TemporaryFolder();
         await using var lease = await _kv.AcquireAsync("lock", Duration);
@@ -97,10 +97,10 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.Equal(3, await run);
     }
 
-    private static async Task<(ExitCode ExitCode, string Error)> Validate(Task<int> run)
+    private static async Task<(ExitCode ExitCode, string Error)> ErrorOf(Task<int> run)
     {
-        var fault = await Assert.ThrowsAsync<CliException>(() => run);
-        return (fault.ExitCode, fault.Error);
+        var exception = await Assert.ThrowsAsync<CliException>(() => run);
+        return (exception.ExitCode, exception.Error);
     }
 
     private async Task LoseAsync(AkkaKvLease lease)

@@ -21,7 +21,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Command_line_that_is_no_text_should_be_refused()
+    public async Task Command_line_with_invalid_unicode_should_be_rejected()
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -35,7 +35,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Put_should_pass_quorum_conditions_and_context_on()
+    public async Task Put_should_send_quorum_conditions_and_context()
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -62,10 +62,10 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Put_should_say_that_a_key_exists_which_should_be_absent()
+    public async Task Put_if_absent_should_report_an_existing_key()
     {
         await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Answer(412, "PreconditionFailed"));
+        door.FailFirst(FakeDoor.Response(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "lock", "me", "--if-absent");
 
@@ -77,7 +77,7 @@ public sealed class KeyCommandTests
     [InlineData("1500ms", "1.5")]
     [InlineData("12h", "43200")]
     [InlineData("30d", "2592000")]
-    public async Task Put_should_pass_the_time_to_live_on_in_seconds(string typed, string seconds)
+    public async Task Put_should_send_the_ttl_in_seconds(string typed, string seconds)
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -119,7 +119,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Put_should_refuse_a_folder_and_more_than_a_value_can_hold()
+    public async Task Put_should_reject_a_directory_and_an_oversized_value()
     {
         using var folder = new TemporaryFolder();
         await using var door = await FakeDoor.OpenAsync();
@@ -147,7 +147,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Get_should_show_bytes_that_are_no_text_as_base64_on_a_terminal()
+    public async Task Get_should_show_binary_data_as_base64_on_a_terminal()
     {
         await using var door = await FakeDoor.OpenAsync();
         door.Store.Put([0, 1], [0xff, 0]);
@@ -180,7 +180,7 @@ public sealed class KeyCommandTests
     [InlineData("get", "a", "b", "--context", "token")]
     [InlineData("delete", "a", "b", "--context", "token")]
     [InlineData("delete", "a", "b", "--if-match", "e1")]
-    public async Task What_is_about_one_key_should_be_refused_for_several(params string[] args)
+    public async Task Single_key_options_should_be_rejected_for_several_keys(params string[] args)
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -244,12 +244,12 @@ public sealed class KeyCommandTests
     [InlineData(413, "TooManySiblings", 1)]
     [InlineData(413, "ValueTooLarge", 2)]
     [InlineData(400, "BadContext", 2)]
-    public async Task Commands_should_turn_a_refusal_into_its_exit_code(int status, string error, int exitCode)
+    public async Task Commands_should_map_error_responses_to_exit_codes(int status, string error, int exitCode)
     {
         await using var door = await FakeDoor.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Answer(status, error)(context);
+            await FakeDoor.Response(status, error)(context);
             return true;
         };
 
@@ -261,7 +261,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Key_should_not_be_called_missing_by_a_server_of_another_kind()
+    public async Task Not_found_from_another_kind_of_server_should_not_mean_a_missing_key()
     {
         await using var door = await FakeDoor.OpenAsync();
         door.Script = async (_, context) =>
@@ -278,10 +278,10 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task A_refused_condition_should_warn_when_its_own_first_attempt_may_have_written()
+    public async Task Failed_condition_should_warn_if_the_first_attempt_may_have_been_applied()
     {
         await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Drop, FakeDoor.Answer(412, "PreconditionFailed"));
+        door.FailFirst(FakeDoor.Drop, FakeDoor.Response(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "k", "v", "--if-absent");
 
@@ -290,7 +290,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Commands_should_say_where_they_looked_when_no_server_answers()
+    public async Task Commands_should_list_the_servers_tried_when_none_responds()
     {
         var nobody = await FakeDoor.ClosedAsync();
 
@@ -339,7 +339,7 @@ public sealed class KeyCommandTests
     [InlineData("dev", "--http-port", "65535")]
     [InlineData("dev", "--http-port", "4054")]
     [InlineData("fetch")]
-    public async Task A_wrong_command_line_should_end_with_usage_and_a_word_about_it(params string[] args)
+    public async Task Invalid_command_line_should_exit_with_a_usage_error(params string[] args)
     {
         var run = await CliRun.Of(args);
 
@@ -372,14 +372,14 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Add_should_refuse_what_is_no_number_and_pass_on_why_a_value_cannot_be_counted()
+    public async Task Add_should_reject_a_non_integer_and_report_server_errors()
     {
         await using var door = await FakeDoor.OpenAsync();
 
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "add", "visits", "many")).ExitCode);
         Assert.Empty(door.Seen);
 
-        door.FailFirst(FakeDoor.Answer(409, "UnfitValue"));
+        door.FailFirst(FakeDoor.Response(409, "UnfitValue"));
         var refused = await RunAsync(door, "add", "visits");
         Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue says the server.\n"), (refused.ExitCode, refused.Error));
     }

@@ -5,23 +5,23 @@ public sealed class ListCommandTests
     [Fact]
     public async Task List_should_print_the_keys_that_begin_with_a_prefix()
     {
-        await using var door = await OpenAsync();
+        await using var server = await OpenAsync();
 
-        var run = await RunAsync(door, "user:ü");
+        var run = await RunAsync(server, "user:ü");
 
         Assert.Equal((ExitCode.Success, "user:ü 1\nuser:ü 2\n", ""), (run.ExitCode, run.Text, run.Error));
-        Assert.Equal(["?limit=1000&prefix=user%3A%C3%BC&values=false"], door.Seen.Select(seen => seen.Query));
+        Assert.Equal(["?limit=1000&prefix=user%3A%C3%BC&values=false"], server.Seen.Select(seen => seen.Query));
     }
 
     [Fact]
     public async Task List_should_show_values_in_one_line_each()
     {
-        await using var door = await OpenAsync();
-        door.Store.Put("two\nlines"u8.ToArray(), "a\tb\r\nc"u8.ToArray());
-        door.Store.Put([0xFF], [0x1B]);
-        door.Store.ExtraRows.Add("""{"key":"cart","siblings":[{"value":"a","version":"v"},{"value":"b","version":"w"}]}""");
+        await using var server = await OpenAsync();
+        server.Store.Put("two\nlines"u8.ToArray(), "a\tb\r\nc"u8.ToArray());
+        server.Store.Put([0xFF], [0x1B]);
+        server.Store.ExtraRows.Add("""{"key":"cart","siblings":[{"value":"a","version":"v"},{"value":"b","version":"w"}]}""");
 
-        var run = await RunAsync(door, "--values");
+        var run = await RunAsync(server, "--values");
 
         Assert.Equal(
             ["base64:/w==\tbase64:Gw==", "cart\ta", "cart\tb", "two\\nlines\ta\\tb\\r\\nc", "user:ü 1\tAnn", "user:ü 2\tBob"],
@@ -32,38 +32,38 @@ public sealed class ListCommandTests
     [Fact]
     public async Task List_should_stop_at_its_limit()
     {
-        await using var door = await OpenAsync();
+        await using var server = await OpenAsync();
 
-        var run = await RunAsync(door, "--limit", "1");
+        var run = await RunAsync(server, "--limit", "1");
 
         Assert.Equal("user:ü 1\n", run.Text);
-        Assert.Equal(["?limit=1&values=false"], door.Seen.Select(seen => seen.Query));
+        Assert.Equal(["?limit=1&values=false"], server.Seen.Select(seen => seen.Query));
     }
 
     [Fact]
-    public async Task List_should_print_json_lines_without_values_that_nobody_asked_for()
+    public async Task List_should_print_json_lines_without_values_by_default()
     {
-        await using var door = await OpenAsync();
+        await using var server = await OpenAsync();
 
-        Assert.Equal("""{"key":"user:ü 1","version":"[n1,1]"}""", (await RunAsync(door, "--json", "--limit", "1")).Text.Trim());
-        Assert.Equal("""{"key":"user:ü 1","value":"Ann","version":"[n1,1]"}""", (await RunAsync(door, "--json", "--limit", "1", "--values")).Text.Trim());
+        Assert.Equal("""{"key":"user:ü 1","version":"[n1,1]"}""", (await RunAsync(server, "--json", "--limit", "1")).Text.Trim());
+        Assert.Equal("""{"key":"user:ü 1","value":"Ann","version":"[n1,1]"}""", (await RunAsync(server, "--json", "--limit", "1", "--values")).Text.Trim());
     }
 
     [Fact]
     public async Task List_should_say_that_there_is_no_such_key()
     {
-        await using var door = await OpenAsync();
+        await using var server = await OpenAsync();
 
-        var run = await RunAsync(door, "order:");
+        var run = await RunAsync(server, "order:");
 
         Assert.Equal((ExitCode.Success, "", "No key begins with 'order:'."), (run.ExitCode, run.Text, run.Error.Trim()));
-        Assert.Contains("omit the *", (await RunAsync(door, "order:*")).Error, StringComparison.Ordinal);
+        Assert.Contains("omit the *", (await RunAsync(server, "order:*")).Error, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("0")]
     [InlineData("many")]
-    public async Task List_should_refuse_a_limit_that_is_none(string limit)
+    public async Task List_should_reject_an_invalid_limit(string limit)
     {
         var run = await CliRun.Of("list", "--limit", limit);
 
@@ -73,11 +73,11 @@ public sealed class ListCommandTests
 
     private static async Task<FakeDoor> OpenAsync()
     {
-        var door = await FakeDoor.OpenAsync();
-        door.Store.Put("user:ü 1"u8.ToArray(), "Ann"u8.ToArray());
-        door.Store.Put("user:ü 2"u8.ToArray(), "Bob"u8.ToArray());
-        return door;
+        var server = await FakeDoor.OpenAsync();
+        server.Store.Put("user:ü 1"u8.ToArray(), "Ann"u8.ToArray());
+        server.Store.Put("user:ü 2"u8.ToArray(), "Bob"u8.ToArray());
+        return server;
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor door, params string[] args) => CliRun.Of(["list", .. args, "--server", door.Address.ToString()]);
+    private static Task<CliRun> RunAsync(FakeDoor server, params string[] args) => CliRun.Of(["list", .. args, "--server", server.Address.ToString()]);
 }

@@ -9,7 +9,7 @@ public sealed class ReadableTextTests
     [InlineData("line\r\nline\rover", "line\r\nline\\u000Dover")]
     [InlineData("\u001b[31m \u009b31m \u009d0;title\a \u007f\0", "\\u001B[31m \\u009B31m \\u009D0;title\\u0007 \\u007F\\u0000")]
     [InlineData("a\u202eb\u2066c\u2028d", "a\\u202Eb\\u2066c\\u2028d")]
-    public void Order_to_the_terminal_should_be_shown_and_not_given(string text, string shown)
+    public void Control_characters_should_be_escaped(string text, string shown)
     {
         Assert.Equal(shown, ReadableText.Of(text));
 
@@ -21,20 +21,20 @@ public sealed class ReadableTextTests
     }
 
     [Fact]
-    public async Task Table_should_show_what_a_node_says_without_its_orders()
+    public async Task Table_should_escape_control_characters()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(
                 """{"node":"n1","state":"serving","members":[{"name":"n\u001b[31m1","state":"up","dataCenter":"dc","rack":"r\u009b2J\u202e"}]}"""));
             return true;
         };
 
-        var run = await CliRun.Of("status", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Contains("n\\u001B[31m1", run.Text, StringComparison.Ordinal);
         Assert.Contains("dc/r\\u009B2J\\u202E", run.Text, StringComparison.Ordinal);
-        Assert.DoesNotContain(run.Text, letter => char.IsControl(letter) && letter != '\n');
+        Assert.DoesNotContain(run.Text, character => char.IsControl(character) && character != '\n');
     }
 }

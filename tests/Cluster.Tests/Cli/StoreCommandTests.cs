@@ -13,7 +13,7 @@ public sealed class StoreCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Verify_should_find_a_store_sound()
+    public async Task Verify_should_accept_an_intact_store()
     {
         await WriteStoreAsync(_folder.Path);
 
@@ -25,7 +25,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_should_name_file_and_offset_of_a_fault()
+    public async Task Verify_should_report_the_file_and_offset_of_corruption()
     {
         await WriteStoreAsync(_folder.Path);
         var table = Directory.GetFiles(_folder.Path, "*.sst").Single();
@@ -35,8 +35,8 @@ public sealed class StoreCommandTests : IDisposable
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.False(run.Json.GetProperty("sound").GetBoolean());
-        var fault = run.Json.GetProperty("faults")[0];
-        Assert.Equal((table, 0), (fault.GetProperty("file").GetString(), fault.GetProperty("offset").GetInt64()));
+        var exception = run.Json.GetProperty("faults")[0];
+        Assert.Equal((table, 0), (exception.GetProperty("file").GetString(), exception.GetProperty("offset").GetInt64()));
     }
 
     [Fact]
@@ -54,13 +54,13 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_should_refuse_a_directory_that_is_not_there()
+    public async Task Verify_should_reject_a_directory_that_is_not_there()
     {
         Assert.Equal(ExitCode.Usage, (await CliRun.Of("verify", _folder["nothing"])).ExitCode);
     }
 
     [Fact]
-    public async Task Verify_should_refuse_a_store_that_is_open()
+    public async Task Verify_should_reject_a_store_that_is_open()
     {
         await using var store = LsmStore.Open(_folder.Path, new StorageOptions(), LocalFileSystem.Instance);
 
@@ -120,7 +120,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Inspect_should_show_what_is_before_damage_and_name_its_place()
+    public async Task Inspect_should_show_entries_up_to_corruption_and_report_its_offset()
     {
         await WriteStoreAsync(_folder.Path);
         var table = Directory.GetFiles(_folder.Path, "*.sst").Single();
@@ -134,7 +134,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Inspect_should_refuse_a_file_that_is_none_of_a_store()
+    public async Task Inspect_should_reject_a_file_that_is_not_a_storage_file()
     {
         Assert.Equal(ExitCode.Usage, (await CliRun.Of("inspect", _folder.Write("notes.txt", "x"))).ExitCode);
         Assert.Equal(ExitCode.Usage, (await CliRun.Of("inspect", _folder["000009.log"])).ExitCode);

@@ -14,7 +14,7 @@ public class DevTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Dev_should_start_three_nodes_that_answer_and_stop_at_ctrl_c(bool inProcesses)
+    public async Task Dev_should_start_three_nodes_and_stop_on_ctrl_c(bool inProcesses)
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
         var (http, akka) = DevPorts.Find(3);
@@ -43,7 +43,7 @@ public class DevTests
     }
 
     [Fact]
-    public async Task Dev_should_go_on_with_a_cluster_that_has_grown_and_shrunk()
+    public async Task Dev_should_resume_a_cluster_that_has_grown_and_shrunk()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
         var (http, akka) = DevPorts.Find(2);

@@ -13,16 +13,16 @@ public sealed class ImportProcessTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [Fact]
-    public async Task Import_should_load_the_libraries_of_databases_and_tables_only_for_these()
+    public async Task Import_should_load_database_and_csv_libraries_only_when_needed()
     {
         if (!OperatingSystem.IsLinux()) return;
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var loaded = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var start = new ProcessStartInfo("dotnet") { RedirectStandardInput = true, RedirectStandardOutput = true };
-        foreach (var word in new[] { Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), "import", "-", "--server", door.Address.ToString() })
+        foreach (var word in new[] { Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), "import", "-", "--server", server.Address.ToString() })
             start.ArgumentList.Add(word);
         using var import = Process.Start(start)!;
-        door.Script = async (_, _) =>
+        server.Script = async (_, _) =>
         {
             loaded.TrySetResult(await File.ReadAllTextAsync($"/proc/{import.Id.ToString(CultureInfo.InvariantCulture)}/maps"));
             return false;
@@ -34,7 +34,7 @@ public sealed class ImportProcessTests
         import.StandardInput.Close();
         await import.WaitForExitAsync();
 
-        Assert.Equal((0, "john"), (import.ExitCode, Encoding.UTF8.GetString(door.Store["name"]!)));
+        Assert.Equal((0, "john"), (import.ExitCode, Encoding.UTF8.GetString(server.Store["name"]!)));
         Assert.Contains("akkakv.dll", files, StringComparison.Ordinal);
         foreach (var library in new[] { "Npgsql", "SqlClient", "Sqlite", "CsvHelper", "SharpZipLib" })
             Assert.DoesNotContain(library, files, StringComparison.Ordinal);
@@ -42,7 +42,7 @@ public sealed class ImportProcessTests
 
     /// <summary>The SQL Server driver requires cultures, which the program enables only for that driver.</summary>
     [Fact]
-    public async Task Import_should_reach_for_an_sql_server()
+    public async Task Import_should_try_to_connect_to_sql_server()
     {
         var port = LoopbackPorts.Reserve().ToString(CultureInfo.InvariantCulture);
 

@@ -15,11 +15,11 @@ public sealed class PipeTests
     [ProgramTheory("bash", "head")]
     [InlineData("export")]
     [InlineData("cluster", "tail")]
-    public async Task Command_should_end_with_head(params string[] command)
+    public async Task Command_should_exit_when_the_output_pipe_closes(params string[] command)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         // There is always another page, and never another event.
-        door.Script = async (seen, context) =>
+        server.Script = async (seen, context) =>
         {
             var isPage = seen.Parameter("limit") is not null;
             context.Response.Headers["X-AkkaKv-Cursor"] = "more";
@@ -29,7 +29,7 @@ public sealed class PipeTests
             return true;
         };
 
-        await using var run = AkkaKvProcess.StartInto("head -n 1", [.. command, "--server", door.Address.Port.ToString(CultureInfo.InvariantCulture)]);
+        await using var run = AkkaKvProcess.StartInto("head -n 1", [.. command, "--server", server.Address.Port.ToString(CultureInfo.InvariantCulture)]);
 
         Assert.Equal(0, await run.WaitForExitAsync(Limit));
         var lines = CliRun.WithoutNotices(run.Log).Split('\n', StringSplitOptions.RemoveEmptyEntries);

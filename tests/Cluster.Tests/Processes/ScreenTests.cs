@@ -129,13 +129,13 @@ public sealed partial class ScreenTests
     private static async Task<string> ShownAsync(ProcessCluster cluster, string line)
     {
         var watch = Stopwatch.StartNew();
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
         while (true)
         {
             var screen = (await ScreenAsync(cluster, "cluster", "show")).TrimEnd('\n').Split('\n');
             if (screen.Contains(line)) return string.Join('\n', screen.SkipLast(1).OrderByDescending(shown => shown, StringComparer.Ordinal).Append(screen[^1]));
             Assert.True(watch.Elapsed < Limit, $"'{line}' is not shown:\n{string.Join('\n', screen)}");
-            await looks.WaitForNextTickAsync();
+            await timer.WaitForNextTickAsync();
         }
     }
 
@@ -159,14 +159,14 @@ public sealed partial class ScreenTests
     private static async Task StatesAsync(ProcessCluster cluster, HttpClient http, string ofThird)
     {
         var watch = Stopwatch.StartNew();
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (true)
         {
             using var status = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(0, "/cluster/status")));
             var members = status.RootElement.GetProperty("members").EnumerateArray().ToDictionary(member => member.GetProperty("name").GetString()!);
             if (members["n1"].GetProperty("state").GetString() == "up" && members["n2"].GetProperty("state").GetString() == ofThird) return;
             Assert.True(watch.Elapsed < Limit, $"n2 does not come to be {ofThird}: {status.RootElement}");
-            await looks.WaitForNextTickAsync();
+            await timer.WaitForNextTickAsync();
         }
     }
 

@@ -9,7 +9,7 @@ public sealed class TourTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
     [Fact]
-    public async Task Stations_should_show_their_ideas_and_leave_nothing()
+    public async Task Stations_should_run_and_clean_up()
     {
         var folders = Folders();
         var ports = ProcessCluster.FreePorts(16);

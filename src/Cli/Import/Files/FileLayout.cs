@@ -80,15 +80,15 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
             throw CliException.Usage("TSV does not support --key, --as-object, --ignore or --backslash-escapes.", "Use --format csv.");
         if (format is null && (needsHeader || FormatAmbiguity.IsTable(records, cut)))
             return new FileLayout(RecordLayout.Table, cut);
-        var doubt = format is null or { IsImplied: true } ? FormatAmbiguity.Of(records, cut) : null;
-        if (format is null && doubt is not null)
-            throw new CliException(ExitCode.Failed, $"{name}{doubt.Fault}", doubt.NextStep, "Ambiguous");
+        var ambiguity = format is null or { IsImplied: true } ? FormatAmbiguity.Of(records, cut) : null;
+        if (format is null && ambiguity is not null)
+            throw new CliException(ExitCode.Failed, $"{name}{ambiguity.Evidence}", ambiguity.NextStep, "Ambiguous");
         return new FileLayout(RecordLayout.PlainLines, cut)
         {
             Feed = feed,
             EndsInReturns = feed == '\n' && lines.Count > 0 && lines.TrueForAll(line => line.Bytes is [.., (byte)'\r'] || !line.HasFeed),
             IsText = format is null && KvJson.IsPrintable(head[..lines.Sum(line => line.Bytes.Length + (line.HasFeed ? 1 : 0))]),
-            Notice = doubt is null ? null : $"{name}{doubt.Fault} {doubt.NextStep}",
+            Notice = ambiguity is null ? null : $"{name}{ambiguity.Evidence} {ambiguity.NextStep}",
         };
     }
 

@@ -55,7 +55,7 @@ internal sealed class FileSource : IRecordSource
     public ValueTask DisposeAsync() => _input?.DisposeAsync() ?? _file.DisposeAsync();
 
     private RecordFields CreateRules(bool isTable) =>
-        new(_time) { Options = _options, Notices = _notices, TakesObjects = _options.BuildsObjects, IsSpellingFree = isTable };
+        new(_time) { Options = _options, Notices = _notices, TakesObjects = _options.BuildsObjects, MatchesNamesLoosely = isTable };
 
     private async IAsyncEnumerable<SourceItem> ReadJsonTextAsync(
         InputText input, RecordFields rules, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -4,9 +4,9 @@ using System.Text.Unicode;
 namespace AkkaKv.Cli;
 
 /// <summary>Evidence that a file of key-value lines may be in a different format.</summary>
-/// <param name="Fault">The evidence, as text that follows the file name.</param>
+/// <param name="Evidence">The evidence, as text that follows the file name.</param>
 /// <param name="NextStep">The option that selects each interpretation.</param>
-internal sealed record FormatAmbiguity(string Fault, string NextStep)
+internal sealed record FormatAmbiguity(string Evidence, string NextStep)
 {
     /// <param name="lines">The file's first non-blank lines.</param>
     /// <param name="separator">The separator between key and value.</param>

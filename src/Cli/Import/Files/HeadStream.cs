@@ -57,7 +57,7 @@ internal sealed class HeadStream : ForwardOnlyStream
         {
             return _inner.Read(buffer, offset, count);
         }
-        catch (Exception fault) when (Explain(fault) is { } explained)
+        catch (Exception exception) when (Explain(exception) is { } explained)
         {
             throw explained;
         }
@@ -83,15 +83,15 @@ internal sealed class HeadStream : ForwardOnlyStream
         {
             return await _inner.ReadAsync(buffer, cancellationToken);
         }
-        catch (Exception fault) when (Explain(fault) is { } explained)
+        catch (Exception exception) when (Explain(exception) is { } explained)
         {
             throw explained;
         }
     }
 
-    private CliException? Explain(Exception fault)
+    private CliException? Explain(Exception exception)
     {
-        var reason = fault switch
+        var reason = exception switch
         {
             EndOfStreamException => "contains truncated compressed data",
             SharpZipBaseException or ZstdException => "contains corrupt or incomplete compressed data",

@@ -107,12 +107,12 @@ internal sealed class JsonTextReader
                 return true;
             }
         }
-        catch (JsonException fault)
+        catch (JsonException exception)
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{_name}:{fault.LineNumber + 1} is not valid JSON: "
-                + $"{JsonRecord.Reason(fault, _buffer.AsSpan(_start, _end - _start), _state)}.",
+                $"{_name}:{exception.LineNumber + 1} is not valid JSON: "
+                + $"{JsonRecord.Reason(exception, _buffer.AsSpan(_start, _end - _start), _state)}.",
                 "The rest of the file was not imported. Fix the error and import it again.",
                 "BadInput");
         }

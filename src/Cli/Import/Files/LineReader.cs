@@ -52,7 +52,7 @@ internal sealed class LineReader
                 _start = _end = searched = 0;
             }
 
-            MakeRoom();
+            EnsureCapacity();
             var read = await _stream.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
             if (read == 0)
                 return searched > 0 || isTooLong ? Take(searched, feedBytes: 0, isTooLong) : null;
@@ -70,7 +70,7 @@ internal sealed class LineReader
         return new Line(++_number, bytes, _offset, isTooLong);
     }
 
-    private void MakeRoom()
+    private void EnsureCapacity()
     {
         if (_end < _buffer.Length)
             return;

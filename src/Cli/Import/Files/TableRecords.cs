@@ -17,7 +17,7 @@ internal sealed class TableRecords
     private readonly RecordFields _rules;
     private readonly ImportNotices _notices;
     private readonly bool _hasSeparatorHint;
-    private (long Line, string Fault) _lastFault;
+    private (long Line, string Error) _lastError;
 
     /// <param name="input">The text of the file.</param>
     /// <param name="name">The display name of the file.</param>
@@ -67,7 +67,7 @@ internal sealed class TableRecords
         {
             if (!IsBlank(table))
                 hasPadding ??= IsPaddedHeader(table);
-            if (_lastFault == (table.LineNumber, TextAfterQuote) && NeedsBackslashEscapes(table))
+            if (_lastError == (table.LineNumber, TextAfterQuote) && NeedsBackslashEscapes(table))
             {
                 throw new CliException(
                     ExitCode.Failed,
@@ -77,7 +77,7 @@ internal sealed class TableRecords
             }
         }
 
-        _lastFault = default;
+        _lastError = default;
         return hasPadding ?? false;
     }
 
@@ -91,7 +91,7 @@ internal sealed class TableRecords
         TrackLineNumbers = true,
         MaxRecordSize = LineReader.LimitBytes,
         TrimWhitespace = trim,
-        OnMalformedRecord = fault => _lastFault = (fault.LineNumber, fault.Reason switch
+        OnMalformedRecord = exception => _lastError = (exception.LineNumber, exception.Reason switch
         {
             CsvMalformedReason.TextAfterClosingQuote => TextAfterQuote,
             CsvMalformedReason.UnterminatedQuote => "unterminated quoted field",
@@ -105,11 +105,11 @@ internal sealed class TableRecords
         {
             return await table.ReadAsync(cancellationToken);
         }
-        catch (CsvFormatException fault)
+        catch (CsvFormatException exception)
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{_name}:{fault.LineNumber} starts a row longer than {LineReader.LimitBytes:N0} bytes.",
+                $"{_name}:{exception.LineNumber} starts a row longer than {LineReader.LimitBytes:N0} bytes.",
                 "Check for a missing closing quote.",
                 "BadInput");
         }
@@ -155,16 +155,16 @@ internal sealed class TableRecords
         {
             _rules.Check([.. names.Where(name => name.Length > 0)]);
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            throw new CliException(ExitCode.Failed, $"{_name}:{line}: {fault.Message}", error: "BadInput");
+            throw new CliException(ExitCode.Failed, $"{_name}:{line}: {exception.Message}", error: "BadInput");
         }
     }
 
     private ImportRecord Parse(CsvReader table, List<string> columns)
     {
-        if (_lastFault is { Fault.Length: > 0 } last && last.Line == table.LineNumber)
-            throw new FormatException(last.Fault + (NeedsBackslashEscapes(table) ? "; import again with --backslash-escapes" : ""));
+        if (_lastError is { Error.Length: > 0 } last && last.Line == table.LineNumber)
+            throw new FormatException(last.Error + (NeedsBackslashEscapes(table) ? "; import again with --backslash-escapes" : ""));
         if (table.FieldCount < columns.Count)
             throw new FormatException($"the row has {table.FieldCount} of {columns.Count} columns; check whether the file is truncated");
         var fields = new List<Field>(columns.Count);

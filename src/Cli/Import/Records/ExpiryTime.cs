@@ -9,7 +9,7 @@ internal static partial class ExpiryTime
     public const string NoZone = "the expiration time has no time zone; assuming UTC";
 
     /// <summary>The maximum TTL that a node accepts. Values with a longer TTL are imported without one.</summary>
-    private static readonly TimeSpan LongestLife = TimeSpan.FromDays(36_500);
+    private static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_500);
 
     /// <param name="field">An ISO 8601 time, or the seconds or milliseconds since 1970.</param>
     /// <param name="now">The current time.</param>
@@ -26,7 +26,7 @@ internal static partial class ExpiryTime
         var time = field.Type is FieldType.Text or FieldType.Number ? FromUnix(text) ?? FromIso(text, out hasZone) : null;
         if (time is not { } end)
             throw new FormatException($"\"{field.Name}\" is not a Unix time or a timestamp such as 2026-01-31T12:00:00Z");
-        if (end - now > LongestLife)
+        if (end - now > MaxTimeToLive)
             return null;
         if (!hasZone)
             remark = NoZone;
@@ -43,14 +43,14 @@ internal static partial class ExpiryTime
         if (FromUnix(field.Text.Trim()) is { } end)
         {
             notices?.Add($"\"{field.Name}\" values with 10 or 13 digits are read as Unix times, not as durations.");
-            return end - now > LongestLife ? null : end;
+            return end - now > MaxTimeToLive ? null : end;
         }
 
         const NumberStyles Digits = NumberStyles.AllowDecimalPoint | NumberStyles.AllowLeadingSign;
         var isNumber = decimal.TryParse(field.Text.Trim(), Digits, CultureInfo.InvariantCulture, out var seconds);
         if (!isNumber || (seconds <= 0 && seconds != -1))
             throw new FormatException($"\"{field.Name}\" is not a number of seconds greater than 0; use -1 for no expiration");
-        return seconds == -1 || seconds > (decimal)LongestLife.TotalSeconds ? null : now + TimeSpan.FromSeconds((double)seconds);
+        return seconds == -1 || seconds > (decimal)MaxTimeToLive.TotalSeconds ? null : now + TimeSpan.FromSeconds((double)seconds);
     }
 
     /// <summary>Ten digits are seconds and thirteen are milliseconds. Both cover the years 2001 to 2286.</summary>

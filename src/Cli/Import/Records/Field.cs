@@ -65,7 +65,7 @@ internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
 
         // Latin-1 maps each byte to one character, so the parser can resolve the escapes without changing other bytes.
         var text = JsonElement.Parse(Encoding.Latin1.GetString(raw)).GetString()!;
-        return text.Any(letter => letter > byte.MaxValue)
+        return text.Any(character => character > byte.MaxValue)
             ? throw new FormatException($"\"{name}\" mixes binary data and Unicode escapes, so Redis did not write it")
             : new Field(name, FieldType.Binary, Encoding.Latin1.GetBytes(text));
     }
@@ -89,9 +89,9 @@ internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
                 _ => new Field(name, FieldType.Json, Encoding.UTF8.GetBytes(value.GetRawText())),
             };
         }
-        catch (Exception fault) when (fault is InvalidOperationException or EncoderFallbackException)
+        catch (Exception exception) when (exception is InvalidOperationException or EncoderFallbackException)
         {
-            throw new FormatException($"\"{name}\" is not valid Unicode text", fault);
+            throw new FormatException($"\"{name}\" is not valid Unicode text", exception);
         }
     }
 
@@ -120,10 +120,10 @@ internal readonly record struct Field(string Name, FieldType Type, byte[] Bytes)
         {
             KvJson.Write(bytes, write);
         }
-        catch (Exception fault) when (fault is JsonException or ArgumentException)
+        catch (Exception exception) when (exception is JsonException or ArgumentException)
         {
             // Some sources, such as SQLite, do not validate their declared types.
-            throw new FormatException("a field has a value that is not valid JSON or text", fault);
+            throw new FormatException("a field has a value that is not valid JSON or text", exception);
         }
 
         return new Field(name, FieldType.Json, bytes.ToArray());

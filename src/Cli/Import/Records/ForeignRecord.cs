@@ -76,9 +76,9 @@ internal static class ForeignRecord
         {
             return Convert.FromBase64String(field.Text);
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            throw new FormatException($"\"{field.Name}\" is not base64; if the file is not from {store}, use --as-object", fault);
+            throw new FormatException($"\"{field.Name}\" is not base64; if the file is not from {store}, use --as-object", exception);
         }
     }
 }

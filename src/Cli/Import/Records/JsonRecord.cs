@@ -24,30 +24,30 @@ internal static class JsonRecord
                 ? Read(document.RootElement, rules)
                 : throw new FormatException("expected a JSON object with a key and a value");
         }
-        catch (JsonException fault)
+        catch (JsonException exception)
         {
-            throw new FormatException("invalid JSON: " + Reason(fault, json.Span), fault);
+            throw new FormatException("invalid JSON: " + Reason(exception, json.Span), exception);
         }
-        catch (InvalidOperationException fault)
+        catch (InvalidOperationException exception)
         {
             // The parser validates property names only when it decodes them.
-            throw new FormatException("the record is not valid Unicode text; specify its encoding, such as --encoding windows-1252", fault);
+            throw new FormatException("the record is not valid Unicode text; specify its encoding, such as --encoding windows-1252", exception);
         }
     }
 
     /// <summary>Describes a syntax error, without the parser's advice for programmers.</summary>
-    /// <param name="fault">The parser's exception.</param>
+    /// <param name="exception">The parser's exception.</param>
     /// <param name="json">The parser's input.</param>
     /// <param name="state">The parser's initial state.</param>
-    public static string Reason(JsonException fault, ReadOnlySpan<byte> json, JsonReaderState state = default)
+    public static string Reason(JsonException exception, ReadOnlySpan<byte> json, JsonReaderState state = default)
     {
         if (IsCutOff(json, state))
             return "unexpected end of input";
         if (!Utf8.IsValid(json))
             return "it is not UTF-8; specify its encoding, such as --encoding windows-1252";
-        var end = fault.Message.IndexOf(". ", StringComparison.Ordinal);
-        var place = fault.BytePositionInLine is { } at ? $", at byte {at + 1:N0} of the line" : "";
-        return (end < 0 ? fault.Message.TrimEnd('.') : fault.Message[..end]) + place;
+        var end = exception.Message.IndexOf(". ", StringComparison.Ordinal);
+        var place = exception.BytePositionInLine is { } at ? $", at byte {at + 1:N0} of the line" : "";
+        return (end < 0 ? exception.Message.TrimEnd('.') : exception.Message[..end]) + place;
     }
 
     private static bool IsCutOff(ReadOnlySpan<byte> json, JsonReaderState state)
@@ -100,7 +100,7 @@ internal static class JsonRecord
         }
 
         var key = rules.ReadKey(fields);
-        rules.RefuseUnknown(fields);
+        rules.RejectUnknown(fields);
         var siblings = json.GetProperty("siblings");
         if (siblings.ValueKind != JsonValueKind.Array || siblings.GetArrayLength() == 0)
             throw new FormatException("\"siblings\" is not a list of values");

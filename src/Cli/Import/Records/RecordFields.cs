@@ -39,7 +39,7 @@ internal sealed class RecordFields
     /// True to match names loosely, so that <c>Expires At</c> and <c>expires_at</c> both mean <c>expiresAt</c>. Spreadsheets and databases
     /// have their own naming conventions.
     /// </summary>
-    public bool IsSpellingFree { get; init; }
+    public bool MatchesNamesLoosely { get; init; }
 
     /// <summary>True if the names include the key field.</summary>
     public bool HasKey(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "key" or "key64");
@@ -59,7 +59,7 @@ internal sealed class RecordFields
         if (!HasKey(names))
             throw new FormatException(MissingKey);
         if (HasValue(names) || !TakesObjects)
-            RefuseOthers(names.Zip(roles).Where(column => column.Second is null).Select(column => column.First));
+            RejectOthers(names.Zip(roles).Where(column => column.Second is null).Select(column => column.First));
         if (!TakesObjects && !HasValue(names))
             throw new FormatException("\"value\" or \"value64\" is missing");
     }
@@ -101,7 +101,7 @@ internal sealed class RecordFields
             _ => throw new FormatException("\"deleted\" is not true or false; store it with --as-object or omit it with --ignore deleted"),
         };
         if (value is not null || isDeleted || !TakesObjects)
-            RefuseUnknown(others);
+            RejectUnknown(others);
         else if (others.Count > 0 || Options.AsObject)
             value = Field.OfObject("value", others);
         ReportOmitted(fields, isObject: others.Count > 0);
@@ -135,9 +135,9 @@ internal sealed class RecordFields
         {
             return new Field(encoded.Name, FieldType.Binary, Convert.FromBase64String(TextOf(encoded)));
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
-            throw new FormatException($"\"{encoded.Name}\" is not base64", fault);
+            throw new FormatException($"\"{encoded.Name}\" is not base64", exception);
         }
     }
 
@@ -173,23 +173,23 @@ internal sealed class RecordFields
             return Ignored;
 
         // Only JSON exports contain metadata. In a table, a column named "status" or "version" is data.
-        var role = (TakesObjects || IsSpellingFree ? Known : Known.Concat(Metadata)).FirstOrDefault(known => IsSame(name, known));
+        var role = (TakesObjects || MatchesNamesLoosely ? Known : Known.Concat(Metadata)).FirstOrDefault(known => IsSame(name, known));
         var isData = role is "key" or "key64" ? KeyName is not null : Options.AsObject;
         return isData ? null : role;
     }
 
     private bool IsSame(string name, string? known) =>
-        known is not null && (name == known || (IsSpellingFree && Plain(name) == Plain(known)));
+        known is not null && (name == known || (MatchesNamesLoosely && Plain(name) == Plain(known)));
 
     /// <summary>Lowercases a name and removes spaces, hyphens and underscores: <c>Expires At</c> becomes <c>expiresat</c>.</summary>
     private static string Plain(string name) =>
-        string.Concat(name.Where(letter => letter is not ('_' or '-') && !char.IsWhiteSpace(letter)).Select(char.ToLowerInvariant));
+        string.Concat(name.Where(character => character is not ('_' or '-') && !char.IsWhiteSpace(character)).Select(char.ToLowerInvariant));
 
     /// <exception cref="FormatException">A field is neither part of a record nor metadata.</exception>
-    public void RefuseUnknown(IReadOnlyList<Field> fields) =>
-        RefuseOthers(fields.Select(field => field.Name).Where(name => RoleOf(name) is null));
+    public void RejectUnknown(IReadOnlyList<Field> fields) =>
+        RejectOthers(fields.Select(field => field.Name).Where(name => RoleOf(name) is null));
 
-    private static void RefuseOthers(IEnumerable<string> names)
+    private static void RejectOthers(IEnumerable<string> names)
     {
         if (names.FirstOrDefault() is not { } unknown)
             return;

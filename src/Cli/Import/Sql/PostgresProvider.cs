@@ -38,9 +38,9 @@ internal sealed class PostgresProvider : SqlProvider
         new NpgsqlCommand { Connection = (NpgsqlConnection)connection, AllResultTypesAreUnknown = true };
 
     public override string FoldCase(string identifier) =>
-        string.Concat(identifier.Select(letter => char.IsAsciiLetterUpper(letter) ? char.ToLowerInvariant(letter) : letter));
+        string.Concat(identifier.Select(character => char.IsAsciiLetterUpper(character) ? char.ToLowerInvariant(character) : character));
 
-    public override bool IsMissingTable(DbException fault) => fault.SqlState == PostgresErrorCodes.UndefinedTable;
+    public override bool IsMissingTable(DbException exception) => exception.SqlState == PostgresErrorCodes.UndefinedTable;
 
     public override Field Read(DbDataReader row, int column, string name) =>
         PostgresText.ToField(name, row.GetString(column), ((NpgsqlDataReader)row).GetPostgresType(column));

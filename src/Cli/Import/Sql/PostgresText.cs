@@ -63,9 +63,9 @@ internal static partial class PostgresText
         {
             KvJson.Write(bytes, json => WriteArray(json, name, text, element));
         }
-        catch (JsonException fault)
+        catch (JsonException exception)
         {
-            throw new FormatException($"column \"{name}\" contains JSON that is nested too deeply; cast it to text with --query", fault);
+            throw new FormatException($"column \"{name}\" contains JSON that is nested too deeply; cast it to text with --query", exception);
         }
 
         return new Field(name, FieldType.Json, bytes.ToArray());

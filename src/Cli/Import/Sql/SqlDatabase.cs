@@ -40,11 +40,11 @@ internal sealed class SqlDatabase : IAsyncDisposable
             await database.Provider.OpenAsync(database._connection, cancellationToken);
             return database;
         }
-        catch (Exception fault)
+        catch (Exception exception)
         {
             await database.DisposeAsync();
-            if (IsDatabaseError(fault) || IsConfigurationError(fault))
-                throw database.Failure("connection failed", fault, cancellationToken);
+            if (IsDatabaseError(exception) || IsConfigurationError(exception))
+                throw database.Failure("connection failed", exception, cancellationToken);
             throw;
         }
     }
@@ -64,10 +64,10 @@ internal sealed class SqlDatabase : IAsyncDisposable
                 await using var empty = await ExecuteAsync($"select * from {candidate} where 1 = 0", cancellationToken);
                 return candidate;
             }
-            catch (Exception fault) when (IsDatabaseError(fault))
+            catch (Exception exception) when (IsDatabaseError(exception))
             {
-                if (fault is not DbException error || !Provider.IsMissingTable(error))
-                    throw Failure(QueryFailed, fault, cancellationToken);
+                if (exception is not DbException error || !Provider.IsMissingTable(error))
+                    throw Failure(QueryFailed, exception, cancellationToken);
             }
         }
 
@@ -98,7 +98,7 @@ internal sealed class SqlDatabase : IAsyncDisposable
         {
             return new SqlDatabase(provider, connectionString);
         }
-        catch (Exception fault) when (IsConfigurationError(fault))
+        catch (Exception exception) when (IsConfigurationError(exception))
         {
             // The driver's message quotes the unknown keyword, which may be the rest of a password that contains a semicolon.
             throw CliException.Usage(
@@ -113,11 +113,11 @@ internal sealed class SqlDatabase : IAsyncDisposable
         value.Split('=').SkipLast(1).Select(part => part.TrimEnd()).Any(part =>
             part.EndsWith("password", StringComparison.OrdinalIgnoreCase) || part.EndsWith("pwd", StringComparison.OrdinalIgnoreCase));
 
-    private static bool IsDatabaseError(Exception fault) =>
-        fault is DbException or IOException or TimeoutException or SocketException or InvalidOperationException;
+    private static bool IsDatabaseError(Exception exception) =>
+        exception is DbException or IOException or TimeoutException or SocketException or InvalidOperationException;
 
-    private static bool IsConfigurationError(Exception fault) =>
-        fault is ArgumentException or FormatException or OverflowException or KeyNotFoundException or NotSupportedException
+    private static bool IsConfigurationError(Exception exception) =>
+        exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException or NotSupportedException
             or CryptographicException or AuthenticationException or UnauthorizedAccessException;
 
     private async Task<DbDataReader> ExecuteAsync(string query, CancellationToken cancellationToken)
@@ -135,21 +135,21 @@ internal sealed class SqlDatabase : IAsyncDisposable
         {
             return await step();
         }
-        catch (Exception fault) when (IsDatabaseError(fault))
+        catch (Exception exception) when (IsDatabaseError(exception))
         {
-            throw Failure(summary, fault, cancellationToken);
+            throw Failure(summary, exception, cancellationToken);
         }
     }
 
-    private CliException Failure(string summary, Exception fault, CancellationToken cancellationToken)
+    private CliException Failure(string summary, Exception exception, CancellationToken cancellationToken)
     {
         // Some drivers report cancellation as a database error.
         cancellationToken.ThrowIfCancellationRequested();
         // The cause of a network or TLS failure is only in the inner exception.
-        var cause = fault.GetBaseException();
-        var reason = cause == fault || cause is SocketException { SocketErrorCode: SocketError.Success }
-            ? fault.Message
-            : $"{fault.Message} ({cause.Message})";
+        var cause = exception.GetBaseException();
+        var reason = cause == exception || cause is SocketException { SocketErrorCode: SocketError.Success }
+            ? exception.Message
+            : $"{exception.Message} ({cause.Message})";
         foreach (var password in _passwords.Where(password => password.Length > 0))
             reason = reason.Replace(password, "***", StringComparison.Ordinal);
         return new CliException(ExitCode.Failed, $"{Provider.Name} {summary}: {reason}", error: "Database");

@@ -25,7 +25,7 @@ internal abstract class SqlProvider
     /// <summary>Returns the name that the database looks up for an unquoted identifier.</summary>
     public virtual string FoldCase(string identifier) => identifier;
 
-    public abstract bool IsMissingTable(DbException fault);
+    public abstract bool IsMissingTable(DbException exception);
 
     /// <summary>Reads a non-null column of the current row without losing information.</summary>
     /// <exception cref="FormatException">The value cannot be represented exactly.</exception>

@@ -23,7 +23,7 @@ internal sealed class SqlServerProvider : SqlProvider
         return new SqlConnection(settings.ConnectionString);
     }
 
-    public override bool IsMissingTable(DbException fault) => fault is SqlException { Number: InvalidObjectName };
+    public override bool IsMissingTable(DbException exception) => exception is SqlException { Number: InvalidObjectName };
 
     public override Field Read(DbDataReader row, int column, string name)
     {
@@ -38,7 +38,7 @@ internal sealed class SqlServerProvider : SqlProvider
                 _ => SqlValue.ToField(name, row.GetValue(column)),
             };
         }
-        catch (Exception fault) when (fault is InvalidCastException or OverflowException or FileNotFoundException)
+        catch (Exception exception) when (exception is InvalidCastException or OverflowException or FileNotFoundException)
         {
             // CLR types such as geography need an assembly that akkakv does not include.
             throw SqlValue.Unsupported(name, type);

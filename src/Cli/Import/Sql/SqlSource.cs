@@ -76,11 +76,11 @@ internal sealed class SqlSource : IRecordSource
             _rules.Check(columns);
             return columns;
         }
-        catch (FormatException fault)
+        catch (FormatException exception)
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"The columns cannot be imported: {fault.Message}",
+                $"The columns cannot be imported: {exception.Message}",
                 "Specify the key with --key COLUMN, or select and rename columns: --query 'select id as key, name as value from ...'",
                 "BadInput");
         }

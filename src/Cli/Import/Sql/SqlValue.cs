@@ -40,9 +40,9 @@ internal static class SqlValue
         {
             return new Field(column, FieldType.Text, StrictUtf8.GetBytes(text));
         }
-        catch (EncoderFallbackException fault)
+        catch (EncoderFallbackException exception)
         {
-            throw new FormatException($"column \"{column}\" is not valid Unicode; cast it to a binary type with --query", fault);
+            throw new FormatException($"column \"{column}\" is not valid Unicode; cast it to a binary type with --query", exception);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SqliteProvider : SqlProvider
         return new SqliteConnection(settings.ConnectionString);
     }
 
-    public override bool IsMissingTable(DbException fault) => fault.Message.Contains("no such table", StringComparison.Ordinal);
+    public override bool IsMissingTable(DbException exception) => exception.Message.Contains("no such table", StringComparison.Ordinal);
 
     public override Field Read(DbDataReader row, int column, string name)
     {

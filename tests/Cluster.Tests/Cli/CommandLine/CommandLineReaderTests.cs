@@ -36,7 +36,7 @@ public sealed class CommandLineReaderTests
     [InlineData("cluster join needs NODE.", "cluster", "join")]
     [InlineData("node needs --config FILE.", "node")]
     [InlineData("Unexpected argument for put: world.", "put", "greeting", "hello", "world")]
-    public async Task Wrong_word_should_be_named_with_the_one_that_was_meant(string message, params string[] args)
+    public async Task Typo_should_be_reported_with_a_suggestion(string message, params string[] args)
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -52,7 +52,7 @@ public sealed class CommandLineReaderTests
     [InlineData("etcdctl", "put get del member endpoint snapshot")]
     [InlineData("riak-admin", "member-status ring-status transfers diag join leave plan commit clear replace")]
     [InlineData("a shell", "ls cat rm list start run backup")]
-    public async Task Habit_should_lead_to_a_command_that_exists(string program, params string[] typed)
+    public async Task Suggestion_for_a_command_of_another_store_should_exist(string program, params string[] typed)
     {
         foreach (var words in typed.Length > 1 ? typed.Select(each => each.Split(' ')) : typed[0].Split(' ').Select(word => new[] { word }))
         {
@@ -71,7 +71,7 @@ public sealed class CommandLineReaderTests
     [InlineData("true", "true", "--json")]
     [InlineData("--josn", "--", "--josn")]
     [InlineData("-x", "-w2", "--", "-x")]
-    public async Task Value_should_be_taken_as_it_stands(string written, params string[] args)
+    public async Task Value_should_be_stored_unchanged(string written, params string[] args)
     {
         await using var door = await FakeDoor.OpenAsync();
 
@@ -93,7 +93,7 @@ public sealed class CommandLineReaderTests
     }
 
     [Fact]
-    public async Task Options_may_stand_before_the_command()
+    public async Task Options_may_precede_the_command()
     {
         await using var door = await FakeDoor.OpenAsync();
         var server = door.Address.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
@@ -124,7 +124,7 @@ public sealed class CommandLineReaderTests
         await using var door = await FakeDoor.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
+            await FakeDoor.Response(503, "NotEnoughReplicas")(context);
             return true;
         };
 

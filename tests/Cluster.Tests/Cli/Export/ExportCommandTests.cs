@@ -14,25 +14,25 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_page_through_every_key()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         for (var index = 0; index < 25; index++)
-            door.Store.Put(Encoding.UTF8.GetBytes($"k{index}"), "v"u8.ToArray());
+            server.Store.Put(Encoding.UTF8.GetBytes($"k{index}"), "v"u8.ToArray());
 
-        var run = await RunAsync([door], "--page", "10");
+        var run = await RunAsync([server], "--page", "10");
 
         Assert.Equal(25, run.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct().Count());
-        Assert.Equal(["?limit=10", "?limit=10&cursor=c10", "?limit=10&cursor=c20"], door.Seen.Select(seen => seen.Query));
+        Assert.Equal(["?limit=10", "?limit=10&cursor=c10", "?limit=10&cursor=c20"], server.Seen.Select(seen => seen.Query));
     }
 
     [Fact]
-    public async Task Export_should_give_back_an_imported_file_byte_for_byte()
+    public async Task Export_should_reproduce_an_imported_file_byte_for_byte()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         byte[] bytes = [.. Encoding.UTF8.GetBytes("0041;A;Lu;é\r\n0042;\n"), 0x00, 0xfe, (byte)';', 0xff, 0x00, (byte)'\n'];
         var file = _folder.Write("in.txt", bytes);
 
-        await CliRun.Of("import", file, "--separator", ";", "--server", door.Address.ToString());
-        var run = await RunAsync([door], _folder["out.txt"], "--separator", ";", "--sort");
+        await CliRun.Of("import", file, "--separator", ";", "--server", server.Address.ToString());
+        var run = await RunAsync([server], _folder["out.txt"], "--separator", ";", "--sort");
 
         Assert.Equal((ExitCode.Success, $"Exported 3 records to {_folder["out.txt"]}\n"), (run.ExitCode, run.Text));
         byte[] sorted = [.. bytes[^6..], .. bytes[..^6]];
@@ -40,36 +40,36 @@ public sealed class ExportCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Export_should_be_what_import_takes()
+    public async Task Export_should_be_importable()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         await using var other = await FakeDoor.OpenAsync();
-        door.Store.Put([0xff, 0], [1, 0xfe], "image/x");
-        door.Store.Put("ü\n"u8.ToArray(), "\"\\\t"u8.ToArray(), "text/plain");
+        server.Store.Put([0xff, 0], [1, 0xfe], "image/x");
+        server.Store.Put("ü\n"u8.ToArray(), "\"\\\t"u8.ToArray(), "text/plain");
 
-        await RunAsync([door], _folder["all"]);
+        await RunAsync([server], _folder["all"]);
         await CliRun.Of("import", _folder["all"], "--server", other.Address.ToString());
 
-        Assert.Equal(door.Store.ByHexKey, other.Store.ByHexKey);
+        Assert.Equal(server.Store.ByHexKey, other.Store.ByHexKey);
         Assert.Equal("text/plain", other.Store.ContentTypeOf("ü\n"));
     }
 
     [Fact]
     public async Task Export_should_sort_by_the_bytes_of_the_key()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         const string A = """{"key":"a","value":"","version":"v"}""";
         const string B = """{"key":"b","value":"","version":"v"}""";
         const string Ff = """{"key64":"/w==","value":"","version":"v"}""";
-        door.Store.ExtraRows.AddRange([B, Ff, A]);
+        server.Store.ExtraRows.AddRange([B, Ff, A]);
 
-        var run = await RunAsync([door], "--sort");
+        var run = await RunAsync([server], "--sort");
 
         Assert.Equal($"{A}\n{B}\n{Ff}\n", run.Text);
     }
 
     [Fact]
-    public async Task Export_should_ask_another_server_for_a_page_that_breaks_off()
+    public async Task Export_should_retry_a_truncated_page_on_another_server()
     {
         var store = new FakeStore();
         await using var breaks = await FakeDoor.OpenAsync(store);
@@ -93,27 +93,27 @@ public sealed class ExportCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Export_should_write_all_siblings_as_json_or_the_first_that_is_no_delete()
+    public async Task Export_should_write_all_siblings_or_the_first_live_one()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.ExtraRows.Add(Cart);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.ExtraRows.Add(Cart);
 
-        Assert.Equal(Cart + "\n", (await RunAsync([door])).Text);
-        Assert.Equal("cart\tb\n", (await RunAsync([door], "--format", "tsv", "--siblings", "first")).Text);
-        Assert.Equal("""{"key":"cart","value":"b","version":"[n2,1]"}""" + "\n", (await RunAsync([door], "--siblings", "first")).Text);
+        Assert.Equal(Cart + "\n", (await RunAsync([server])).Text);
+        Assert.Equal("cart\tb\n", (await RunAsync([server], "--format", "tsv", "--siblings", "first")).Text);
+        Assert.Equal("""{"key":"cart","value":"b","version":"[n2,1]"}""" + "\n", (await RunAsync([server], "--siblings", "first")).Text);
     }
 
     [Theory]
     [InlineData(Cart, "'cart' has siblings", 6)]
     [InlineData("""{"key":"a\tb","value":"v","version":"v"}""", "'a\\tb' contains the separator", 1)]
     [InlineData("""{"key":"a","value":"v\nw","version":"v"}""", "'a' has a value with a line feed", 1)]
-    public async Task Export_should_name_a_key_that_no_plain_line_can_hold_and_keep_the_old_file(string row, string reason, int exitCode)
+    public async Task Export_should_report_a_key_that_tsv_cannot_hold_and_keep_the_old_file(string row, string reason, int exitCode)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.ExtraRows.Add(row);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.ExtraRows.Add(row);
         var file = _folder.Write("out", "before");
 
-        var run = await RunAsync([door], file, "--format", "tsv");
+        var run = await RunAsync([server], file, "--format", "tsv");
 
         Assert.Equal((ExitCode)exitCode, run.ExitCode);
         Assert.Contains(reason, run.Error, StringComparison.Ordinal);
@@ -122,72 +122,72 @@ public sealed class ExportCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Export_should_replace_the_file_and_count_for_programs()
+    public async Task Export_should_replace_the_file_and_report_the_count_as_json()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("out", "before, and longer than what comes");
 
-        var run = await RunAsync([door], file, "--format", "tsv", "--json");
+        var run = await RunAsync([server], file, "--format", "tsv", "--json");
 
         Assert.Equal(1, run.Json.GetProperty("records").GetInt32());
         Assert.Equal("k\tv\n", await File.ReadAllTextAsync(file));
     }
 
     [Fact]
-    public async Task Export_should_say_what_plain_lines_lack()
+    public async Task Export_should_warn_about_data_that_tsv_omits()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("{\"a"u8.ToArray(), "v"u8.ToArray(), "text/plain");
-        door.Store.ExtraRows.Add("""{"key":"code","value":"1234","version":"v","expiresAt":"2060-01-31T12:00:00.000Z"}""");
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("{\"a"u8.ToArray(), "v"u8.ToArray(), "text/plain");
+        server.Store.ExtraRows.Add("""{"key":"code","value":"1234","version":"v","expiresAt":"2060-01-31T12:00:00.000Z"}""");
 
-        var run = await RunAsync([door], "--format", "tsv");
+        var run = await RunAsync([server], "--format", "tsv");
 
         Assert.Equal((ExitCode.Success, "{\"a\tv\ncode\t1234\n"), (run.ExitCode, run.Text));
         Assert.Contains("omits the expiration time of 1 of 2 values", run.Error, StringComparison.Ordinal);
         Assert.Contains("omits the content type of 1 of 2 values", run.Error, StringComparison.Ordinal);
         Assert.Contains("import them with --format tsv", run.Error, StringComparison.Ordinal);
-        Assert.Equal("", (await RunAsync([door])).Error);
+        Assert.Equal("", (await RunAsync([server])).Error);
     }
 
     [Theory]
     [InlineData("out.tsv", "a\t1\n")]
     [InlineData("out.csv", "key,value,contentType,expiresAt\na,1,,\n")]
     [InlineData("out.jsonl", "{\"key\":\"a\",\"value\":\"1\",\"version\":\"[n1,1]\"}\n")]
-    public async Task Export_should_write_what_the_name_says(string name, string text)
+    public async Task Export_should_select_the_format_by_extension(string name, string text)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("a"u8.ToArray(), "1"u8.ToArray());
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("a"u8.ToArray(), "1"u8.ToArray());
 
-        await RunAsync([door], _folder[name]);
+        await RunAsync([server], _folder[name]);
         Assert.Equal(text, await File.ReadAllTextAsync(_folder[name]));
 
         foreach (var compressed in new[] { name + ".gz", name + ".zst" })
         {
             await using var other = await FakeDoor.OpenAsync();
-            await RunAsync([door], _folder[compressed]);
+            await RunAsync([server], _folder[compressed]);
             await CliRun.Of("import", _folder[compressed], "--server", other.Address.ToString());
             Assert.Equal("1"u8.ToArray(), other.Store["a"]);
         }
     }
 
     [Fact]
-    public async Task Export_should_write_no_workbook() =>
+    public async Task Export_should_reject_workbook_formats() =>
         Assert.Equal(ExitCode.Usage, (await CliRun.Of("export", _folder["out.xlsx"])).ExitCode);
 
     [Fact]
-    public async Task Export_should_keep_spreadsheets_from_running_text_and_import_should_restore_it()
+    public async Task Export_should_escape_formulas_and_import_should_restore_them()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         await using var other = await FakeDoor.OpenAsync();
         string[] values = ["=1+1", "+49 170 1234", "@SUM(A1)", "-5", "'=1+1", "'", "a=b", "\t=1"];
         foreach (var value in values)
-            door.Store.Put(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
+            server.Store.Put(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
 
-        await RunAsync([door], _folder["out.csv"], "--sort");
+        await RunAsync([server], _folder["out.csv"], "--sort");
         await CliRun.Of("import", _folder["out.csv"], "--server", other.Address.ToString());
 
-        Assert.Equal(door.Store.ByHexKey, other.Store.ByHexKey);
+        Assert.Equal(server.Store.ByHexKey, other.Store.ByHexKey);
         var text = await File.ReadAllTextAsync(_folder["out.csv"]);
         Assert.Contains("\n'=1+1,'=1+1,", text, StringComparison.Ordinal);
         Assert.Contains("\n-5,-5,", text, StringComparison.Ordinal);
@@ -196,25 +196,25 @@ public sealed class ExportCommandTests : IDisposable
     [Theory]
     [InlineData(Cart, "'cart' has siblings", 6)]
     [InlineData("""{"key":"a","value64":"/w==","version":"v"}""", "'a' or its value is binary", 1)]
-    public async Task Export_should_name_a_key_that_no_table_can_hold(string row, string reason, int exitCode)
+    public async Task Export_should_report_a_key_that_csv_cannot_hold(string row, string reason, int exitCode)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.ExtraRows.Add(row);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.ExtraRows.Add(row);
 
-        var run = await RunAsync([door], "--format", "csv");
+        var run = await RunAsync([server], "--format", "csv");
 
         Assert.Equal(((ExitCode)exitCode, ""), (run.ExitCode, run.Text));
         Assert.Contains(reason, run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Export_should_write_no_plain_line_before_all_can_be_written()
+    public async Task Export_should_not_write_partial_tsv()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("a"u8.ToArray(), "v"u8.ToArray());
-        door.Store.ExtraRows.Add(Cart);
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("a"u8.ToArray(), "v"u8.ToArray());
+        server.Store.ExtraRows.Add(Cart);
 
-        var run = await RunAsync([door], "--format", "tsv");
+        var run = await RunAsync([server], "--format", "tsv");
 
         Assert.Equal((ExitCode.Siblings, ""), (run.ExitCode, run.Text));
     }
@@ -223,50 +223,50 @@ public sealed class ExportCommandTests : IDisposable
     public async Task Export_should_leave_links_pipes_and_modes_as_they_are()
     {
         if (!OperatingSystem.IsLinux()) return;
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("real", "before");
         const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite;
         File.SetUnixFileMode(file, Mode);
         File.CreateSymbolicLink(_folder["link"], "real");
-        await RunAsync([door], _folder["link"], "--format", "tsv");
+        await RunAsync([server], _folder["link"], "--format", "tsv");
         Assert.Equal(("k\tv\n", Mode, "real"), (await File.ReadAllTextAsync(file), File.GetUnixFileMode(file), new FileInfo(_folder["link"]).LinkTarget));
 
         using (var make = System.Diagnostics.Process.Start("mkfifo", [_folder["pipe"]])) await make.WaitForExitAsync();
         foreach (var format in new[] { "tsv", "json" })
         {
             var read = Task.Run(() => File.ReadAllText(_folder["pipe"]));
-            await RunAsync([door], _folder["pipe"], "--format", format);
+            await RunAsync([server], _folder["pipe"], "--format", format);
             Assert.StartsWith(format == "tsv" ? "k\tv\n" : "{", await read, StringComparison.Ordinal);
         }
 
-        Assert.Equal(ExitCode.Success, (await RunAsync([door], "/dev/null")).ExitCode);
+        Assert.Equal(ExitCode.Success, (await RunAsync([server], "/dev/null")).ExitCode);
         Assert.Equal(["link", "pipe", "real"], Directory.GetFiles(_folder.Path).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Export_should_write_a_byte_order_mark_to_csv_files_but_not_to_standard_output()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("a"u8.ToArray(), "é"u8.ToArray());
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("a"u8.ToArray(), "é"u8.ToArray());
         const string Table = "key,value,contentType,expiresAt\na,é,,\n";
 
-        await RunAsync([door], _folder["out.csv"]);
+        await RunAsync([server], _folder["out.csv"]);
 
         Assert.Equal(Encoding.UTF8.GetBytes("\uFEFF" + Table), await File.ReadAllBytesAsync(_folder["out.csv"]));
-        Assert.Equal(Table, (await RunAsync([door], "--format", "csv")).Text);
+        Assert.Equal(Table, (await RunAsync([server], "--format", "csv")).Text);
     }
 
     [Fact]
     public async Task Export_should_filter_by_prefix()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         foreach (var key in new[] { "ü/1", "ü/2", "x" })
-            door.Store.Put(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
+            server.Store.Put(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
 
-        Assert.Equal("ü/1\tv\nü/2\tv\n", (await RunAsync([door], "--prefix", "ü/", "--page", "1", "--format", "tsv", "--sort")).Text);
-        Assert.Contains("No keys match", (await RunAsync([door], "--prefix", "ü/*")).Error, StringComparison.Ordinal);
-        Assert.Equal(ExitCode.Usage, (await RunAsync([door], "--prefix", new string('x', KeyArgument.LimitBytes + 1))).ExitCode);
+        Assert.Equal("ü/1\tv\nü/2\tv\n", (await RunAsync([server], "--prefix", "ü/", "--page", "1", "--format", "tsv", "--sort")).Text);
+        Assert.Contains("No keys match", (await RunAsync([server], "--prefix", "ü/*")).Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Usage, (await RunAsync([server], "--prefix", new string('x', KeyArgument.LimitBytes + 1))).ExitCode);
     }
 
     [Theory]
@@ -275,17 +275,17 @@ public sealed class ExportCommandTests : IDisposable
     [InlineData("tsv")]
     public async Task Export_should_skip_held_locks(string format)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Store.Put("lock/job"u8.ToArray(), "owner"u8.ToArray(), "text/vnd.akkakv.lease");
-        door.Store.Put("cart"u8.ToArray(), "v"u8.ToArray());
+        await using var server = await FakeDoor.OpenAsync();
+        server.Store.Put("lock/job"u8.ToArray(), "owner"u8.ToArray(), "text/vnd.akkakv.lease");
+        server.Store.Put("cart"u8.ToArray(), "v"u8.ToArray());
 
-        var run = await RunAsync([door], "--format", format);
+        var run = await RunAsync([server], "--format", format);
 
         Assert.Contains("cart", run.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("owner", run.Text, StringComparison.Ordinal);
         Assert.Contains("Skipped 1 held lock.", run.Error, StringComparison.Ordinal);
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor[] doors, params string[] args) =>
-        CliRun.Of(["export", .. args, .. doors.SelectMany(door => new[] { "--server", door.Address.ToString() })]);
+    private static Task<CliRun> RunAsync(FakeDoor[] servers, params string[] args) =>
+        CliRun.Of(["export", .. args, .. servers.SelectMany(server => new[] { "--server", server.Address.ToString() })]);
 }

@@ -16,7 +16,7 @@ public sealed class ExpiryTimeTests
     [InlineData("\"9999-12-31T23:59:59Z\"", null)]
     [InlineData("null", null)]
     [InlineData("\"\"", null)]
-    public async Task Import_should_take_times_as_programs_write_them(string written, string? meant)
+    public async Task Import_should_accept_common_time_formats(string written, string? meant)
     {
         var record = (await ReadSource.OfAsync($$"""{"key":"k","value":"v","expiresAt":{{written}}}""")).Records.Single().Record!;
 
@@ -40,11 +40,11 @@ public sealed class ExpiryTimeTests
     [InlineData("\"expiresAt\":true", "\"expiresAt\" is not a Unix time or a timestamp such as")]
     [InlineData("\"ttl\":0", "\"ttl\" is not a number of seconds greater than 0")]
     [InlineData("\"ttl\":\"60s\"", "\"ttl\" is not a number of seconds greater than 0")]
-    public async Task Import_should_refuse_a_time_that_could_mean_anything(string field, string reason)
+    public async Task Import_should_reject_an_ambiguous_time(string field, string reason)
     {
         var read = await ReadSource.OfAsync($$"""{"key":"k","value":"v",{{field}}}""");
 
-        Assert.StartsWith(reason, read.Records.Single().Fault, StringComparison.Ordinal);
+        Assert.StartsWith(reason, read.Records.Single().Error, StringComparison.Ordinal);
     }
 
     [Theory]

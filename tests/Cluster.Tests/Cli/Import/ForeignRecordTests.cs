@@ -6,13 +6,13 @@ public sealed class ForeignRecordTests
     private const string Header = """{"header":{"cluster_id":67,"member_id":27,"revision":4,"raft_term":2}""";
 
     [Fact]
-    public async Task Import_should_read_an_answer_of_etcdctl()
+    public async Task Import_should_read_etcdctl_output()
     {
-        const string Answer = Header + ""","kvs":[{"key":"Y2l0eQ==","create_revision":2,"mod_revision":2,"version":1,"value":"Um9tZQ=="},"""
+        const string Response = Header + ""","kvs":[{"key":"Y2l0eQ==","create_revision":2,"mod_revision":2,"version":1,"value":"Um9tZQ=="},"""
             + """{"key":"ZW1wdHk=","create_revision":3,"mod_revision":3,"version":1},"""
             + """{"key":"b3Rw","create_revision":4,"mod_revision":4,"version":1,"value":"MTIzNA==","lease":79}],"more":true,"count":3}""";
 
-        var read = await ReadSource.OfAsync(Answer + "\n" + Header + "}\n" + Answer);
+        var read = await ReadSource.OfAsync(Response + "\n" + Header + "}\n" + Response);
 
         Assert.Equal("city=Rome empty= otp=1234 city=Rome empty= otp=1234", read.Text);
         Assert.Equal(
@@ -24,10 +24,10 @@ public sealed class ForeignRecordTests
     [InlineData("[\n\t{\n\t\t\"key\": \"shop/port\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"OTA5MA==\"\n\t}\n]")]
     [InlineData("""[{"LockIndex":0,"Key":"shop/port","Flags":0,"Value":"OTA5MA==","CreateIndex":5,"ModifyIndex":5}]""")]
     [InlineData("""{"key":"shop/port","flags":0,"value":"OTA5MA==","namespace":"default"}""")]
-    public async Task Import_should_read_an_export_of_consul(string text) => Assert.Equal("shop/port=9090", (await ReadSource.OfAsync(text)).Text);
+    public async Task Import_should_read_a_consul_export(string text) => Assert.Equal("shop/port=9090", (await ReadSource.OfAsync(text)).Text);
 
     [Fact]
-    public async Task Import_should_read_a_dump_of_redis_with_its_expiry()
+    public async Task Import_should_read_a_redis_dump_with_its_ttls()
     {
         var read = await ReadSource.OfAsync("""
             {"db":0,"key":"otp:17","ttl":60,"type":"string","value":"000000","size":6}

@@ -14,40 +14,40 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_write_every_record_of_a_plain_file_byte_for_byte()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         // Latin-1 represents the file's bytes, some of which are not valid UTF-8.
         var file = _folder.Write("f.txt", Encoding.Latin1.GetBytes("k1\tv1\r\n\n\u00ff\t\u00fe\0\nlast\ta\tb"));
 
-        var run = await RunAsync([door], file);
+        var run = await RunAsync([server], file);
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.StartsWith("3 records acknowledged, 0 failed", run.Text, StringComparison.Ordinal);
-        Assert.Equal("v1\r"u8.ToArray(), door.Store["k1"]);
-        Assert.Equal("a\tb"u8.ToArray(), door.Store["last"]);
-        Assert.Equal([0xfe, 0x00], door.Store.ByHexKey["FF"]);
+        Assert.Equal("v1\r"u8.ToArray(), server.Store["k1"]);
+        Assert.Equal("a\tb"u8.ToArray(), server.Store["last"]);
+        Assert.Equal([0xfe, 0x00], server.Store.ByHexKey["FF"]);
         Assert.False(File.Exists(file + ImportState.Extension));
     }
 
     [Fact]
     public async Task Import_should_read_json_lines_with_their_content_type()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.json", """
             {"key":"a","value":"ü","contentType":"text/x-test"}
             {"key64":"AP8=","value64":"AA=="}
             """);
 
-        var run = await RunAsync([door], file, "--json");
+        var run = await RunAsync([server], file, "--json");
 
         Assert.Equal((2, 0, 2), (Number(run, "acknowledged"), Number(run, "failed"), Number(run, "linesDone")));
-        Assert.Equal("text/x-test", door.Store.ContentTypeOf("a"));
-        Assert.Equal([0], door.Store.ByHexKey["00FF"]);
+        Assert.Equal("text/x-test", server.Store.ContentTypeOf("a"));
+        Assert.Equal([0], server.Store.ByHexKey["00FF"]);
     }
 
     [Fact]
-    public async Task Import_should_keep_expiries_and_not_bring_back_what_has_expired()
+    public async Task Import_should_keep_expiration_times_and_skip_expired_values()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var later = DateTimeOffset.UtcNow.AddHours(1).ToString("O", CultureInfo.InvariantCulture);
         var file = _folder.Write("f.json", $$"""
             {"key":"gone","value":"x","expiresAt":"2020-01-01T00:00:00.000Z"}
@@ -55,106 +55,106 @@ public sealed class ImportCommandTests : IDisposable
             {"key":"wrong","value":"x","expiresAt":"soon"}
             """);
 
-        var run = await RunAsync([door], file, "--json");
+        var run = await RunAsync([server], file, "--json");
 
         Assert.Equal((1, 1), (Number(run, "acknowledged"), Number(run, "failed")));
-        Assert.InRange(decimal.Parse(door.Seen.Single().Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
+        Assert.InRange(decimal.Parse(server.Seen.Single().Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
     }
 
     [Fact]
-    public async Task Import_should_write_a_value_whose_content_type_no_request_can_carry_and_say_so()
+    public async Task Import_should_drop_an_invalid_content_type_with_a_notice()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var run = await RunAsync([door], _folder.Write("f.json", """{"key":"cv","value":"x","contentType":"text/plain; name=é"}"""));
+        var run = await RunAsync([server], _folder.Write("f.json", """{"key":"cv","value":"x","contentType":"text/plain; name=é"}"""));
 
-        Assert.Equal((ExitCode.Success, null), (run.ExitCode, door.Store.ContentTypeOf("cv")));
+        Assert.Equal((ExitCode.Success, null), (run.ExitCode, server.Store.ContentTypeOf("cv")));
         Assert.Contains("f.json:1: the value is written without its content type", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Import_should_leave_out_the_state_of_another_clusters_repair_jobs()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.json", """
             {"key":"akka-persistence/journal/akkakv-repair-7/1","value64":"AA=="}
             {"key":"akka-persistence/journal//sharding/akkakv-repairShard/3/head","value64":"AA=="}
             {"key":"akka-persistence/journal/cart-7/1","value64":"AA=="}
             """);
 
-        var run = await RunAsync([door], file);
+        var run = await RunAsync([server], file);
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.StartsWith("1 records acknowledged, 0 failed", run.Text, StringComparison.Ordinal);
         Assert.Contains("2 records were skipped", run.Error, StringComparison.Ordinal);
-        Assert.Single(door.Seen);
+        Assert.Single(server.Seen);
     }
 
     [Fact]
     public async Task Import_should_do_nothing_with_an_empty_file()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var run = await RunAsync([door], _folder.Write("empty", ""));
+        var run = await RunAsync([server], _folder.Write("empty", ""));
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.Empty(door.Seen);
+        Assert.Empty(server.Seen);
     }
 
     [Fact]
     public async Task Import_should_read_standard_input()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
         var input = new CliRun.Setting { Input = "a=1\n"u8.ToArray() };
-        var run = await CliRun.In(input, "import", "-", "--separator", "=", "--server", door.Address.ToString());
+        var run = await CliRun.In(input, "import", "-", "--separator", "=", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.Equal("1"u8.ToArray(), door.Store["a"]);
+        Assert.Equal("1"u8.ToArray(), server.Store["a"]);
     }
 
     [Fact]
-    public async Task Import_should_name_file_and_line_of_what_it_cannot_read_and_write_the_rest()
+    public async Task Import_should_report_invalid_lines_and_write_the_rest()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.txt", "a\t1\nbad\nb\t2\n");
 
-        var run = await RunAsync([door], file);
+        var run = await RunAsync([server], file);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains($"{file}:2: there is no separator", run.Error, StringComparison.Ordinal);
         Assert.Contains("--resume", run.Error, StringComparison.Ordinal);
-        Assert.Equal(2, door.Store.Count);
+        Assert.Equal(2, server.Store.Count);
         Assert.Equal("""{"lines":1,"bytes":4}""", await File.ReadAllTextAsync(file + ImportState.Extension));
     }
 
     [Fact]
     public async Task Import_should_list_no_more_failures_than_fit_on_a_screen()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.txt", "a\t1\n" + string.Concat(Enumerable.Repeat("bad\n", 50)));
 
-        var run = await RunAsync([door], file);
+        var run = await RunAsync([server], file);
 
         Assert.Equal(LineRemarks.ShownLimit, run.Error.Split('\n').Count(line => line.StartsWith(file, StringComparison.Ordinal)));
         Assert.Contains("and 30 more", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Import_should_fail_a_record_that_is_refused_and_none_else()
+    public async Task Import_should_fail_only_the_rejected_record()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (seen, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (seen, context) =>
         {
             if (Encoding.UTF8.GetString(seen.Key!) != "big")
                 return false;
-            await FakeDoor.Answer(413, "ValueTooLarge")(context);
+            await FakeDoor.Response(413, "ValueTooLarge")(context);
             return true;
         };
 
-        var run = await RunAsync([door], _folder.Write("f.txt", "a\t1\nbig\t2\nb\t3\n"));
+        var run = await RunAsync([server], _folder.Write("f.txt", "a\t1\nbig\t2\nb\t3\n"));
 
-        Assert.Equal((ExitCode.Failed, 2), (run.ExitCode, door.Store.Count));
+        Assert.Equal((ExitCode.Failed, 2), (run.ExitCode, server.Store.Count));
         Assert.Contains("f.txt:2: ValueTooLarge says the server.", run.Error, StringComparison.Ordinal);
     }
 
@@ -177,7 +177,7 @@ public sealed class ImportCommandTests : IDisposable
             return true;
         };
         drops.Script = Every(7, FakeDoor.Drop);
-        busy.Script = Every(5, FakeDoor.Answer(503, "Timeout"));
+        busy.Script = Every(5, FakeDoor.Response(503, "Timeout"));
         var lines = Enumerable.Range(0, 500).Select(index => $"key{index}\tvalue{index}\n").ToList();
 
         var run = await RunAsync([dies, drops, busy], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "8");
@@ -191,13 +191,13 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_write_the_lines_of_one_key_in_their_order()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = Every(11, FakeDoor.Answer(503, "Overloaded"));
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = Every(11, FakeDoor.Response(503, "Overloaded"));
         var lines = Enumerable.Range(0, 600).Select(index => $"key{index % 3}\t{index}\n");
 
-        await RunAsync([door], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16");
+        await RunAsync([server], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16");
 
-        foreach (var writes in door.Store.Writes.GroupBy(write => write.Key))
+        foreach (var writes in server.Store.Writes.GroupBy(write => write.Key))
         {
             var order = writes.Select(write => int.Parse(write.Value, CultureInfo.InvariantCulture)).ToList();
             Assert.Equal(order.Order(), order);
@@ -208,15 +208,15 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_stop_reading_while_its_writer_waits()
     {
         const int InFlightQueuedAndInHand = 1 + 4 + 1;
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         using var stop = new StopSignals();
-        door.Script = async (_, _) =>
+        server.Script = async (_, _) =>
         {
             await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return true;
         };
         await using var endless = new EndlessRecords(signalAt: InFlightQueuedAndInHand);
-        using var client = new KvClient(new ServerSet([door.Address], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
+        using var client = new KvClient(new ServerSet([server.Address], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
         await using var source = new FileSource(endless, "endless", new ImportOptions(), TimeProvider.System, _ => { });
         using var importer = new Importer(client, writers: 1, TimeSpan.FromMinutes(1), default, TimeProvider.System);
 
@@ -231,44 +231,44 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_resume_where_all_lines_before_were_acknowledged()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         using var stop = new StopSignals();
-        var answered = 0;
-        door.Script = (_, _) =>
+        var completed = 0;
+        server.Script = (_, _) =>
         {
-            if (Interlocked.Increment(ref answered) == 100)
+            if (Interlocked.Increment(ref completed) == 100)
                 stop.Request();
             return Task.FromResult(false);
         };
         var lines = Enumerable.Range(0, 1000).Select(index => $"key{index}\tvalue{index}\n");
         var file = _folder.Write("f.txt", string.Concat(lines));
 
-        var first = await CliRun.In(new() { Stop = stop }, "import", file, "--parallel", "4", "--server", door.Address.ToString());
+        var first = await CliRun.In(new() { Stop = stop }, "import", file, "--parallel", "4", "--server", server.Address.ToString());
         var done = new ImportState(file + ImportState.Extension).Load()!.Value.Lines;
         Assert.Equal(ExitCode.Interrupted, first.ExitCode);
         Assert.InRange(done, 1, 999);
         for (var line = 0; line < done; line++)
-            Assert.NotNull(door.Store[$"key{line}"]);
+            Assert.NotNull(server.Store[$"key{line}"]);
 
-        door.Seen.Clear();
-        var second = await RunAsync([door], file, "--resume", "--json");
+        server.Seen.Clear();
+        var second = await RunAsync([server], file, "--resume", "--json");
         Assert.Equal((ExitCode.Success, 1000 - done), (second.ExitCode, Number(second, "acknowledged")));
-        Assert.Equal(1000 - done, door.Seen.Count);
-        Assert.Equal(1000, door.Store.Count);
+        Assert.Equal(1000 - done, server.Seen.Count);
+        Assert.Equal(1000, server.Store.Count);
         Assert.False(File.Exists(file + ImportState.Extension));
     }
 
     [Fact]
-    public async Task Import_should_resume_in_the_format_that_the_first_line_tells()
+    public async Task Import_should_resume_in_the_format_detected_from_the_first_line()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.txt", "\na\t1\n{\t2\n");
         _folder.Write("f.txt" + ImportState.Extension, """{"lines":2,"bytes":5}""");
 
-        var run = await RunAsync([door], file, "--resume");
+        var run = await RunAsync([server], file, "--resume");
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.Equal([("{", "2")], door.Store.Writes);
+        Assert.Equal([("{", "2")], server.Store.Writes);
     }
 
     [Theory]
@@ -278,12 +278,12 @@ public sealed class ImportCommandTests : IDisposable
     [InlineData("f.json.gz", """{"key":"a","value":"1"}{"key":"b","value":"2"}{"key":"c","value":"3"}""")]
     public async Task Import_should_resume_any_format_with_the_first_record_that_failed(string name, string text)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (seen, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (seen, context) =>
         {
             if (seen.Key is not [(byte)'b'])
                 return false;
-            await FakeDoor.Answer(413, "ValueTooLarge")(context);
+            await FakeDoor.Response(413, "ValueTooLarge")(context);
             return true;
         };
         using var bytes = new MemoryStream();
@@ -291,50 +291,50 @@ public sealed class ImportCommandTests : IDisposable
             await stream.WriteAsync(Encoding.UTF8.GetBytes(text));
         var file = _folder.Write(name, bytes.ToArray());
 
-        await RunAsync([door], file);
-        door.Script = (_, _) => Task.FromResult(false);
-        door.Seen.Clear();
-        await RunAsync([door], file, "--resume");
+        await RunAsync([server], file);
+        server.Script = (_, _) => Task.FromResult(false);
+        server.Seen.Clear();
+        await RunAsync([server], file, "--resume");
 
-        Assert.Equal(["b", "c"], door.Seen.Select(seen => Encoding.UTF8.GetString(seen.Key!)).Order(StringComparer.Ordinal));
+        Assert.Equal(["b", "c"], server.Seen.Select(seen => Encoding.UTF8.GetString(seen.Key!)).Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Import_should_not_resume_a_file_that_has_changed()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var file = _folder.Write("f.txt", "key\tvalue\n");
         var state = _folder.Write("elsewhere", """{"lines":3,"bytes":5}""");
 
-        var run = await RunAsync([door], file, "--resume", "--state", state);
+        var run = await RunAsync([server], file, "--resume", "--state", state);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains("has changed", run.Error, StringComparison.Ordinal);
-        Assert.Empty(door.Seen);
+        Assert.Empty(server.Seen);
     }
 
     [Fact]
-    public async Task Import_should_stop_when_no_server_has_taken_any_record_for_so_long()
+    public async Task Import_should_stop_when_nothing_is_acknowledged_within_the_timeout()
     {
         var time = new FakeTimeProvider();
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (seen, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (seen, context) =>
         {
             if (Encoding.UTF8.GetString(seen.Key!) == "a")
                 return false;
             time.Advance(TimeSpan.FromSeconds(1.5));
-            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
+            await FakeDoor.Response(503, "NotEnoughReplicas")(context);
             return true;
         };
         var file = _folder.Write("f.txt", "a\t1\n" + string.Concat(Enumerable.Range(0, 1000).Select(index => $"k{index}\t1\n")));
 
         var run = await CliRun.In(
-            new() { Time = time }, "import", file, "--parallel", "1", "--timeout", "1s", "--server", door.Address.ToString());
+            new() { Time = time }, "import", file, "--parallel", "1", "--timeout", "1s", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
         Assert.Contains("The first 1 lines were imported", run.Error, StringComparison.Ordinal);
         Assert.Contains("akkakv: NotEnoughReplicas says the server.", run.Error, StringComparison.Ordinal);
-        Assert.InRange(door.Seen.Count, 2, 3);
+        Assert.InRange(server.Seen.Count, 2, 3);
     }
 
     private static Func<SeenRequest, HttpContext, Task<bool>> Every(
@@ -350,8 +350,8 @@ public sealed class ImportCommandTests : IDisposable
         };
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor[] doors, string file, params string[] args) =>
-        CliRun.Of(["import", file, .. doors.SelectMany(door => new[] { "--server", door.Address.ToString() }), .. args]);
+    private static Task<CliRun> RunAsync(FakeDoor[] servers, string file, params string[] args) =>
+        CliRun.Of(["import", file, .. servers.SelectMany(server => new[] { "--server", server.Address.ToString() }), .. args]);
 
     private static long Number(CliRun run, string name) => run.Json.GetProperty(name).GetInt64();
 

@@ -37,7 +37,7 @@ public sealed class ImportProgressTests
             });
 
     [Fact]
-    public void ImportState_should_give_back_what_was_saved_and_leave_nothing_else()
+    public void ImportState_should_load_what_was_saved_and_leave_no_temporary_file()
     {
         using var folder = new TemporaryFolder();
         var state = new ImportState(folder["state"]);
@@ -55,7 +55,7 @@ public sealed class ImportProgressTests
     [InlineData("")]
     [InlineData("no json")]
     [InlineData("""{"lines":-1,"bytes":0}""")]
-    public void ImportState_should_refuse_a_file_that_is_no_state(string text)
+    public void ImportState_should_reject_an_invalid_file(string text)
     {
         using var folder = new TemporaryFolder();
 

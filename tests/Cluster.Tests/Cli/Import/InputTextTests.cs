@@ -26,7 +26,7 @@ public sealed class InputTextTests
     }
 
     [Fact]
-    public async Task Import_should_read_an_encoding_that_is_named()
+    public async Task Import_should_read_a_specified_encoding()
     {
         var read = await ReadSource.OfAsync(Encoding.Latin1.GetBytes(Lines), options: new ImportOptions { Encoding = TextEncoding.Named("windows-1252") });
 
@@ -37,7 +37,7 @@ public sealed class InputTextTests
     [Theory]
     [InlineData(int.MaxValue)]
     [InlineData(1)]
-    public async Task Import_should_read_compressed_files_also_from_a_pipe_that_gives_little_at_a_time(int step)
+    public async Task Import_should_read_compressed_input_from_files_and_slow_pipes(int step)
     {
         foreach (var bytes in new[] { Gzip(Lines), Zstd(Lines), [.. Gzip("name\tZoë\n"), .. Gzip("city\tRome\n")] })
             Assert.Equal("name=Zoë city=Rome", (await ReadSource.OfAsync(bytes, wrap: stream => new Pipe(stream, step))).Text);
@@ -63,7 +63,7 @@ public sealed class InputTextTests
     [InlineData("SQLite format 3\0\u0010", "an SQLite database", "--sql")]
     [InlineData("PK\u0003\u0004", "an Excel workbook or a ZIP archive", "CSV")]
     [InlineData("BZh91AY&SY", "compressed with bzip2", "bzcat")]
-    public async Task Import_should_name_a_file_that_is_no_text_and_the_way_to_text(string latin1, string kind, string nextStep)
+    public async Task Import_should_identify_a_binary_file_and_explain_how_to_convert_it(string latin1, string kind, string nextStep)
     {
         var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(Encoding.Latin1.GetBytes(latin1)));
 

@@ -59,7 +59,7 @@ public sealed class JsonRecordTests
     {
         var read = await ReadSource.OfAsync("""{"key":"first","value":""}""" + "\n" + line);
 
-        Assert.StartsWith(reason, read.Records[1].Fault, StringComparison.Ordinal);
+        Assert.StartsWith(reason, read.Records[1].Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class JsonRecordTests
     }
 
     [Fact]
-    public async Task Import_should_make_a_json_object_of_all_fields_if_the_key_has_a_name_of_its_own()
+    public async Task Import_should_build_a_json_object_when_the_key_field_is_specified()
     {
         const string Text = """{"_id":7,"name":"Ann","tags":["a"],"key":"x","ttl":60}""";
 

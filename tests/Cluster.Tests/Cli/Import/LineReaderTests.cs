@@ -28,7 +28,7 @@ public sealed class LineReaderTests
     }
 
     [Fact]
-    public async Task LineReader_should_keep_carriage_returns_and_bytes_that_are_no_text()
+    public async Task LineReader_should_keep_carriage_returns_and_binary_data()
     {
         var lines = await ReadAllAsync([0xff, 0x00, (byte)'\r', (byte)'\n', 0xc3]);
 
@@ -53,7 +53,7 @@ public sealed class LineReaderTests
     [InlineData(LineReader.LimitBytes, false)]
     [InlineData(LineReader.LimitBytes + 1, true)]
     [InlineData((LineReader.LimitBytes * 2) + 5, true)]
-    public async Task LineReader_should_pass_over_what_is_longer_than_the_limit(int length, bool isTooLong)
+    public async Task LineReader_should_skip_lines_over_the_limit(int length, bool isTooLong)
     {
         var lines = await ReadAllAsync([.. new byte[length], (byte)'\n', (byte)'b', (byte)'\n']);
 
@@ -64,7 +64,7 @@ public sealed class LineReaderTests
     }
 
     [Fact]
-    public void LineReader_should_give_back_every_byte_however_the_stream_cuts_them() =>
+    public void LineReader_should_return_every_byte_for_any_read_size() =>
         Gen.Select(Gen.Byte[0, 20].Array[0, 30], Gen.Int[1, 7]).Sample((bytes, step) =>
         {
             var file = bytes.Select(each => each < 3 ? (byte)'\n' : each).ToArray();

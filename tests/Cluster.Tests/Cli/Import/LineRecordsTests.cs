@@ -10,7 +10,7 @@ public sealed class LineRecordsTests
     [InlineData("key\t", null, "key=")]
     [InlineData("0041;LATIN CAPITAL LETTER A;Lu;0;L", ";", "0041=LATIN CAPITAL LETTER A;Lu;0;L")]
     [InlineData("a::b::c", "::", "a=b::c")]
-    public async Task Import_should_cut_a_plain_line_at_the_first_separator(string line, string? separator, string record) =>
+    public async Task Import_should_split_a_line_at_the_first_separator(string line, string? separator, string record) =>
         Assert.Equal(record, (await ReadSource.OfAsync(line, options: Plain(separator))).Text);
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class LineRecordsTests
     [InlineData("a\t1\r\nb\t2", "a=1 b=2", "")]
     [InlineData("a\t1\rb\t2\r", "a=1 b=2", "")]
     [InlineData("a\t1\nb\t2\r\n", "a=1 b=2", "not treated as part")]
-    public async Task Import_should_take_no_line_end_for_a_part_of_a_value(string text, string records, string remark)
+    public async Task Import_should_not_include_line_endings_in_values(string text, string records, string remark)
     {
         var read = await ReadSource.OfAsync(text);
 
@@ -38,7 +38,7 @@ public sealed class LineRecordsTests
     }
 
     [Fact]
-    public async Task Import_should_say_that_it_keeps_a_carriage_return_where_every_byte_counts()
+    public async Task Import_should_report_a_carriage_return_kept_in_tsv()
     {
         var read = await ReadSource.OfAsync("a\t1\nb\t2\r\n", options: Plain(null));
 
@@ -50,11 +50,11 @@ public sealed class LineRecordsTests
     [InlineData("a\t1\n\n   \n\t\nb\t2\n\n", "a=1 b=2")]
     [InlineData("a\t1\nno separator\nb\t2", "a=1 (there is no separator '\\t' in the line) b=2")]
     [InlineData("a\t1\n\tvalue", "a=1 (the key has 0 bytes; the allowed range is 1 to 1,024)")]
-    public async Task Import_should_pass_over_blank_lines_and_say_what_is_wrong_with_others(string text, string records) =>
+    public async Task Import_should_skip_blank_lines_and_report_invalid_ones(string text, string records) =>
         Assert.Equal(records, (await ReadSource.OfAsync(text)).Text);
 
     [Fact]
-    public async Task Import_should_refuse_a_key_over_the_limit() =>
+    public async Task Import_should_reject_a_key_over_the_limit() =>
         Assert.Contains("the key has 1,025 bytes", (await ReadSource.OfAsync(new string('k', 1025) + "\tv")).Text, StringComparison.Ordinal);
 
     [Theory]
@@ -64,11 +64,11 @@ public sealed class LineRecordsTests
     [InlineData("a\t1\tx\nb\t2\ty\n", " has 3 columns in each line.", "--format tsv")]
     [InlineData("name=john\ncity=Rome\n", " has no separator '\\t' between keys and values.", "--separator '='")]
     [InlineData("just\ntext\n", " has no separator '\\t' between keys and values.", "lines with a tab")]
-    public async Task Import_should_ask_rather_than_guess(string latin1, string fault, string nextStep)
+    public async Task Import_should_reject_an_ambiguous_layout(string latin1, string exception, string nextStep)
     {
         var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(Encoding.Latin1.GetBytes(latin1)));
 
-        Assert.Equal("file" + fault, refused.Message);
+        Assert.Equal("file" + exception, refused.Message);
         Assert.Contains(nextStep, refused.NextStep, StringComparison.Ordinal);
     }
 
@@ -76,7 +76,7 @@ public sealed class LineRecordsTests
     [InlineData("a\t\"say \\\"hi\\\"\"\n")]
     [InlineData("a\t{\"b\":\"c\"}\n")]
     [InlineData("a\tone\ttwo\nb\tthree\n")]
-    public async Task Import_should_not_ask_where_there_is_no_doubt(string text) =>
+    public async Task Import_should_accept_an_unambiguous_layout(string text) =>
         Assert.Equal(text.Split('\n')[0].Replace("a\t", "a=", StringComparison.Ordinal), (await ReadSource.OfAsync(text)).Text.Split(" b=")[0]);
 
     [Theory]

@@ -6,15 +6,15 @@ namespace AkkaKv.Cli.Tests;
 /// <summary>The result of parsing a file for import, without a server.</summary>
 /// <param name="Records">Each record, or the reason that it is invalid.</param>
 /// <param name="Notices">The notices printed for the user.</param>
-internal sealed record ReadSource(List<(long Line, ImportRecord? Record, string? Fault)> Records, List<string> Notices)
+internal sealed record ReadSource(List<(long Line, ImportRecord? Record, string? Error)> Records, List<string> Notices)
 {
     public static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>Keys and values as text, as in <c>a=1 b=2</c>.</summary>
     public string Text => string.Join(' ', Records.Select(each =>
-        each.Record is { Row: var row } ? $"{Encoding.UTF8.GetString(row.Key)}={Encoding.UTF8.GetString(row.Versions[0].Value ?? [])}" : $"({each.Fault})"));
+        each.Record is { Row: var row } ? $"{Encoding.UTF8.GetString(row.Key)}={Encoding.UTF8.GetString(row.Versions[0].Value ?? [])}" : $"({each.Error})"));
 
-    public IEnumerable<KvRow> Rows => Records.Select(each => each.Record?.Row ?? throw new FormatException($"line {each.Line}: {each.Fault}"));
+    public IEnumerable<KvRow> Rows => Records.Select(each => each.Record?.Row ?? throw new FormatException($"line {each.Line}: {each.Error}"));
 
     public KvRow OnlyRow => Rows.Single();
 
@@ -34,9 +34,9 @@ internal sealed record ReadSource(List<(long Line, ImportRecord? Record, string?
                 if (item.Parse is not null)
                     records.Add((item.Line, item.Parse(), null));
             }
-            catch (FormatException fault)
+            catch (FormatException exception)
             {
-                records.Add((item.Line, null, fault.Message));
+                records.Add((item.Line, null, exception.Message));
             }
         }
 

@@ -65,7 +65,7 @@ public sealed class RoundTripTests : IDisposable
             }
 
             var expected = format.Kind == FormatKind.Tsv ? rows.Select(row => row with { Versions = [new KvVersion(row.Versions[0].Value, null, null)] }) : rows;
-            Assert.True(expected.Select(Text).SequenceEqual(read.Records.Select(each => each.Record is null ? each.Fault! : Text(each.Record.Row))), where);
+            Assert.True(expected.Select(Text).SequenceEqual(read.Records.Select(each => each.Record is null ? each.Error! : Text(each.Record.Row))), where);
         }
     }
 
@@ -85,9 +85,9 @@ public sealed class RoundTripTests : IDisposable
                 foreach (var version in Row(random, siblings: random.Next(1, 6)).Versions)
                 {
                     // The later versions replace the first and are concurrent with each other.
-                    var answer = await client.SendAsync(Write(key, version, context), TimeSpan.FromSeconds(60), CancellationToken.None);
-                    Assert.True(answer.IsSuccess, $"{KvJson.Display(key)}: {answer.Error.Message}");
-                    context ??= answer.Context;
+                    var response = await client.SendAsync(Write(key, version, context), TimeSpan.FromSeconds(60), CancellationToken.None);
+                    Assert.True(response.IsSuccess, $"{KvJson.Display(key)}: {response.Error.Message}");
+                    context ??= response.Context;
                 }
             }
         }

@@ -50,6 +50,6 @@ public sealed class SqlAddressTests
     [InlineData("no-such-file.db")]
     [InlineData("mysql://db/shop")]
     [InlineData("postgres://db:port/shop")]
-    public void SqlAddress_should_refuse_an_unsupported_address(string text) =>
+    public void SqlAddress_should_reject_an_unsupported_address(string text) =>
         Assert.Equal(ExitCode.Usage, Assert.Throws<CliException>(() => SqlAddress.Parse(text)).ExitCode);
 }

@@ -17,19 +17,19 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_take_the_rows_of_a_query_with_their_expiry_and_content_type()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var run = await RunAsync(door, _postgres.Url, "--query", """
+        var run = await RunAsync(server, _postgres.Url, "--query", """
             select 'a' as key, 'Zoë' as value, 'text/x-test' as content_type, now() + interval '1 hour' as expires_at
             union all select 'b', '', null, 'infinity'
             union all select 'gone', 'x', null, now() - interval '1 hour'
             """);
 
         Assert.Equal((ExitCode.Success, "1 records were not written because they have expired."), (run.ExitCode, run.Error.Trim()));
-        Assert.Equal(["a=Zoë", "b="], RecordsOf(door));
-        Assert.Equal("text/x-test", door.Store.ContentTypeOf("a"));
-        Assert.InRange(decimal.Parse(door.Seen.First(seen => seen.Key is [(byte)'a']).Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
-        Assert.Null(door.Seen.First(seen => seen.Key is [(byte)'b']).Parameter("ttl"));
+        Assert.Equal(["a=Zoë", "b="], RecordsOf(server));
+        Assert.Equal("text/x-test", server.Store.ContentTypeOf("a"));
+        Assert.InRange(decimal.Parse(server.Seen.First(seen => seen.Key is [(byte)'a']).Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
+        Assert.Null(server.Seen.First(seen => seen.Key is [(byte)'b']).Parameter("ttl"));
     }
 
     [PostgresFact]
@@ -41,9 +41,9 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             insert into people values (7, 'Ann "A"', '1990-02-03', 1.70, '{a,b}', '{"x": [1]}', '\xff00', true, '2026-01-31 12:00:00.5+00');
             insert into people (id) values (8)
             """);
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var run = await RunAsync(door, _postgres.ConnectionString, "--table", "people", "--key", "id");
+        var run = await RunAsync(server, _postgres.ConnectionString, "--table", "people", "--key", "id");
 
         Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
         Assert.Equal(
@@ -51,8 +51,8 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
                 """7={"name":"Ann \"A\"","born":"1990-02-03","height":1.70,"tags":["a","b"],"about":{"x": [1]},"photo":"/wA=","member":true,"seen":"2026-01-31T12:00:00.5Z"}""",
                 """8={"name":null,"born":null,"height":null,"tags":null,"about":null,"photo":null,"member":null,"seen":null}""",
             ],
-            RecordsOf(door));
-        Assert.Equal("application/json", door.Store.ContentTypeOf("7"));
+            RecordsOf(server));
+        Assert.Equal("application/json", server.Store.ContentTypeOf("7"));
     }
 
     [PostgresTheory]
@@ -82,13 +82,13 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [InlineData("point(1, 2)", "(1,2)")]
     public async Task Import_should_preserve_values_regardless_of_session_settings(string expression, string expected)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var options = Uri.EscapeDataString("-c datestyle=German -c timezone=Asia/Kolkata -c bytea_output=escape -c extra_float_digits=0");
 
-        var run = await RunAsync(door, $"{_postgres.Url}?options={options}", "--query", $"select 'a' as key, {expression} as value");
+        var run = await RunAsync(server, $"{_postgres.Url}?options={options}", "--query", $"select 'a' as key, {expression} as value");
 
         Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
-        Assert.Equal(["a=" + expected], RecordsOf(door));
+        Assert.Equal(["a=" + expected], RecordsOf(server));
     }
 
     [PostgresFact]
@@ -99,26 +99,26 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             create schema "Shop"; create table "Shop"."Orders" as select 'b' as key, 2 as value;
             create table folded as select 'c' as key, 3 as value
             """);
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
         foreach (var table in new[] { "user", "Shop.Orders", "Folded" })
-            Assert.Equal("", (await RunAsync(door, _postgres.Url, "--table", table)).Error);
+            Assert.Equal("", (await RunAsync(server, _postgres.Url, "--table", table)).Error);
 
-        Assert.Equal(["a=1", "b=2", "c=3"], RecordsOf(door));
+        Assert.Equal(["a=1", "b=2", "c=3"], RecordsOf(server));
     }
 
     [PostgresFact]
     public async Task Import_should_apply_libpq_parameters()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         const string Query = "select 'a' as key, current_setting('application_name') as value";
         const string Parameters = "?application_name=move&connect_timeout=60&channel_binding=prefer&target_session_attrs=any";
 
-        var plain = await RunAsync(door, _postgres.Url + Parameters + "&require_auth=scram-sha-256", "--query", Query);
-        var verified = await RunAsync(door, _postgres.Url + "?sslmode=verify-full", "--query", Query);
+        var plain = await RunAsync(server, _postgres.Url + Parameters + "&require_auth=scram-sha-256", "--query", Query);
+        var verified = await RunAsync(server, _postgres.Url + "?sslmode=verify-full", "--query", Query);
 
         Assert.Equal("", plain.Error);
-        Assert.Equal(["a=move"], RecordsOf(door));
+        Assert.Equal(["a=move"], RecordsOf(server));
         Assert.Contains("PostgreSQL connection failed: SSL", verified.Error, StringComparison.Ordinal);
     }
 
@@ -127,37 +127,37 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     {
         await ExecuteAsync("create table numbers (key text, value int)");
         await ExecuteAsync("insert into numbers select 'k' || n, n from generate_series(1, 1000) n order by random()");
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         using var stop = new StopSignals();
-        door.Script = (_, _) =>
+        server.Script = (_, _) =>
         {
-            if (door.Seen.Count == 300)
+            if (server.Seen.Count == 300)
                 stop.Request();
             return Task.FromResult(false);
         };
-        string[] args = ["import", "--sql", _postgres.Url, "--table", "numbers", "--state", _folder["state"], "--server", door.Address.ToString()];
+        string[] args = ["import", "--sql", _postgres.Url, "--table", "numbers", "--state", _folder["state"], "--server", server.Address.ToString()];
 
         var first = await CliRun.In(new() { Stop = stop }, args);
         var done = new ImportState(_folder["state"]).Load()!.Value;
-        door.Seen.Clear();
+        server.Seen.Clear();
         await ExecuteAsync("update numbers set value = value where key like '%7'");
         var second = await CliRun.Of([.. args, "--resume", "--json"]);
 
         Assert.Equal((ExitCode.Interrupted, ExitCode.Success), (first.ExitCode, second.ExitCode));
         Assert.InRange(done.Lines, 1, 999);
         Assert.Equal(1000 - done.Lines, second.Json.GetProperty("acknowledged").GetInt64());
-        Assert.Equal(1000, door.Store.Count);
+        Assert.Equal(1000, server.Store.Count);
     }
 
     [PostgresFact]
     public async Task Import_should_not_resume_a_query_whose_rows_come_in_another_order()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         const string Rows = "select n as key, case when n = 50 then null else 'x' end as value from generate_series(1, 60) n order by n";
         string[] args = ["--state", _folder["state"]];
 
-        var first = await RunAsync(door, _postgres.Url, ["--query", Rows, .. args]);
-        var second = await RunAsync(door, _postgres.Url, ["--query", Rows + " desc", .. args, "--resume"]);
+        var first = await RunAsync(server, _postgres.Url, ["--query", Rows, .. args]);
+        var second = await RunAsync(server, _postgres.Url, ["--query", Rows + " desc", .. args, "--resume"]);
 
         Assert.Contains("row 50: \"value\" is null", first.Error, StringComparison.Ordinal);
         Assert.Contains("The source has changed", second.Error, StringComparison.Ordinal);
@@ -167,9 +167,9 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_stop_in_the_middle_of_a_large_result_without_reading_the_rest()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         using var stop = new StopSignals();
-        door.Script = (_, _) =>
+        server.Script = (_, _) =>
         {
             stop.Request();
             return Task.FromResult(false);
@@ -178,7 +178,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         // The server generates rows on demand. Reading all of them would take hours.
         var run = await CliRun.In(
             new() { Stop = stop }, "import", "--sql", _postgres.Url, "--query", "select generate_series(1, 1000000000) as key, repeat('x', 100000) as value",
-            "--server", door.Address.ToString());
+            "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Interrupted, run.ExitCode);
     }
@@ -190,19 +190,19 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [InlineData("--table", "nobody", "PostgreSQL rejected the query: 42P01: relation \"nobody\" does not exist")]
     public async Task Import_should_say_what_is_wrong_with_a_query(string option, string text, string reason)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var run = await RunAsync(door, _postgres.Url, option, text);
+        var run = await RunAsync(server, _postgres.Url, option, text);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains(reason, run.Error, StringComparison.Ordinal);
-        Assert.Empty(door.Seen);
+        Assert.Empty(server.Seen);
     }
 
     [PostgresFact]
     public async Task Import_should_never_print_a_password()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         string[] addresses =
         [
             _postgres.Url.Replace("tester", "nobody", StringComparison.Ordinal),
@@ -218,7 +218,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 
         foreach (var address in addresses)
         {
-            var run = await RunAsync(door, address, "--table", "x");
+            var run = await RunAsync(server, address, "--table", "x");
             Assert.NotEqual(ExitCode.Success, run.ExitCode);
             Assert.DoesNotContain("p@ss", run.Error, StringComparison.Ordinal);
             Assert.DoesNotContain("w'ord", run.Error, StringComparison.Ordinal);
@@ -231,19 +231,19 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_take_the_connection_string_from_the_environment()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var setting = new CliRun.Setting { Environment = { ["AKKAKV_SQL"] = _postgres.ConnectionString } };
 
-        await CliRun.In(setting, "import", "--query", "select 'a' as key, 1 as value", "--server", door.Address.ToString());
+        await CliRun.In(setting, "import", "--query", "select 'a' as key, 1 as value", "--server", server.Address.ToString());
 
-        Assert.Equal(["a=1"], RecordsOf(door));
+        Assert.Equal(["a=1"], RecordsOf(server));
     }
 
-    private static IEnumerable<string> RecordsOf(FakeDoor door) =>
-        door.Store.ByHexKey.Select(row => $"{Encoding.UTF8.GetString(Convert.FromHexString(row.Key))}={Encoding.UTF8.GetString(row.Value)}");
+    private static IEnumerable<string> RecordsOf(FakeDoor server) =>
+        server.Store.ByHexKey.Select(row => $"{Encoding.UTF8.GetString(Convert.FromHexString(row.Key))}={Encoding.UTF8.GetString(row.Value)}");
 
-    private static Task<CliRun> RunAsync(FakeDoor door, string address, params string[] args) =>
-        CliRun.Of(["import", "--sql", address, .. args, "--server", door.Address.ToString()]);
+    private static Task<CliRun> RunAsync(FakeDoor server, string address, params string[] args) =>
+        CliRun.Of(["import", "--sql", address, .. args, "--server", server.Address.ToString()]);
 
     private async Task ExecuteAsync(string command)
     {

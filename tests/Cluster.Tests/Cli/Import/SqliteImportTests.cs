@@ -30,7 +30,7 @@ public sealed class SqliteImportTests : IDisposable
     }
 
     [Fact]
-    public async Task Import_should_refuse_invalid_text_and_suggest_a_cast_that_preserves_it()
+    public async Task Import_should_reject_invalid_text_and_suggest_a_cast_that_preserves_it()
     {
         Execute("""
             create table t (key text, value text);
@@ -68,7 +68,7 @@ public sealed class SqliteImportTests : IDisposable
     }
 
     [Fact]
-    public async Task Import_should_refuse_invalid_json_in_a_json_column()
+    public async Task Import_should_reject_invalid_json_in_a_json_column()
     {
         Execute("create table t (key text, data json); insert into t values ('c', 'plain text')");
         await using var server = await FakeDoor.OpenAsync();

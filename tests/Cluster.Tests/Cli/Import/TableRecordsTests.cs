@@ -34,7 +34,7 @@ public sealed class TableRecordsTests
     }
 
     [Fact]
-    public async Task Import_should_take_two_columns_without_names_for_key_and_value_and_say_so()
+    public async Task Import_should_read_two_unnamed_columns_as_key_and_value_with_a_notice()
     {
         var read = await ReadSource.OfAsync("user:1,Ann\nuser:2,\"Smith, John\"\n", "people.csv");
 
@@ -56,7 +56,7 @@ public sealed class TableRecordsTests
     [InlineData("key,value,value\na,1,2\n", "people.csv:1: \"value\" appears more than once")]
     [InlineData("id,name,city\n7,Ann,Rome\n", "people.csv:1 has no column named \"key\".")]
     [InlineData("My people\n\nkey,value\na,1\n", "people.csv:1 has no column named \"key\".")]
-    public async Task Import_should_refuse_a_table_whose_columns_it_does_not_know(string text, string reason)
+    public async Task Import_should_reject_a_table_whose_columns_it_does_not_know(string text, string reason)
     {
         var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(text, "people.csv"));
 
@@ -74,6 +74,6 @@ public sealed class TableRecordsTests
         var read = await ReadSource.OfAsync(Encoding.Latin1.GetBytes("key,value\nb,2\n" + row));
 
         Assert.Equal("b=2", read.Text.Split(' ')[0]);
-        Assert.StartsWith(reason, read.Records[1].Fault, StringComparison.Ordinal);
+        Assert.StartsWith(reason, read.Records[1].Error, StringComparison.Ordinal);
     }
 }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Cli;
 
 /// <summary>The workload of <c>akkakv bench</c>. Two results are comparable if their workloads are equal.</summary>
-internal sealed record BenchShape
+internal sealed record BenchWorkload
 {
     /// <summary>The percentage of requests that are reads. The rest are writes.</summary>
     public int ReadPercent { get; init; }
@@ -24,8 +24,8 @@ internal sealed record BenchShape
     /// <inheritdoc/>
     public override string ToString()
     {
-        var pace = Rate > 0 ? $"{Rate:N0} requests/s, at most {Parallel:N0} in flight" : $"{Parallel:N0} requests in flight";
+        var rate = Rate > 0 ? $"{Rate:N0} requests/s, at most {Parallel:N0} in flight" : $"{Parallel:N0} requests in flight";
         var distribution = HasHotKeys ? "skewed" : "uniform";
-        return $"{pace}, {ReadPercent} % reads; {Keys:N0} keys, {distribution}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
+        return $"{rate}, {ReadPercent} % reads; {Keys:N0} keys, {distribution}; values of {ValueBytes:N0} bytes; {Seconds:0.#} s";
     }
 }

@@ -8,7 +8,7 @@ namespace AkkaKv.Cli;
 /// <param name="httpPort">The first HTTP port.</param>
 /// <param name="remotePort">The first Akka port.</param>
 /// <param name="stop">Cancels the tour.</param>
-internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, CancellationToken stop) : IAsyncDisposable
+internal sealed class TourRunner(Terminal terminal, int httpPort, int remotePort, CancellationToken stop) : IAsyncDisposable
 {
     private readonly IAnsiConsole _console = terminal.OutputConsole();
 
@@ -16,7 +16,7 @@ internal sealed class Walk(Terminal terminal, int httpPort, int remotePort, Canc
     private TourCluster? _shared;
 
     /// <summary>Runs the stations in sequence, or in the order that the user chooses.</summary>
-    public async Task GoAsync(IReadOnlyList<Station> stations)
+    public async Task RunAsync(IReadOnlyList<Station> stations)
     {
         using var input = new StreamReader(terminal.Input, leaveOpen: true);
         for (var at = 0; at < stations.Count;)
