@@ -95,7 +95,8 @@ export async function list(prefix, cursor, signal) {
 /** Returns a key's versions and the context that supersedes exactly those. Unlike GET, this route includes content types. */
 export async function read(key) {
   const name = key.text === undefined ? { key64: key.base64 } : { key: key.text };
-  const response = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ keys: [name] }) });
+  const body = JSON.stringify({ keys: [name] });
+  const response = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body });
   const [found] = (await response.json()).replies;
   if (found.error) throw new HttpError(found.status, found);
   return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context };

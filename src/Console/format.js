@@ -1,4 +1,4 @@
-// Formats numbers, times and lists. Decimal indexes are fixed so that columns do not shift.
+// Formats numbers, times and lists. Decimal places are fixed so that columns do not shift.
 
 export const number = (value, decimals = 0) =>
   value.toLocaleString('en-US', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });

@@ -1,4 +1,4 @@
-// The effect of a ring change: error tolerance, and each node's ownership before and after.
+// The effect of a ring change: fault tolerance, and each node's ownership before and after.
 
 import { h, svg } from './dom.js';
 import { count, number } from './format.js';

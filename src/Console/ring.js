@@ -1,4 +1,4 @@
-// Partition ownership and error tolerance. This module does not use the DOM or the network.
+// Partition ownership and fault tolerance. This module does not use the DOM or the network.
 
 import { byName } from './format.js';
 
@@ -143,7 +143,8 @@ export class Ring {
 
 /** Counts the effect of each owner failing alone, and the additional effect of each pair failing together. */
 function countFailures(lists, down, count) {
-  const isUnavailable = (...failed) => lists.some(({ owners, spare }) => failed.filter(owner => owners.includes(owner)).length > spare) ? 1 : 0;
+  const isUnavailable = (...failed) =>
+    lists.some(({ owners, spare }) => failed.filter(owner => owners.includes(owner)).length > spare) ? 1 : 0;
   const left = [...new Set(lists.flatMap(({ owners }) => owners))].filter(owner => !down.has(owner));
   const alone = left.map(owner => isUnavailable(owner));
   left.forEach((one, at) => left.forEach((other, index) =>

@@ -67,7 +67,10 @@ internal sealed class BenchRun
         });
         var seconds = _time.GetElapsedTime(start).TotalSeconds;
         return new BenchResult(
-            _workload with { Seconds = Math.Round(seconds, 1) }, BenchTimes.Of(_reads, seconds), BenchTimes.Of(_writes, seconds), _failures);
+            _workload with { Seconds = Math.Round(seconds, 1) },
+            BenchTimes.Of(_reads, seconds),
+            BenchTimes.Of(_writes, seconds),
+            _failures);
     }
 
     /// <summary>Returns the next request's scheduled start, or null when the run is over.</summary>

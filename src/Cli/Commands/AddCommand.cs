@@ -52,8 +52,8 @@ internal static class AddCommand
             var sum = long.Parse(json.RootElement.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
             return sum.ToString(CultureInfo.InvariantCulture);
         }
-        catch (Exception exception)
-            when (exception is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
+        catch (Exception exception) when (exception
+            is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
             throw CliException.BadResponse(response.Server, new FormatException("the counter value is missing or invalid.", exception));
         }

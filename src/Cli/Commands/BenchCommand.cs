@@ -55,8 +55,8 @@ internal static class BenchCommand
     {
         try
         {
-            terminal.Error.WriteLine(
-                string.Create(CultureInfo.InvariantCulture, $"Writing {workload.Keys:N0} keys, then measuring for {workload.Seconds:0.#} s"));
+            terminal.Error.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"Writing {workload.Keys:N0} keys, then measuring for {workload.Seconds:0.#} s"));
             await run.FillAsync(stop);
         }
         catch (AkkaKvException exception)

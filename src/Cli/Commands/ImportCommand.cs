@@ -109,7 +109,13 @@ internal static class ImportCommand
             ?? throw CliException.Usage($"Specify the database with {SqlAddress.Option} or {SqlAddress.EnvironmentVariable}.");
         var rows = new SqlQuery(query ?? "select * from " + table, table, isResumable);
         var notices = new ImportNotices(terminal.Error.WriteLine);
-        var rules = new RecordFields(terminal.Time) { Options = options, Notices = notices, TakesObjects = true, MatchesNamesLoosely = true };
+        var rules = new RecordFields(terminal.Time)
+        {
+            Options = options,
+            Notices = notices,
+            TakesObjects = true,
+            MatchesNamesLoosely = true,
+        };
         return new SqlSource(SqlAddress.Parse(address), rows, rules);
     }
 }

@@ -57,7 +57,9 @@ internal static class LockCommand
         }
         catch (AkkaKvException exception)
         {
-            var exitCode = exception.IsTransient ? ExitCode.Unavailable : exception.Failure is BadRequest ? ExitCode.Usage : ExitCode.Failed;
+            var exitCode = exception.IsTransient ? ExitCode.Unavailable
+                : exception.Failure is BadRequest ? ExitCode.Usage
+                : ExitCode.Failed;
             var nextStep = exception.IsTransient ? "Run `akkakv status` to check the cluster." : null;
             throw new CliException(exitCode, exception.Failure.Message, nextStep, exception.Failure.Error);
         }

@@ -27,7 +27,9 @@ internal sealed record DevPlan
         (Folder, Scaling, _httpPort, _remotePort) = (folder, scaling, httpPort, remotePort);
         var onDisk = CountNodesOnDisk();
         // Include the nodes that the autoscaler added in a previous run.
-        var start = scaling is not null ? Math.Clamp(onDisk, scaling.Minimum, scaling.Maximum) : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount);
+        var start = scaling is not null
+            ? Math.Clamp(onDisk, scaling.Minimum, scaling.Maximum)
+            : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount);
         _founders = scaling?.Minimum ?? start;
         Nodes = [.. Enumerable.Range(0, start).Select(NodeAt)];
     }

@@ -50,7 +50,9 @@ internal static class DevPreflight
         }
         catch (SocketException exception)
         {
-            var reason = exception.SocketErrorCode == SocketError.AddressAlreadyInUse ? "is in use" : "cannot be opened: " + exception.Message;
+            var reason = exception.SocketErrorCode == SocketError.AddressAlreadyInUse
+                ? "is in use"
+                : "cannot be opened: " + exception.Message;
             throw new CliException(
                 ExitCode.Failed,
                 $"Port {port}, {purpose}, {reason}.",

@@ -43,7 +43,8 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
             using var process = Process.GetProcessById(id);
             process.Kill(entireProcessTree: true);
         }
-        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException or Win32Exception or AggregateException)
+        catch (Exception exception)
+            when (exception is ArgumentException or InvalidOperationException or Win32Exception or AggregateException)
         {
             // It has exited already, or belongs to another user.
         }

@@ -31,7 +31,8 @@ internal static class JsonRecord
         catch (InvalidOperationException exception)
         {
             // The parser validates property names only when it decodes them.
-            throw new FormatException("the record is not valid Unicode text; specify its encoding, such as --encoding windows-1252", exception);
+            throw new FormatException(
+                "the record is not valid Unicode text; specify its encoding, such as --encoding windows-1252", exception);
         }
     }
 

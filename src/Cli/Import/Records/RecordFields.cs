@@ -183,7 +183,7 @@ internal sealed class RecordFields
 
     /// <summary>Lowercases a name and removes spaces, hyphens and underscores: <c>Expires At</c> becomes <c>expiresat</c>.</summary>
     private static string Plain(string name) =>
-        string.Concat(name.Where(character => character is not ('_' or '-') && !char.IsWhiteSpace(character)).Select(char.ToLowerInvariant));
+        string.Concat(name.Where(each => each is not ('_' or '-') && !char.IsWhiteSpace(each)).Select(char.ToLowerInvariant));
 
     /// <exception cref="FormatException">A field is neither part of a record nor metadata.</exception>
     public void RejectUnknown(IReadOnlyList<Field> fields) =>

@@ -65,7 +65,8 @@ internal static partial class PostgresText
         }
         catch (JsonException exception)
         {
-            throw new FormatException($"column \"{name}\" contains JSON that is nested too deeply; cast it to text with --query", exception);
+            throw new FormatException(
+                $"column \"{name}\" contains JSON that is nested too deeply; cast it to text with --query", exception);
         }
 
         return new Field(name, FieldType.Json, bytes.ToArray());
