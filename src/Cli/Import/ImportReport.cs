@@ -29,9 +29,9 @@ internal sealed class ImportReport
         PrintLines(terminal, failures);
         PrintLines(terminal, _importer.Remarks);
         if (_importer.Skipped > 0)
-            terminal.Error.WriteLine($"{_importer.Skipped:N0} records were skipped because they are held locks or internal repair state.");
+            terminal.Error.WriteLine($"Skipped {Count(_importer.Skipped, "record")}: held locks and repair state are not imported.");
         if (_importer.Expired > 0)
-            terminal.Error.WriteLine($"{_importer.Expired:N0} records were not written because they have expired.");
+            terminal.Error.WriteLine($"Skipped {Count(_importer.Expired, "expired record")}.");
         if (_importer.Duplicates is { First: var (line, key) } duplicates)
         {
             terminal.Error.WriteLine($"Warning: duplicate keys: {(duplicates.IsExact ? "" : "at least ")}{duplicates.Count:N0}, "
@@ -39,13 +39,15 @@ internal sealed class ImportReport
         }
 
         if (state is not null && _importer.Position.Lines > 0)
-            terminal.Error.WriteLine($"The first {_importer.Position.Lines:N0} lines were imported; use --resume to continue from there.");
+            terminal.Error.WriteLine($"The import is complete through line {_importer.Position.Lines:N0}; use --resume to continue.");
 
         if (isJson)
             PrintJson(terminal);
         else
-            terminal.WriteLine($"{_importer.Acknowledged:N0} records acknowledged, {failures.Count:N0} failed, {Throughput}");
+            terminal.WriteLine($"{Count(_importer.Acknowledged, "record")} acknowledged, {failures.Count:N0} failed, {Throughput}");
     }
+
+    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 
     private void PrintLines(Terminal terminal, LineRemarks remarks)
     {

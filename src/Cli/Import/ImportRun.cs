@@ -26,7 +26,7 @@ internal sealed class ImportRun
         else if (earlier.Lines > 0)
         {
             terminal.Error.WriteLine(
-                $"A previous import completed {earlier.Lines:N0} lines. Starting over; use --resume to continue from there.");
+                $"A previous import stopped after line {earlier.Lines:N0}. Starting over; use --resume to continue from there.");
         }
     }
 

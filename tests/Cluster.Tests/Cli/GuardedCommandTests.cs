@@ -89,7 +89,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         var run = RunAsync(lease, isKeptRunning: true, $"trap 'exit 3' TERM; touch '{folder["ready"]}'; while :; do sleep 0.05; done");
         await Wait.UntilAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
         await LoseAsync(lease);
-        await Wait.UntilAsync(Limit, () => _said.ToString().Contains("The lock is lost", StringComparison.Ordinal), "the loss is told");
+        await Wait.UntilAsync(Limit, () => _said.ToString().Contains("The lock was lost", StringComparison.Ordinal), "the loss is reported");
         Assert.False(run.IsCompleted);
 
         // A signal to this process also terminates the command.

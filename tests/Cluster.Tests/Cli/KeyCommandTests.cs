@@ -65,7 +65,7 @@ public sealed class KeyCommandTests
     public async Task Put_if_absent_should_report_an_existing_key()
     {
         await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Response(412, "PreconditionFailed"));
+        door.FailFirst(FakeDoor.Answer(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "lock", "me", "--if-absent");
 
@@ -249,7 +249,7 @@ public sealed class KeyCommandTests
         await using var door = await FakeDoor.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Response(status, error)(context);
+            await FakeDoor.Answer(status, error)(context);
             return true;
         };
 
@@ -281,7 +281,7 @@ public sealed class KeyCommandTests
     public async Task Failed_condition_should_warn_if_the_first_attempt_may_have_been_applied()
     {
         await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Drop, FakeDoor.Response(412, "PreconditionFailed"));
+        door.FailFirst(FakeDoor.Drop, FakeDoor.Answer(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "k", "v", "--if-absent");
 
@@ -379,7 +379,7 @@ public sealed class KeyCommandTests
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "add", "visits", "many")).ExitCode);
         Assert.Empty(door.Seen);
 
-        door.FailFirst(FakeDoor.Response(409, "UnfitValue"));
+        door.FailFirst(FakeDoor.Answer(409, "UnfitValue"));
         var refused = await RunAsync(door, "add", "visits");
         Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue says the server.\n"), (refused.ExitCode, refused.Error));
     }

@@ -10,6 +10,7 @@ namespace AkkaKv.Cli;
 internal sealed class TableRecords
 {
     private const string TextAfterQuote = "unexpected text after a closing quote";
+    private const string FirstRowIsData = "The first row is imported as data. If it is a header, change it to key,value or use --key NAME.";
 
     private readonly InputText _input;
     private readonly string _name;
@@ -46,7 +47,7 @@ internal sealed class TableRecords
                 (columns, var isHeader) = ReadHeader(table);
                 _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {Display(table.Separator)}"
                     + (hasPadding ? ", spaces around fields trimmed" : "")
-                    + (isHeader ? ", header row)." : ", no header: the first row is imported as a key and a value)."));
+                    + (isHeader ? ", header row)." : $", no header). {FirstRowIsData}"));
                 if (isHeader)
                     continue;
             }

@@ -23,7 +23,7 @@ internal static class ForeignRecord
             return Decode("etcd", Without(fields, EtcdFields), isKeyEncoded: true);
         }
 
-        if (Has(fields, "flags") && Has(fields, "key"))
+        if (HasNumber(fields, "flags") && Has(fields, "key"))
         {
             notices?.Add("Detected a Consul export: values are decoded from base64. For other data, use --ignore flags or --as-object.");
             if (fields.Any(field => Is(field, "flags") && field.Text != "0"))
@@ -31,7 +31,7 @@ internal static class ForeignRecord
             return Decode("Consul", Without(fields, ConsulFields), isKeyEncoded: false);
         }
 
-        if (Has(fields, "db") && Has(fields, "type"))
+        if (HasNumber(fields, "db") && Has(fields, "type"))
         {
             notices?.Add("Detected redis-dump output: db, type and size are not stored. For other data, use --as-object.");
             if (fields.Exists(field => Is(field, "db") && field.Text != "0"))
@@ -51,6 +51,9 @@ internal static class ForeignRecord
     private static bool Is(Field field, string name) => string.Equals(field.Name, name, StringComparison.OrdinalIgnoreCase);
 
     private static bool Has(List<Field> fields, string name) => fields.Exists(field => Is(field, name));
+
+    private static bool HasNumber(List<Field> fields, string name) =>
+        fields.Exists(field => Is(field, name) && field.Type == FieldType.Number);
 
     private static List<Field> Without(List<Field> fields, string[] names) =>
         [.. fields.Where(field => !Array.Exists(names, name => Is(field, name)))];

@@ -62,6 +62,8 @@ internal sealed class RecordFields
             RejectOthers(names.Zip(roles).Where(column => column.Second is null).Select(column => column.First));
         if (!TakesObjects && !HasValue(names))
             throw new FormatException("\"value\" or \"value64\" is missing");
+        foreach (var ignored in Options.IgnoredFields.Where(ignored => !names.Any(name => IsSame(name, ignored))))
+            Notices?.Add($"Warning: --ignore {ignored} does not match any column.");
     }
 
     /// <exception cref="FormatException">The fields are not a record.</exception>
@@ -104,7 +106,7 @@ internal sealed class RecordFields
             RejectUnknown(others);
         else if (others.Count > 0 || Options.AsObject)
             value = Field.OfObject("value", others);
-        ReportOmitted(fields, isObject: others.Count > 0);
+        ReportOmitted(fields, isApplicationData: others.Count > 0 || KeyName is not null);
         if (isDeleted)
             return new KvVersion(null, null, null);
         if (value is not { } given)
@@ -199,14 +201,14 @@ internal sealed class RecordFields
     }
 
     /// <summary>Reports fields that might be application data but are not stored in the value.</summary>
-    private void ReportOmitted(IReadOnlyList<Field> fields, bool isObject)
+    private void ReportOmitted(IReadOnlyList<Field> fields, bool isApplicationData)
     {
         foreach (var field in fields)
         {
             var treatment = RoleOf(field.Name) switch
             {
-                "ttl" or "expiresAt" when isObject => "sets the expiration time",
-                "contentType" when isObject => "sets the content type",
+                "ttl" or "expiresAt" when isApplicationData => "sets the expiration time",
+                "contentType" when isApplicationData => "sets the content type",
                 { } role and not "deleted" when Metadata.Contains(role) => "is treated as AkkaKv metadata",
                 _ => null,
             };
@@ -218,7 +220,8 @@ internal sealed class RecordFields
     private string MissingKey => KeyName is null ? "\"key\" or \"key64\" is missing" : $"\"{KeyName}\" is missing";
 
     private string MissingKeyAdvice(IReadOnlyList<Field> fields) =>
-        fields.Any(field => field is { Name: "Item" or "Items", Type: FieldType.Json }) ? "for DynamoDB items, use --from dynamodb"
+        fields.Any(field => field is { Name: "Item" or "Items", Type: FieldType.Json })
+            ? "for DynamoDB items, use --from dynamodb" + (KeyName is null ? " --key NAME" : "")
         : Options is { Dialect: null, KeyName: null } ? "select the key field with --key NAME, or use --from map if each name is a key"
         : "select the key field with --key NAME";
 

@@ -35,6 +35,7 @@ internal sealed class SqlSource : IRecordSource
         try
         {
             var columns = ColumnsOf(rows);
+            _rules.Notices?.Add($"Reading rows from {_database.Provider.Name}.");
             var key = columns.FindIndex(column => _rules.HasKey([column]));
             var keys = 0UL;
             for (var number = 1L; await _database.NextRowAsync(rows, cancellationToken); number++)

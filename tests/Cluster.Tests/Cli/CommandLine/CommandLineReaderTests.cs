@@ -124,7 +124,7 @@ public sealed class CommandLineReaderTests
         await using var door = await FakeDoor.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Response(503, "NotEnoughReplicas")(context);
+            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
 

@@ -85,8 +85,8 @@ public sealed class ImportCommandTests : IDisposable
         var run = await RunAsync([server], file);
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.StartsWith("1 records acknowledged, 0 failed", run.Text, StringComparison.Ordinal);
-        Assert.Contains("2 records were skipped", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("1 record acknowledged, 0 failed", run.Text, StringComparison.Ordinal);
+        Assert.Contains("Skipped 2 records", run.Error, StringComparison.Ordinal);
         Assert.Single(server.Seen);
     }
 
@@ -148,7 +148,7 @@ public sealed class ImportCommandTests : IDisposable
         {
             if (Encoding.UTF8.GetString(seen.Key!) != "big")
                 return false;
-            await FakeDoor.Response(413, "ValueTooLarge")(context);
+            await FakeDoor.Answer(413, "ValueTooLarge")(context);
             return true;
         };
 
@@ -177,7 +177,7 @@ public sealed class ImportCommandTests : IDisposable
             return true;
         };
         drops.Script = Every(7, FakeDoor.Drop);
-        busy.Script = Every(5, FakeDoor.Response(503, "Timeout"));
+        busy.Script = Every(5, FakeDoor.Answer(503, "Timeout"));
         var lines = Enumerable.Range(0, 500).Select(index => $"key{index}\tvalue{index}\n").ToList();
 
         var run = await RunAsync([dies, drops, busy], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "8");
@@ -192,7 +192,7 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_write_the_lines_of_one_key_in_their_order()
     {
         await using var server = await FakeDoor.OpenAsync();
-        server.Script = Every(11, FakeDoor.Response(503, "Overloaded"));
+        server.Script = Every(11, FakeDoor.Answer(503, "Overloaded"));
         var lines = Enumerable.Range(0, 600).Select(index => $"key{index % 3}\t{index}\n");
 
         await RunAsync([server], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16");
@@ -283,7 +283,7 @@ public sealed class ImportCommandTests : IDisposable
         {
             if (seen.Key is not [(byte)'b'])
                 return false;
-            await FakeDoor.Response(413, "ValueTooLarge")(context);
+            await FakeDoor.Answer(413, "ValueTooLarge")(context);
             return true;
         };
         using var bytes = new MemoryStream();
@@ -323,7 +323,7 @@ public sealed class ImportCommandTests : IDisposable
             if (Encoding.UTF8.GetString(seen.Key!) == "a")
                 return false;
             time.Advance(TimeSpan.FromSeconds(1.5));
-            await FakeDoor.Response(503, "NotEnoughReplicas")(context);
+            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
         var file = _folder.Write("f.txt", "a\t1\n" + string.Concat(Enumerable.Range(0, 1000).Select(index => $"k{index}\t1\n")));
@@ -332,7 +332,7 @@ public sealed class ImportCommandTests : IDisposable
             new() { Time = time }, "import", file, "--parallel", "1", "--timeout", "1s", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
-        Assert.Contains("The first 1 lines were imported", run.Error, StringComparison.Ordinal);
+        Assert.Contains("complete through line 1;", run.Error, StringComparison.Ordinal);
         Assert.Contains("akkakv: NotEnoughReplicas says the server.", run.Error, StringComparison.Ordinal);
         Assert.InRange(server.Seen.Count, 2, 3);
     }

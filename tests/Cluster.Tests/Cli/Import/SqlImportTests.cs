@@ -7,6 +7,8 @@ namespace AkkaKv.Cli.Tests;
 [Trait("Category", "Slow")]
 public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 {
+    private const string Detected = "Reading rows from PostgreSQL.\n";
+
     private readonly PostgresServer _postgres;
     private readonly TemporaryFolder _folder = new();
 
@@ -25,7 +27,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             union all select 'gone', 'x', null, now() - interval '1 hour'
             """);
 
-        Assert.Equal((ExitCode.Success, "1 records were not written because they have expired."), (run.ExitCode, run.Error.Trim()));
+        Assert.Equal((ExitCode.Success, Detected + "Skipped 1 expired record.\n"), (run.ExitCode, run.Error));
         Assert.Equal(["a=Zoë", "b="], RecordsOf(server));
         Assert.Equal("text/x-test", server.Store.ContentTypeOf("a"));
         Assert.InRange(decimal.Parse(server.Seen.First(seen => seen.Key is [(byte)'a']).Parameter("ttl")!, CultureInfo.InvariantCulture), 3000, 3600);
@@ -45,7 +47,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 
         var run = await RunAsync(server, _postgres.ConnectionString, "--table", "people", "--key", "id");
 
-        Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
+        Assert.Equal((ExitCode.Success, Detected), (run.ExitCode, run.Error));
         Assert.Equal(
             [
                 """7={"name":"Ann \"A\"","born":"1990-02-03","height":1.70,"tags":["a","b"],"about":{"x": [1]},"photo":"/wA=","member":true,"seen":"2026-01-31T12:00:00.5Z"}""",
@@ -87,7 +89,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 
         var run = await RunAsync(server, $"{_postgres.Url}?options={options}", "--query", $"select 'a' as key, {expression} as value");
 
-        Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
+        Assert.Equal((ExitCode.Success, Detected), (run.ExitCode, run.Error));
         Assert.Equal(["a=" + expected], RecordsOf(server));
     }
 
@@ -102,7 +104,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         await using var server = await FakeDoor.OpenAsync();
 
         foreach (var table in new[] { "user", "Shop.Orders", "Folded" })
-            Assert.Equal("", (await RunAsync(server, _postgres.Url, "--table", table)).Error);
+            Assert.Equal(Detected, (await RunAsync(server, _postgres.Url, "--table", table)).Error);
 
         Assert.Equal(["a=1", "b=2", "c=3"], RecordsOf(server));
     }
@@ -117,7 +119,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         var plain = await RunAsync(server, _postgres.Url + Parameters + "&require_auth=scram-sha-256", "--query", Query);
         var verified = await RunAsync(server, _postgres.Url + "?sslmode=verify-full", "--query", Query);
 
-        Assert.Equal("", plain.Error);
+        Assert.Equal(Detected, plain.Error);
         Assert.Equal(["a=move"], RecordsOf(server));
         Assert.Contains("PostgreSQL connection failed: SSL", verified.Error, StringComparison.Ordinal);
     }

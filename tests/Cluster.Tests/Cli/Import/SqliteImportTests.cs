@@ -23,7 +23,7 @@ public sealed class SqliteImportTests : IDisposable
 
         var run = await RunAsync(server, "--table", "t");
 
-        Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
+        Assert.Equal((ExitCode.Success, "Reading rows from SQLite.\n"), (run.ExitCode, run.Error));
         Assert.Equal([0xff, 0x00], server.Store["a"]);
         Assert.Equal("é\0\uFFFD"u8.ToArray(), server.Store["b"]);
         Assert.Empty(server.Store["c"]!);
@@ -63,7 +63,7 @@ public sealed class SqliteImportTests : IDisposable
 
         var run = await RunAsync(server, "--table", argument, "--state", _folder["state"]);
 
-        Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
+        Assert.Equal((ExitCode.Success, "Reading rows from SQLite.\n"), (run.ExitCode, run.Error));
         Assert.Equal("1"u8.ToArray(), server.Store["a"]);
     }
 
