@@ -50,7 +50,7 @@ public sealed class ImportProcessTests
             "import", "--sql", $"Server=tcp:127.0.0.1,{port};User Id=sa;Password=secret;Connect Timeout=1;ConnectRetryCount=0", "--table", "people");
 
         Assert.Equal(1, await import.WaitForExitAsync(Limit));
-        Assert.Contains("SQL Server cannot be opened: A network-related", import.Log, StringComparison.Ordinal);
+        Assert.Contains("SQL Server connection failed: A network-related", import.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", import.Log, StringComparison.Ordinal);
     }
 }

@@ -5,7 +5,7 @@ using AkkaKv.Cli.Tests;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>What a person sees of a real cluster, healthy and broken: the whole text, but for what differs from run to run.</summary>
+/// <summary>The complete CLI output for a real cluster, healthy and degraded, with run-specific values masked.</summary>
 [Trait("Category", "Slow")]
 public sealed partial class ScreenTests
 {
@@ -67,7 +67,7 @@ public sealed partial class ScreenTests
 
         await cluster.KillAsync(2);
         await StatesAsync(cluster, http, "down");
-        // All three own every key: whoever coordinates keeps a hint for the one that is away.
+        // All three nodes own every key, so the coordinator stores a hint for the node that is down.
         for (var key = 0; key < 32; key++)
         {
             using var put = await http.PutAsync(cluster.HttpOf(0, $"/kv/missed-{key}?value=john"), null);
@@ -125,7 +125,7 @@ public sealed partial class ScreenTests
             await ShownAsync(cluster, "akka.tcp://akkakv@127.0.0.1:PORT | [akkakv] | up | unreachable | VERSION | n2"));
     }
 
-    /// <summary>Akka finds out by itself, a little later. The lines in an order that no port decides.</summary>
+    /// <summary>Akka detects the failure separately, slightly later. The lines are ordered independently of port numbers.</summary>
     private static async Task<string> ShownAsync(ProcessCluster cluster, string line)
     {
         var watch = Stopwatch.StartNew();
@@ -145,11 +145,11 @@ public sealed partial class ScreenTests
         Assert.Equal("", run.Error);
         var text = Times().Replace(Versions().Replace(Ports().Replace(Ids().Replace(run.Text, "Cluster ID,"), "127.0.0.1:PORT"), "| VERSION"), "TIME");
         text = Held().Replace(Reason().Replace(text, "n0 and n1): WHY"), "n2 SOME");
-        // How it is doing at that moment.
+        // This part depends on the node's state at that moment.
         return string.Join('\n', Padded(text).Split('\n').Where(line => !Condition().IsMatch(line)));
     }
 
-    /// <summary>A port of five digits makes its column as wide as the word that stands for it would.</summary>
+    /// <summary>A five-digit port makes its column as wide as its placeholder does.</summary>
     private static string Padded(string text) => text
         .Replace("Address         ", "Address        ", StringComparison.Ordinal)
         .Replace("┬─────────────────╮", "┬────────────────╮", StringComparison.Ordinal)
