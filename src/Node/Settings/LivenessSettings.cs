@@ -13,4 +13,14 @@ public sealed record LivenessSettings(long Interval, long SuspectAfter, long Tru
 {
     /// <summary>A sign of life that is later than this counts as late. The member is not suspected yet.</summary>
     internal long LateAfter => 4 * Interval;
+
+    internal static LivenessSettings Read(SettingsReader read)
+    {
+        const string Interval = "akkakv.liveness.interval";
+        var interval = read.Duration(Interval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10));
+        return new LivenessSettings(
+            (long)interval.TotalMilliseconds,
+            (long)read.Duration("akkakv.liveness.suspect-after", 4 * interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds,
+            (long)read.Duration("akkakv.liveness.trust-after", interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds);
+    }
 }

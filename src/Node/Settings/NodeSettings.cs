@@ -1,63 +1,41 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Akka.Configuration;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>A setting is missing or wrong. The message names its key and the allowed values.</summary>
-public sealed class SettingsException : Exception
-{
-    /// <summary>Creates the exception with a message.</summary>
-    public SettingsException(string message)
-        : base(message)
-    {
-    }
-
-    /// <summary>Creates the exception with a message and its cause.</summary>
-    public SettingsException(string message, Exception inner)
-        : base(message, inner)
-    {
-    }
-
-    /// <summary>The key of the wrong setting; null if the error is not in one setting.</summary>
-    public string? Key { get; init; }
-}
-
 /// <summary>
 /// The settings of a node. They are read once at the start from HOCON and the embedded reference, checked, and never change.
 /// </summary>
-public sealed partial record NodeSettings
+public sealed record NodeSettings
 {
-    private NodeSettings(SettingsReader read)
+    private readonly SettingsLayers _layers;
+    private readonly AddressSettings _addresses;
+
+    internal NodeSettings(SettingsReader read, SettingsLayers layers)
     {
-        Name = read.Text("akkakv.node.name");
-        if (!NamePattern().IsMatch(Name)) read.Fail("akkakv.node.name", $"is '{Name}'; it must be 1 to 63 letters, digits, '-' or '_'");
+        _layers = layers;
+        Name = ReadName(read);
         DataDirectory = Path.GetFullPath(read.Required("akkakv.node.data-directory"));
         DataCenter = ReadPlace(read, "akkakv.node.data-center");
         Rack = ReadPlace(read, "akkakv.node.rack");
         Weight = read.Number("akkakv.node.weight", 1, 1000);
 
-        RemoteHost = read.Host("akkakv.remote.host");
-        RemotePort = read.Number("akkakv.remote.port", 0, 65535);
-        PublicHost = ReadPublicHost(read);
-        PublicPort = read.Number("akkakv.remote.public-port", 0, 65535);
-        HttpHost = read.Host("akkakv.http.host");
-        HttpPort = read.Number("akkakv.http.port", 0, 65535);
+        _addresses = AddressSettings.Read(read);
         HttpHosts = read.Items("akkakv.http.hosts", HostText.Of, "the name of a host, without scheme and port").ToImmutableHashSet(StringComparer.OrdinalIgnoreCase);
         OwnNames = ImmutableHashSet.Create(StringComparer.OrdinalIgnoreCase, Name, HttpHost, RemoteHost, PublicHost, Environment.MachineName);
         HttpConnections = read.Number("akkakv.http.max-connections", 1, 1_000_000);
         UntakenBytes = read.Bytes("akkakv.http.untaken-bytes", 8 * 1024 * 1024, 1L << 40);
         DrainTime = read.Duration("akkakv.http.drain-time", TimeSpan.Zero, TimeSpan.FromSeconds(25));
         CatchUpTime = read.Duration("akkakv.http.catch-up-time", TimeSpan.Zero, TimeSpan.FromMinutes(10));
-        Security = ReadSecurity(read);
-        CanCutLinks = ReadCutLinks(read);
-        Telemetry = ReadTelemetry(read);
-        Cluster = ReadCluster(read);
+        Security = SecuritySettings.Read(read, _addresses);
+        CanCutLinks = FaultInjectionSettings.ReadCutLinks(read, Security, _addresses);
+        Telemetry = TelemetrySettings.Read(read);
+        Cluster = ClusterSettings.Read(read);
         ValueBytesLimit = (int)read.Bytes("akkakv.limits.value-bytes", 1, 1024 * 1024);
-        SiblingLimits = ReadSiblingLimits(read);
+        SiblingLimits = SiblingLimits.Read(read);
         MinimumFencingToken = read.LongNumber("akkakv.locks.minimum-token", 1, 1L << 52);
         RequestsInFlight = read.Number("akkakv.limits.requests-in-flight", 1, 1_000_000);
         BytesInFlight = read.Bytes("akkakv.limits.bytes-in-flight", 1024 * 1024, 1L << 40);
@@ -70,31 +48,32 @@ public sealed partial record NodeSettings
             WindowBytes = (int)read.Bytes("akkakv.lanes.window-bytes", 65536, 64 * 1024 * 1024),
             QueueBytes = (int)read.Bytes("akkakv.lanes.queue-bytes", LaneInbox.MaximumMessageBytes, 1024 * 1024 * 1024),
         };
-        HasLaneDoor = read.Switch("akkakv.lanes.connections");
-        LanePort = read.Number("akkakv.lanes.port", 0, 65535);
-        PublicLanePort = read.Number("akkakv.lanes.public-port", 0, 65535);
         LaneHeartbeat = read.Duration("akkakv.lanes.heartbeat-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10));
         LaneSilence = read.Duration("akkakv.lanes.silence-limit", 2 * LaneHeartbeat, TimeSpan.FromMinutes(1), "akkakv.lanes.heartbeat-interval");
-        Liveness = ReadLiveness(read);
-        Membership = ReadMembership(read);
-        Transfers = ReadTransfers(read);
-        Autoscale = ReadAutoscale(read, Cluster.Replicas);
+        Liveness = LivenessSettings.Read(read);
+        Membership = MembershipSettings.Read(read);
+        Transfers = TransferSettings.Read(read);
+        Autoscale = AutoscaleSettings.Read(read, Cluster.Replicas);
         MemtableBytes = (int)read.Bytes("akkakv.storage.memtable-bytes", 64 * 1024, 1024 * 1024 * 1024);
         BlockBytes = (int)read.Bytes("akkakv.storage.block-bytes", 1024, 1024 * 1024);
         BlockCacheBytes = read.Bytes("akkakv.storage.cache-bytes", 0, 1L << 40);
         LastLevelCompression = read.Choice(
             "akkakv.storage.last-level-compression", ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
         ZstdLevel = read.Number("akkakv.storage.zstd-level", 1, 19);
-        Hints = ReadHints(read);
-        Repair = ReadRepair(read);
-        RepairJobs = ReadRepairJobs(read);
-        Disks = ReadDisks(read);
-        LogLevel = ReadLogLevel(read);
-        CheckPorts(read);
+        Hints = HintSettings.Read(read);
+        Repair = RepairSettings.Read(read);
+        RepairJobs = RepairJobSettings.Read(read);
+        Disks = DiskSettings.Read(read);
+        LogLevel = TelemetrySettings.ReadLogLevel(read);
+        _addresses.CheckPorts(read, Telemetry.PrometheusPort);
+        Config = AkkaConfig.Of(layers.Merged);
     }
 
     /// <summary>The longest timeout that a request may set.</summary>
     public static TimeSpan MaximumTimeout => RequestLimits.MaximumTimeout;
+
+    /// <summary>This process's environment variables, for <see cref="FromFile"/>.</summary>
+    public static IReadOnlyDictionary<string, string> EnvironmentOfThisProcess => EnvironmentSettings.OfThisProcess();
 
     /// <summary>The node's name, unique in the cluster.</summary>
     public string Name { get; }
@@ -112,22 +91,22 @@ public sealed partial record NodeSettings
     public int Weight { get; }
 
     /// <summary>The address on which the node listens for other nodes.</summary>
-    public string RemoteHost { get; }
+    public string RemoteHost => _addresses.RemoteHost;
 
     /// <summary>The port on which the node listens for other nodes; 0 chooses a free one.</summary>
-    public int RemotePort { get; }
+    public int RemotePort => _addresses.RemotePort;
 
     /// <summary>The host name or address that other nodes use to reach this node.</summary>
-    public string PublicHost { get; }
+    public string PublicHost => _addresses.PublicHost;
 
     /// <summary>The port that other nodes use to reach this node; 0 for the port on which it listens.</summary>
-    public int PublicPort { get; }
+    public int PublicPort => _addresses.PublicPort;
 
     /// <summary>The address on which the node listens for HTTP.</summary>
-    public string HttpHost { get; }
+    public string HttpHost => _addresses.HttpHost;
 
     /// <summary>The port on which the node listens for HTTP; 0 chooses a free one.</summary>
-    public int HttpPort { get; }
+    public int HttpPort => _addresses.HttpPort;
 
     /// <summary>
     /// More host names under which clients on this machine may send HTTP requests, and whose web pages may change data through the node.
@@ -177,13 +156,13 @@ public sealed partial record NodeSettings
     public int Loops { get; }
 
     /// <summary>True if lanes use TCP connections of their own; false if they use Akka messages.</summary>
-    public bool HasLaneDoor { get; }
+    public bool HasLaneDoor => _addresses.HasLaneDoor;
 
     /// <summary>The port on which the node listens for the connections of lanes; 0 chooses a free one.</summary>
-    public int LanePort { get; }
+    public int LanePort => _addresses.LanePort;
 
     /// <summary>The port that other nodes use for the connections of lanes; 0 for the port on which this node listens.</summary>
-    public int PublicLanePort { get; }
+    public int PublicLanePort => _addresses.PublicLanePort;
 
     /// <summary>The limits of the lanes' queues.</summary>
     public LaneSettings Lanes { get; }
@@ -215,15 +194,51 @@ public sealed partial record NodeSettings
     /// <summary>The compression level of zstd, 1 to 19.</summary>
     public int ZstdLevel { get; }
 
+    /// <summary>How the node verifies and repairs its stores.</summary>
+    public DiskSettings Disks { get; }
+
+    /// <summary>How the node keeps hints for other nodes and hands them off.</summary>
+    public HintSettings Hints { get; }
+
+    /// <summary>How the node compares its records with those of other owners.</summary>
+    public RepairSettings Repair { get; }
+
+    /// <summary>How repair jobs are scheduled.</summary>
+    public RepairJobSettings RepairJobs { get; }
+
+    /// <summary>How the node pulls the rows of partitions that move to it.</summary>
+    public TransferSettings Transfers { get; }
+
+    /// <summary>How the node publishes its metrics and logs.</summary>
+    public TelemetrySettings Telemetry { get; }
+
+    /// <summary>When the autoscaler adds or removes nodes.</summary>
+    public AutoscaleSettings Autoscale { get; }
+
+    /// <summary>How the cluster forms its first ring.</summary>
+    public ClusterSettings Cluster { get; }
+
+    /// <summary>Which nodes, clients and administrators the node accepts.</summary>
+    public SecuritySettings Security { get; }
+
+    /// <summary>The scheme of the nodes' Akka addresses. A node with TLS and one without cannot connect.</summary>
+    internal string AkkaScheme => Security.Remote is null ? "akka.tcp" : "akka.ssl.tcp";
+
+    /// <summary>True if the node's links to other nodes may be cut, to see what a broken network does (<see cref="CutLinks"/>).</summary>
+    internal bool CanCutLinks { get; }
+
     /// <summary>The lowest level of messages that are logged.</summary>
     public LogLevel LogLevel { get; }
 
+    /// <summary>Log-ready warnings about settings that have no effect or a surprising one, each with its source location.</summary>
+    public ImmutableArray<string> Warnings { get; internal init; } = [];
+
     /// <summary>The complete configuration, for Akka.</summary>
-    internal Config Config { get; private init; } = Config.Empty;
+    internal Config Config { get; }
 
     /// <summary>Reads settings from text and the reference.</summary>
     /// <exception cref="SettingsException">Settings are wrong. The message names all of them, each with its line and what to write instead.</exception>
-    public static NodeSettings FromHocon(string hocon) => FromSources(hocon, SettingOrigin.Text, [], null);
+    public static NodeSettings FromHocon(string hocon) => SettingsLoader.Load(hocon, SettingOrigin.Text, [], null);
 
     /// <summary>Reads settings from a file and the reference.</summary>
     /// <param name="path">The path of the file.</param>
@@ -236,7 +251,19 @@ public sealed partial record NodeSettings
     /// The file cannot be read, or settings are wrong. The message names all of them, each with its place and what to write instead.
     /// </exception>
     public static NodeSettings FromFile(string path, IEnumerable<string>? overrides = null, IReadOnlyDictionary<string, string>? environment = null) =>
-        FromSources(SettingsFile.Read(path), path, overrides ?? [], environment);
+        SettingsLoader.Load(SettingsFile.Read(path), path, overrides ?? [], environment);
+
+    /// <summary>Returns the effective value and source of every setting, sorted by key.</summary>
+    public ImmutableArray<EffectiveSetting> Effective() => _layers.Effective();
+
+    private static string ReadName(SettingsReader read)
+    {
+        const string Key = "akkakv.node.name";
+        var name = read.Text(Key);
+        if (name.Length is 0 or > 63 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_'))
+            read.Fail(Key, $"is '{name}'; it must be 1 to 63 letters, digits, '-' or '_'");
+        return name;
+    }
 
     // Reads the name of a data centre or a rack. Other nodes and tools print it.
     private static string ReadPlace(SettingsReader read, string key)
@@ -252,42 +279,4 @@ public sealed partial record NodeSettings
     /// </summary>
     internal static bool IsPlaceName(string name) => !name.Any(letter => char.IsControl(letter)
         || char.GetUnicodeCategory(letter) is UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
-
-    private string ReadPublicHost(SettingsReader read)
-    {
-        const string Key = "akkakv.remote.public-host";
-        var isOwn = read.Text(Key).Length > 0;
-        var host = isOwn ? read.Host(Key) : RemoteHost;
-        if (HostText.HasZone(host))
-        {
-            var key = isOwn ? Key : "akkakv.remote.host";
-            read.Fail(key, $"is {read.Text(key)}, whose zone means a network interface of this machine; set {Key} to an address or a name that other nodes can use");
-        }
-
-        return host;
-    }
-
-    // Two servers cannot listen on one port of the same address.
-    private void CheckPorts(SettingsReader read)
-    {
-        (string Key, string Host, int Port)[] servers =
-        [
-            ("akkakv.remote.port", RemoteHost, RemotePort),
-            ("akkakv.http.port", HttpHost, HttpPort),
-            ("akkakv.lanes.port", RemoteHost, HasLaneDoor ? LanePort : 0),
-            ("akkakv.metrics.port", HttpHost, Telemetry.PrometheusPort),
-        ];
-        for (var later = 1; later < servers.Length; later++)
-        {
-            foreach (var earlier in servers[..later])
-            {
-                var (key, host, port) = servers[later];
-                if (port != 0 && port == earlier.Port && (host == earlier.Host || HostText.IsAny(host) || HostText.IsAny(earlier.Host)) && read.AreRight(key, earlier.Key))
-                    read.Fail(key, $"is {port}, and so is {earlier.Key}; each needs a port of its own", earlier.Key);
-            }
-        }
-    }
-
-    [GeneratedRegex("^[A-Za-z0-9_-]{1,63}$")]
-    private static partial Regex NamePattern();
 }

@@ -50,4 +50,15 @@ internal sealed record SiblingLimits(int WarnCount, int MaximumCount, int WarnBy
             CultureInfo.InvariantCulture,
             $"The key has {made.Siblings.Length} concurrent versions of {bytes} bytes in all, and at {MaximumCount} or {MaximumBytes} bytes no more are taken. Read it, merge them, and put the result with the context of that read.");
     }
+
+    public static SiblingLimits Read(SettingsReader read)
+    {
+        var maximumCount = read.Number("akkakv.limits.siblings", 1, Record.MaximumSiblings);
+        var maximumBytes = (int)read.Bytes("akkakv.limits.record-bytes", 1024 * 1024, Record.MaximumBytes);
+        return new SiblingLimits(
+            read.Number("akkakv.limits.siblings-warn", 2, Record.MaximumSiblings),
+            maximumCount,
+            (int)read.Bytes("akkakv.limits.record-bytes-warn", 1, Record.MaximumBytes),
+            maximumBytes);
+    }
 }

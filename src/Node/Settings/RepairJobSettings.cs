@@ -23,14 +23,8 @@ public sealed record RepairJobSettings
 
     /// <summary>How long a lease lasts that its job does not renew: three steps.</summary>
     public TimeSpan Lease => 3 * StepInterval;
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How repair jobs are scheduled.</summary>
-    public RepairJobSettings RepairJobs { get; }
-
-    private static RepairJobSettings ReadRepairJobs(SettingsReader read) => new()
+    internal static RepairJobSettings Read(SettingsReader read) => new()
     {
         IsEnabled = read.Switch("akkakv.repair-jobs.enabled"),
         Purges = read.Switch("akkakv.repair-jobs.purges"),

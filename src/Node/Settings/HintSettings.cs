@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>How a node keeps hints for other nodes and hands them off.</summary>
@@ -25,17 +27,11 @@ public sealed record HintSettings
 
     /// <summary>How often the node checks whether it can hand off anything.</summary>
     public required TimeSpan Interval { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the node keeps hints for other nodes and hands them off.</summary>
-    public HintSettings Hints { get; }
-
-    private static HintSettings ReadHints(SettingsReader read) => new()
+    internal static HintSettings Read(SettingsReader read) => new()
     {
         After = read.Duration("akkakv.hints.after", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
-        StandInAfter = read.Duration("akkakv.hints.stand-in-after", TimeSpan.FromMilliseconds(10), MaximumTimeout),
+        StandInAfter = read.Duration("akkakv.hints.stand-in-after", TimeSpan.FromMilliseconds(10), RequestLimits.MaximumTimeout),
         LimitBytes = read.Bytes("akkakv.hints.limit-bytes", 64 * 1024, long.MaxValue),
         BytesPerSecond = read.Bytes("akkakv.hints.bytes-per-second", 64 * 1024, long.MaxValue),
         WindowBytes = (int)read.Bytes("akkakv.hints.window-bytes", 4096, 1024 * 1024),

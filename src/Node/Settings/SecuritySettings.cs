@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 /// <summary>Which nodes, clients and administrators a node accepts (docs/security.md).</summary>
 public sealed record SecuritySettings
 {
+    private const int TokenLeast = 16;
+
     /// <summary>True if the node may accept connections from other machines without TLS.</summary>
     public required bool AllowsPlaintext { get; init; }
 
@@ -29,19 +31,8 @@ public sealed record SecuritySettings
 
     /// <inheritdoc/>
     public override string ToString() => $"TLS between nodes {(Remote is null ? "off" : "on")}, HTTPS {(Http is null ? "off" : "on")}";
-}
 
-public sealed partial record NodeSettings
-{
-    private const int TokenLeast = 16;
-
-    /// <summary>Which nodes, clients and administrators the node accepts.</summary>
-    public SecuritySettings Security { get; }
-
-    /// <summary>The scheme of the nodes' Akka addresses. A node with TLS and one without cannot connect.</summary>
-    internal string AkkaScheme => Security.Remote is null ? "akka.tcp" : "akka.ssl.tcp";
-
-    private SecuritySettings ReadSecurity(SettingsReader read)
+    internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses)
     {
         var (hasRemote, hasHttp) = (read.Switch("akkakv.remote.tls.enabled"), read.Switch("akkakv.http.tls.enabled"));
         var allows = read.Switch("akkakv.security.allow-plaintext");
@@ -49,8 +40,8 @@ public sealed partial record NodeSettings
         var (admin, viewer) = (ReadToken(read, "akkakv.http.admin-token"), ReadToken(read, "akkakv.http.viewer-token"));
         if (viewer.Token.Length > 0 && viewer.Token == admin.Token)
             read.Fail(viewer.Key, "holds the admin token too, so whoever may look could change everything; choose another one");
-        if (!hasRemote) CheckListener(read, "akkakv.remote", RemoteHost, allows, open);
-        if (!hasHttp) CheckListener(read, "akkakv.http", HttpHost, allows, open);
+        if (!hasRemote) CheckListener(read, "akkakv.remote", addresses.RemoteHost, allows, open);
+        if (!hasHttp) CheckListener(read, "akkakv.http", addresses.HttpHost, allows, open);
         return new SecuritySettings
         {
             AllowsPlaintext = allows,

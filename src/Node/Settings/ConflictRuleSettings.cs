@@ -4,12 +4,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-public sealed partial record NodeSettings
+/// <summary>Reads the first ring's conflict rules, including the prefixes of strong keys.</summary>
+internal static class ConflictRuleSettings
 {
     private const string Conflicts = "akkakv.cluster.conflicts";
     private const string Strong = "akkakv.cluster.consistency.strong";
 
-    private static ImmutableArray<ConflictRule> ReadConflictRules(SettingsReader read)
+    public static ImmutableArray<ConflictRule> Read(SettingsReader read)
     {
         // Strong keys have no conflicts, so they are settings of their own.
         var resolving = ConflictPolicies.Names.Where(named => named.Policy != ConflictPolicy.Strong).ToList();
@@ -30,16 +31,5 @@ public sealed partial record NodeSettings
         }
 
         return rules.ToImmutable();
-    }
-
-    private static SiblingLimits ReadSiblingLimits(SettingsReader read)
-    {
-        var maximumCount = read.Number("akkakv.limits.siblings", 1, Record.MaximumSiblings);
-        var maximumBytes = (int)read.Bytes("akkakv.limits.record-bytes", 1024 * 1024, Record.MaximumBytes);
-        return new SiblingLimits(
-            read.Number("akkakv.limits.siblings-warn", 2, Record.MaximumSiblings),
-            maximumCount,
-            (int)read.Bytes("akkakv.limits.record-bytes-warn", 1, Record.MaximumBytes),
-            maximumBytes);
     }
 }

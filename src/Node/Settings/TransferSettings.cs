@@ -8,14 +8,8 @@ public sealed record TransferSettings
 
     /// <summary>The number of partitions that the node pulls at the same time.</summary>
     public required int Parallel { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the node pulls the rows of partitions that move to it.</summary>
-    public TransferSettings Transfers { get; }
-
-    private static TransferSettings ReadTransfers(SettingsReader read) => new()
+    internal static TransferSettings Read(SettingsReader read) => new()
     {
         BytesPerSecond = read.Bytes("akkakv.transfer.bytes-per-second", 65536, long.MaxValue),
         Parallel = read.Number("akkakv.transfer.parallel", 1, 16),

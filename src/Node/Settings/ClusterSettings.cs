@@ -36,14 +36,8 @@ public sealed record ClusterSettings
 
     /// <summary>True if a node that asks to join the ring is added without an operator.</summary>
     public bool AutoCommit { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the cluster forms its first ring.</summary>
-    public ClusterSettings Cluster { get; }
-
-    private static ClusterSettings ReadCluster(SettingsReader read)
+    internal static ClusterSettings Read(SettingsReader read)
     {
         const string Replicas = "akkakv.cluster.replicas";
         var replicas = read.Number(Replicas, 1, 16);
@@ -57,7 +51,7 @@ public sealed partial record NodeSettings
             Partitions = read.Number("akkakv.cluster.partitions", 8, 65536),
             WriteQuorum = read.Number("akkakv.cluster.write-quorum", 1, most, Replicas),
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),
-            ConflictRules = ReadConflictRules(read),
+            ConflictRules = ConflictRuleSettings.Read(read),
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
         };
         if (!BitOperations.IsPow2(settings.Partitions)) read.Fail("akkakv.cluster.partitions", $"is {settings.Partitions}; it must be a power of two");
@@ -76,7 +70,7 @@ public sealed partial record NodeSettings
         {
             var equals = text.LastIndexOf('=');
             return equals > 0 && int.TryParse(text.AsSpan(equals + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                && number is >= 1 and <= 16 && IsPlaceName(text[..equals]) && replicas.TryAdd(text[..equals], number) ? text : null;
+                && number is >= 1 and <= 16 && NodeSettings.IsPlaceName(text[..equals]) && replicas.TryAdd(text[..equals], number) ? text : null;
         }
     }
 }

@@ -13,21 +13,8 @@ public sealed record MembershipSettings
 
     /// <summary>The longest time that a node waits before it joins again after it was removed repeatedly.</summary>
     public required TimeSpan RejoinBackOffLimit { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    private static LivenessSettings ReadLiveness(SettingsReader read)
-    {
-        const string Interval = "akkakv.liveness.interval";
-        var interval = read.Duration(Interval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10));
-        return new LivenessSettings(
-            (long)interval.TotalMilliseconds,
-            (long)read.Duration("akkakv.liveness.suspect-after", 4 * interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds,
-            (long)read.Duration("akkakv.liveness.trust-after", interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds);
-    }
-
-    private static MembershipSettings ReadMembership(SettingsReader read) => new()
+    internal static MembershipSettings Read(SettingsReader read) => new()
     {
         DownAfter = read.Duration("akkakv.downing.after", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7)),
         RejoinStagger = read.Duration("akkakv.rejoin.stagger", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),

@@ -11,14 +11,8 @@ public sealed record DiskSettings
 
     /// <summary>The rate in bytes per second at which the node fetches lost rows from other owners.</summary>
     public required long RebuildBytesPerSecond { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the node verifies and repairs its stores.</summary>
-    public DiskSettings Disks { get; }
-
-    private static DiskSettings ReadDisks(SettingsReader read) => new()
+    internal static DiskSettings Read(SettingsReader read) => new()
     {
         ConfirmWithin = read.Duration("akkakv.disks.confirm-within", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         LookInterval = read.Duration("akkakv.disks.look-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>Whether the autoscaler changes the number of nodes.</summary>
@@ -77,14 +79,8 @@ public sealed record AutoscaleSettings
 
     /// <summary>Set if Kubernetes starts and stops the nodes.</summary>
     public KubernetesProviderSettings? Kubernetes { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>When the autoscaler adds or removes nodes.</summary>
-    public AutoscaleSettings Autoscale { get; }
-
-    private static AutoscaleSettings ReadAutoscale(SettingsReader read, int replicas)
+    internal static AutoscaleSettings Read(SettingsReader read, int replicas)
     {
         const string Root = "akkakv.autoscale";
         var (longest, day) = (TimeSpan.FromHours(1), TimeSpan.FromDays(1));
@@ -99,8 +95,8 @@ public sealed partial record NodeSettings
             Interval = read.Duration($"{Root}.interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)),
             RequestsHigh = read.LongNumber($"{Root}.requests-per-second.high", 0, long.MaxValue),
             RequestsLow = read.LongNumber($"{Root}.requests-per-second.low", 0, long.MaxValue),
-            P99High = read.Duration($"{Root}.p99.high", TimeSpan.Zero, MaximumTimeout),
-            P99Low = read.Duration($"{Root}.p99.low", TimeSpan.Zero, MaximumTimeout),
+            P99High = read.Duration($"{Root}.p99.high", TimeSpan.Zero, RequestLimits.MaximumTimeout),
+            P99Low = read.Duration($"{Root}.p99.low", TimeSpan.Zero, RequestLimits.MaximumTimeout),
             SpaceHigh = read.Number($"{Root}.space-percent.high", 0, 100) / 100.0,
             SpaceLow = read.Number($"{Root}.space-percent.low", 0, 100) / 100.0,
             GrowAfter = read.Duration($"{Root}.grow-after", TimeSpan.Zero, longest),

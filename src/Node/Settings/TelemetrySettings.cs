@@ -20,14 +20,8 @@ public sealed record TelemetrySettings
 
     /// <inheritdoc/>
     public override string ToString() => $"Prometheus {(HasPrometheus ? "on" : "off")}, OTLP {SecretText.Of(OtlpEndpoint?.ToString() ?? "off")}";
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the node publishes its metrics and logs.</summary>
-    public TelemetrySettings Telemetry { get; }
-
-    private static TelemetrySettings ReadTelemetry(SettingsReader read) => new()
+    internal static TelemetrySettings Read(SettingsReader read) => new()
     {
         HasPrometheus = read.Switch("akkakv.metrics.prometheus"),
         PrometheusPort = read.Number("akkakv.metrics.port", 0, 65535),
@@ -45,7 +39,7 @@ public sealed partial record NodeSettings
         return null;
     }
 
-    private static LogLevel ReadLogLevel(SettingsReader read)
+    internal static LogLevel ReadLogLevel(SettingsReader read)
     {
         const string Key = "akkakv.log-level";
         var text = read.Text(Key);

@@ -25,14 +25,8 @@ public sealed record RepairSettings
 
     /// <summary>The binary logarithm of the number of leaves.</summary>
     public required int LeafBits { get; init; }
-}
 
-public sealed partial record NodeSettings
-{
-    /// <summary>How the node compares its records with those of other owners.</summary>
-    public RepairSettings Repair { get; }
-
-    private static RepairSettings ReadRepair(SettingsReader read)
+    internal static RepairSettings Read(SettingsReader read)
     {
         var leaves = read.Number("akkakv.repair.leaves", 65536, 1 << LeafShape.SliceBits);
         if (!BitOperations.IsPow2(leaves)) read.Fail("akkakv.repair.leaves", $"is {leaves}; it must be a power of two");

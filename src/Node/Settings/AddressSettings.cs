@@ -1,0 +1,64 @@
+namespace AkkaKv.Node;
+
+/// <summary>The addresses that a node listens on and advertises. <see cref="NodeSettings"/> documents each one.</summary>
+internal sealed record AddressSettings(
+    string RemoteHost,
+    int RemotePort,
+    string PublicHost,
+    int PublicPort,
+    string HttpHost,
+    int HttpPort,
+    bool HasLaneDoor,
+    int LanePort,
+    int PublicLanePort)
+{
+    public static AddressSettings Read(SettingsReader read)
+    {
+        var remoteHost = read.Host("akkakv.remote.host");
+        return new AddressSettings(
+            RemoteHost: remoteHost,
+            RemotePort: read.Number("akkakv.remote.port", 0, 65535),
+            PublicHost: ReadPublicHost(read, remoteHost),
+            PublicPort: read.Number("akkakv.remote.public-port", 0, 65535),
+            HttpHost: read.Host("akkakv.http.host"),
+            HttpPort: read.Number("akkakv.http.port", 0, 65535),
+            HasLaneDoor: read.Switch("akkakv.lanes.connections"),
+            LanePort: read.Number("akkakv.lanes.port", 0, 65535),
+            PublicLanePort: read.Number("akkakv.lanes.public-port", 0, 65535));
+    }
+
+    // Two servers cannot listen on one port of the same address.
+    public void CheckPorts(SettingsReader read, int metricsPort)
+    {
+        (string Key, string Host, int Port)[] servers =
+        [
+            ("akkakv.remote.port", RemoteHost, RemotePort),
+            ("akkakv.http.port", HttpHost, HttpPort),
+            ("akkakv.lanes.port", RemoteHost, HasLaneDoor ? LanePort : 0),
+            ("akkakv.metrics.port", HttpHost, metricsPort),
+        ];
+        for (var later = 1; later < servers.Length; later++)
+        {
+            foreach (var earlier in servers[..later])
+            {
+                var (key, host, port) = servers[later];
+                if (port != 0 && port == earlier.Port && (host == earlier.Host || HostText.IsAny(host) || HostText.IsAny(earlier.Host)) && read.AreRight(key, earlier.Key))
+                    read.Fail(key, $"is {port}, and so is {earlier.Key}; each needs a port of its own", earlier.Key);
+            }
+        }
+    }
+
+    private static string ReadPublicHost(SettingsReader read, string remoteHost)
+    {
+        const string Key = "akkakv.remote.public-host";
+        var isOwn = read.Text(Key).Length > 0;
+        var host = isOwn ? read.Host(Key) : remoteHost;
+        if (HostText.HasZone(host))
+        {
+            var key = isOwn ? Key : "akkakv.remote.host";
+            read.Fail(key, $"is {read.Text(key)}, whose zone means a network interface of this machine; set {Key} to an address or a name that other nodes can use");
+        }
+
+        return host;
+    }
+}
