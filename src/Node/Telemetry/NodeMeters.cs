@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// The metrics of a node, under the meter <see cref="Name"/>. Each instrument is tagged with the node's name and created when it is first
 /// used.
 /// </summary>
-internal sealed partial class NodeMeters : IDisposable
+internal sealed class NodeMeters : IDisposable
 {
     public const string Name = "AkkaKv.Node";
 
@@ -22,6 +22,17 @@ internal sealed partial class NodeMeters : IDisposable
 
     /// <summary>For parts that run without a node, as in tests.</summary>
     public static NodeMeters Unobserved { get; } = new("");
+
+    /// <summary>The durations and results of client requests.</summary>
+    public RequestMeters Requests => field ??= new RequestMeters(_meter);
+
+    /// <summary>
+    /// How long replicas take to answer a coordinator. Only one request in sixteen is measured, because each client request causes several
+    /// of them.
+    /// </summary>
+    public Histogram<double> ReplicaDuration => field ??= _meter.CreateHistogram(
+        "akkakv.replica.duration", "s", "Time from a coordinator's question to a replica to its answer, of one question in sixteen",
+        tags: null, RequestMeters.Times);
 
     public Counter<long> ClockRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.clock.refusals", "{request}", "Requests refused because this node's clock is too far off its peers'");
@@ -93,6 +104,15 @@ internal sealed partial class NodeMeters : IDisposable
 
     public Counter<long> PurgesBlocked => field ??= _meter.CreateCounter<long>(
         "akkakv.purge.blocked", "{purge}", "Purges that were given up because a member could not be asked or held copies");
+
+    public Counter<long> PulledBytes => field ??= _meter.CreateCounter<long>(
+        "akkakv.transfer.pulled", "By", "Bytes of rows that this node has pulled because partitions come to it");
+
+    public Counter<long> PulledPartitions => field ??= _meter.CreateCounter<long>(
+        "akkakv.transfer.partitions", "{partition}", "Partitions that this node has pulled to their end");
+
+    public Counter<long> DroppedPartitions => field ??= _meter.CreateCounter<long>(
+        "akkakv.transfer.dropped", "{partition}", "Partitions of others that this node has handed on and dropped");
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
