@@ -27,7 +27,7 @@ internal sealed record AddressSettings(
             PublicLanePort: read.Number("akkakv.lanes.public-port", 0, 65535));
     }
 
-    // Two servers cannot listen on one port of the same address.
+    /// <summary>Reports listeners that would bind the same port on the same address.</summary>
     public void CheckPorts(SettingsReader read, int metricsPort)
     {
         (string Key, string Host, int Port)[] servers =
@@ -42,8 +42,9 @@ internal sealed record AddressSettings(
             foreach (var earlier in servers[..later])
             {
                 var (key, host, port) = servers[later];
-                if (port != 0 && port == earlier.Port && (host == earlier.Host || HostText.IsAny(host) || HostText.IsAny(earlier.Host)) && read.AreRight(key, earlier.Key))
-                    read.Fail(key, $"is {port}, and so is {earlier.Key}; each needs a port of its own", earlier.Key);
+                var hostsOverlap = host == earlier.Host || HostText.IsAny(host) || HostText.IsAny(earlier.Host);
+                if (port != 0 && port == earlier.Port && hostsOverlap && read.AreValid(key, earlier.Key))
+                    read.Fail(key, $"is {port}, the same as {earlier.Key}; choose a different port", earlier.Key);
             }
         }
     }
@@ -56,7 +57,9 @@ internal sealed record AddressSettings(
         if (HostText.HasZone(host))
         {
             var key = isOwn ? Key : "akkakv.remote.host";
-            read.Fail(key, $"is {read.Text(key)}, whose zone means a network interface of this machine; set {Key} to an address or a name that other nodes can use");
+            read.Fail(
+                key,
+                $"is {read.Text(key)}, whose IPv6 zone is only valid on this machine; set {Key} to an address that other nodes can reach");
         }
 
         return host;

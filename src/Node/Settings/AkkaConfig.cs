@@ -3,10 +3,9 @@ using Akka.Configuration.Hocon;
 
 namespace AkkaKv.Node;
 
-/// <summary>Makes Akka's own type of the settings.</summary>
+/// <summary>Converts settings to Akka's <see cref="Config"/>.</summary>
 internal static class AkkaConfig
 {
-    /// <summary>Returns the settings for an actor system.</summary>
     public static Config Of(SettingTree settings) => new(new HoconRoot(ValueOf(settings)));
 
     private static HoconValue ValueOf(SettingValue value)

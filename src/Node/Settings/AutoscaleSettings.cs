@@ -15,9 +15,9 @@ public enum AutoscaleMode
     On,
 }
 
-/// <summary>How to reach the <c>akkakv dev</c> that starts and stops the nodes.</summary>
-/// <param name="Url">Its URL; empty for none.</param>
-/// <param name="Token">The token that it expects.</param>
+/// <summary>The endpoint of the <c>akkakv dev</c> process that starts and stops the nodes.</summary>
+/// <param name="Url">The endpoint's URL; empty for none.</param>
+/// <param name="Token">The endpoint's access token.</param>
 public sealed record LocalProviderSettings(string Url, string Token)
 {
     /// <inheritdoc/>
@@ -25,44 +25,42 @@ public sealed record LocalProviderSettings(string Url, string Token)
 }
 
 /// <summary>The StatefulSet that runs the nodes.</summary>
-/// <param name="Namespace">Its namespace; empty for the namespace of the node's pod.</param>
-/// <param name="StatefulSet">Its name.</param>
-/// <param name="Url">The URL of the API server; empty for the one that Kubernetes announces to every pod.</param>
+/// <param name="Namespace">The StatefulSet's namespace; empty for the pod's own namespace.</param>
+/// <param name="StatefulSet">The StatefulSet's name.</param>
+/// <param name="Url">The API server URL; empty for the in-cluster API server.</param>
 public sealed record KubernetesProviderSettings(string Namespace, string StatefulSet, string Url);
 
-/// <summary>When the autoscaler adds or removes nodes, and what starts and stops them. A high mark of 0 disables its signal.</summary>
+/// <summary>The autoscaler's thresholds and provider. A high threshold of 0 disables its signal.</summary>
 public sealed record AutoscaleSettings
 {
     /// <summary>Whether the autoscaler acts.</summary>
     public required AutoscaleMode Mode { get; init; }
 
-    /// <summary>The lowest number of nodes.</summary>
+    /// <summary>The minimum number of nodes.</summary>
     public required int Least { get; init; }
 
-    /// <summary>The highest number of nodes.</summary>
+    /// <summary>The maximum number of nodes.</summary>
     public required int Most { get; init; }
 
     /// <summary>How often the autoscaler checks the load.</summary>
     public required TimeSpan Interval { get; init; }
 
-    /// <summary>The autoscaler adds nodes if each has more requests per second than this.</summary>
+    /// <summary>The autoscaler adds nodes if the requests per second per node exceed this.</summary>
     public required long RequestsHigh { get; init; }
 
-    /// <summary>The autoscaler removes a node if each remaining one would have no more requests per second than this.</summary>
+    /// <summary>The autoscaler removes a node only if the remaining nodes would each serve at most this many requests per second.</summary>
     public required long RequestsLow { get; init; }
 
-    /// <summary>The autoscaler adds nodes if a typical node's 99th percentile of latency is above this.</summary>
+    /// <summary>The autoscaler adds nodes if a typical node's p99 latency is above this.</summary>
     public required TimeSpan P99High { get; init; }
 
-    /// <summary>The autoscaler removes a node only if a typical node's 99th percentile of latency is at most this.</summary>
+    /// <summary>The autoscaler removes a node only if a typical node's p99 latency is at most this.</summary>
     public required TimeSpan P99Low { get; init; }
 
-    /// <summary>The autoscaler adds nodes if the fullest node uses more than this share of its disk space; 0 to 1.</summary>
+    /// <summary>The autoscaler adds nodes if disk usage on the fullest node is above this fraction (0 to 1).</summary>
     public required double SpaceHigh { get; init; }
 
-    /// <summary>
-    /// The autoscaler removes a node only if the fullest remaining one would use at most this share of its disk space; 0 to 1.
-    /// </summary>
+    /// <summary>The autoscaler removes a node only if disk usage on every remaining node would be at most this fraction (0 to 1).</summary>
     public required double SpaceLow { get; init; }
 
     /// <summary>How long the load must stay too high before the autoscaler adds nodes.</summary>
@@ -102,28 +100,36 @@ public sealed record AutoscaleSettings
             GrowAfter = read.Duration($"{Root}.grow-after", TimeSpan.Zero, longest),
             ShrinkAfter = read.Duration($"{Root}.shrink-after", TimeSpan.Zero, day),
             CoolDown = read.Duration($"{Root}.cool-down", TimeSpan.Zero, day),
-            Local = provider == "local" ? new LocalProviderSettings(read.Text($"{Root}.local.url"), read.Text($"{Root}.local.token")) : null,
+            Local = provider == "local"
+                ? new LocalProviderSettings(read.Text($"{Root}.local.url"), read.Text($"{Root}.local.token"))
+                : null,
             Kubernetes = provider == "kubernetes"
                 ? new KubernetesProviderSettings(
-                    read.Text($"{Root}.kubernetes.namespace"), read.Text($"{Root}.kubernetes.stateful-set"), read.Text($"{Root}.kubernetes.url"))
+                    read.Text($"{Root}.kubernetes.namespace"),
+                    read.Text($"{Root}.kubernetes.stateful-set"),
+                    read.Text($"{Root}.kubernetes.url"))
                 : null,
         };
         if (settings.Mode == AutoscaleMode.Off) return settings;
-        if (settings.Mode == AutoscaleMode.On && provider == "none") read.Fail($"{Root}.provider", "is none; in mode on it must be local or kubernetes");
-        if (settings.Local is { } local && !Uri.IsWellFormedUriString(local.Url, UriKind.Absolute)) read.Fail($"{Root}.local.url", $"is '{local.Url}', which is not an absolute URL");
+        if (settings.Mode == AutoscaleMode.On && provider == "none")
+            read.Fail($"{Root}.provider", "is none; it must be local or kubernetes when the mode is on");
+        if (settings.Local is { } local && !Uri.IsWellFormedUriString(local.Url, UriKind.Absolute))
+            read.Fail($"{Root}.local.url", $"is '{local.Url}', which is not an absolute URL");
         if (settings.Kubernetes is { StatefulSet: "" }) read.Fail($"{Root}.kubernetes.stateful-set", "is empty");
-        if (settings.Least < replicas && read.AreRight("akkakv.cluster.replicas"))
+        if (settings.Least < replicas && read.AreValid("akkakv.cluster.replicas"))
             read.Fail($"{Root}.least", $"is {settings.Least}, fewer than akkakv.cluster.replicas ({replicas})", "akkakv.cluster.replicas");
-        if (settings.Most < settings.Least && read.AreRight($"{Root}.least")) read.Fail($"{Root}.most", $"is {settings.Most}, less than {Root}.least ({settings.Least})", $"{Root}.least");
-        CheckMarks(read, $"{Root}.requests-per-second", settings.RequestsHigh, settings.RequestsLow);
-        CheckMarks(read, $"{Root}.p99", settings.P99High.TotalMilliseconds, settings.P99Low.TotalMilliseconds);
-        CheckMarks(read, $"{Root}.space-percent", settings.SpaceHigh, settings.SpaceLow);
+        if (settings.Most < settings.Least && read.AreValid($"{Root}.least"))
+            read.Fail($"{Root}.most", $"is {settings.Most}, less than {Root}.least ({settings.Least})", $"{Root}.least");
+        CheckThresholds(read, $"{Root}.requests-per-second", settings.RequestsHigh, settings.RequestsLow);
+        CheckThresholds(read, $"{Root}.p99", settings.P99High.TotalMilliseconds, settings.P99Low.TotalMilliseconds);
+        CheckThresholds(read, $"{Root}.space-percent", settings.SpaceHigh, settings.SpaceLow);
         return settings;
     }
 
-    // With marks close to each other, the autoscaler would add and remove nodes again and again.
-    private static void CheckMarks(SettingsReader read, string key, double high, double low)
+    // Thresholds that are too close together would make the cluster size oscillate.
+    private static void CheckThresholds(SettingsReader read, string key, double high, double low)
     {
-        if (high > 0 && low > 0.8 * high && read.AreRight($"{key}.high")) read.Fail($"{key}.low", $"is more than 80 % of {key}.high", $"{key}.high");
+        if (high > 0 && low > 0.8 * high && read.AreValid($"{key}.high"))
+            read.Fail($"{key}.low", $"is more than 80% of {key}.high", $"{key}.high");
     }
 }

@@ -12,20 +12,21 @@ internal static class ConflictRuleSettings
 
     public static ImmutableArray<ConflictRule> Read(SettingsReader read)
     {
-        // Strong keys have no conflicts, so they are settings of their own.
+        // Strong keys have no conflicts, so they have a separate setting.
         var resolving = ConflictPolicies.Names.Where(named => named.Policy != ConflictPolicy.Strong).ToList();
         var byDefault = read.Choice($"{Conflicts}.default", [.. resolving]);
         var rules = ImmutableArray.CreateBuilder<ConflictRule>();
         if (byDefault != ConflictPolicy.Siblings) rules.Add(new ConflictRule([], byDefault));
         var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var (key, policy) in resolving.Select(named => ($"{Conflicts}.{named.Name}", named.Policy)).Append((Strong, ConflictPolicy.Strong)))
+        var lists = resolving.Select(named => ($"{Conflicts}.{named.Name}", named.Policy)).Append((Strong, ConflictPolicy.Strong));
+        foreach (var (key, policy) in lists)
         {
             foreach (var prefix in read.List(key, "\"session/\""))
             {
-                if (prefix.Length == 0) read.Fail(key, $"holds an empty prefix; the policy of all other keys is {Conflicts}.default");
+                if (prefix.Length == 0) read.Fail(key, $"contains an empty prefix; to set the default policy, use {Conflicts}.default");
                 else if (Encoding.UTF8.GetByteCount(prefix) > KeyLimits.MaximumBytes)
-                    read.Fail(key, $"holds a prefix longer than a key, which has at most {KeyLimits.MaximumBytes} bytes");
-                else if (!seen.Add(prefix)) read.Fail(key, $"holds '{prefix}', which has a policy already");
+                    read.Fail(key, $"contains a prefix longer than the maximum key size of {KeyLimits.MaximumBytes} bytes");
+                else if (!seen.Add(prefix)) read.Fail(key, $"contains '{prefix}', which already has a policy");
                 rules.Add(new ConflictRule([.. Encoding.UTF8.GetBytes(prefix)], policy));
             }
         }

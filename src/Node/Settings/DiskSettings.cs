@@ -3,13 +3,13 @@ namespace AkkaKv.Node;
 /// <summary>How a node verifies and repairs its stores.</summary>
 public sealed record DiskSettings
 {
-    /// <summary>How long a restarted node waits for its peers to confirm that its disk holds the newest state of its replica.</summary>
+    /// <summary>How long a restarted node waits for its peers to confirm that its disk is current, not a backup or a copy.</summary>
     public required TimeSpan ConfirmWithin { get; init; }
 
-    /// <summary>How often the node checks its stores for damage, lost rows and free disk space.</summary>
+    /// <summary>How often the node checks its stores for corruption, lost rows and free disk space.</summary>
     public required TimeSpan LookInterval { get; init; }
 
-    /// <summary>The rate in bytes per second at which the node fetches lost rows from other owners.</summary>
+    /// <summary>The rate limit, in bytes per second, for fetching lost rows from other replicas.</summary>
     public required long RebuildBytesPerSecond { get; init; }
 
     internal static DiskSettings Read(SettingsReader read) => new()

@@ -1,11 +1,11 @@
 namespace AkkaKv.Node;
 
-/// <summary>How far two words are from each other, to find the one that somebody has mistyped. Compiled into the command line as well.</summary>
+/// <summary>Edit distance, for "did you mean" suggestions. Also compiled into the CLI.</summary>
 internal static class EditDistance
 {
     /// <summary>
-    /// The number of letters to insert, leave out, replace, or swap with their neighbour. Takes time by the product of the lengths, so callers bound
-    /// those.
+    /// Counts the insertions, deletions, substitutions and adjacent transpositions that turn one string into the other. The cost is
+    /// proportional to the product of the lengths, so callers must bound them.
     /// </summary>
     public static int Between(string left, string right)
     {

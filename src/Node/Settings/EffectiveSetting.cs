@@ -13,6 +13,6 @@ public sealed record EffectiveSetting(string Key, string Value, string From, str
     /// <summary>The value of <see cref="From"/> for a key that was not set.</summary>
     public const string Reference = "reference";
 
-    /// <summary>The line in the file; null for other sources.</summary>
+    /// <summary>The line number in the file; null for other sources.</summary>
     public int? Line { get; init; }
 }

@@ -7,9 +7,9 @@ namespace AkkaKv.Node;
 /// <c>AKKA__REMOTE__RETRY_GATE_CLOSED_FOR=2s</c> sets Akka's <c>akka.remote.retry-gate-closed-for</c>.
 /// </summary>
 /// <remarks>
-/// Two underscores stand for a dot, one stands for a hyphen, and upper case becomes lower case. A list is either one variable with commas
-/// (<c>AKKAKV__CLUSTER__SEED_NODES=a:4053,b:4053</c>), or one variable for each element, with its number (<c>..._SEED_NODES__0</c>). An empty variable
-/// sets nothing, because containers often cannot omit a variable.
+/// Two underscores map to a dot, one underscore maps to a hyphen, and names are lowercased. A list is either one comma-separated variable
+/// (<c>AKKAKV__CLUSTER__SEED_NODES=a:4053,b:4053</c>) or one indexed variable per element (<c>..._SEED_NODES__0</c>). Empty variables are
+/// ignored, because container definitions often cannot omit a variable.
 /// </remarks>
 internal static class EnvironmentSettings
 {
@@ -25,12 +25,12 @@ internal static class EnvironmentSettings
     /// <summary>Reads settings from environment variables.</summary>
     /// <param name="environment">All variables. Those without one of the two prefixes are ignored.</param>
     /// <param name="known">The keys that exist under <c>akkakv</c>.</param>
-    /// <param name="problems">Takes errors and warnings.</param>
+    /// <param name="problems">Collects errors and warnings.</param>
     public static SettingTree Read(IReadOnlyDictionary<string, string> environment, IEnumerable<string> known, SettingProblems problems)
     {
         var settings = new SettingTree(new SettingOrigin("environment"));
         var elements = new SortedDictionary<string, SortedDictionary<int, SettingText>>(StringComparer.Ordinal);
-        var meant = known.ToDictionary(key => Flat(key), StringComparer.OrdinalIgnoreCase);
+        var keysByFlatName = known.ToDictionary(key => Flat(key), StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in environment.OrderBy(variable => variable.Key, StringComparer.Ordinal))
         {
             var origin = new SettingOrigin(name);
@@ -38,22 +38,26 @@ internal static class EnvironmentSettings
             if (text.Text.Length == 0) continue;
             if (!Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             {
-                // Kubernetes itself sets such variables for services, to URLs.
-                if (name.StartsWith(Single, StringComparison.OrdinalIgnoreCase) && meant.TryGetValue(name, out var key) && !value.Contains("://", StringComparison.Ordinal))
-                    problems.Warn(null, $"{name} sets nothing; did you mean {VariableOf(key)}?", origin);
+                // Kubernetes generates similar variables for services. Their values are URLs.
+                if (name.StartsWith(Single, StringComparison.OrdinalIgnoreCase) && keysByFlatName.TryGetValue(name, out var key)
+                    && !value.Contains("://", StringComparison.Ordinal))
+                {
+                    problems.Warn(null, $"{name} has no effect; did you mean {VariableOf(key)}?", origin);
+                }
+
                 continue;
             }
 
             var names = name.Split("__").Select(part => part.Replace('_', '-').ToLowerInvariant()).ToList();
             if (names.Contains(""))
             {
-                problems.Add(null, $"The environment variable {name} names no key, because a part of the key is empty", origin);
+                problems.Add(null, $"The environment variable {name} is not a valid setting name: it has an empty segment", origin);
             }
-            else if (names.Count > 2 && int.TryParse(names[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var place))
+            else if (names.Count > 2 && int.TryParse(names[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var index))
             {
                 var list = string.Join('.', names.SkipLast(1));
                 if (!elements.TryGetValue(list, out var numbered)) elements[list] = numbered = [];
-                numbered[place] = text;
+                numbered[index] = text;
             }
             else
             {
@@ -61,7 +65,8 @@ internal static class EnvironmentSettings
             }
         }
 
-        foreach (var (list, numbered) in elements) settings.Set(SettingPath.Of(list), new SettingList([.. numbered.Values], numbered.Values.First().Origin));
+        foreach (var (list, numbered) in elements)
+            settings.Set(SettingPath.Of(list), new SettingList([.. numbered.Values], numbered.Values.First().Origin));
         return settings;
     }
 

@@ -9,7 +9,7 @@ internal static class FaultInjectionSettings
         if (!read.Switch(Key)) return false;
         var hasTls = security.Remote is not null || security.Http is not null;
         if (hasTls || !HostText.IsLoopback(addresses.RemoteHost) || !HostText.IsLoopback(addresses.HttpHost))
-            read.Fail(Key, "is on, which is for trials on one machine: this node has TLS, or listens to other machines");
+            read.Fail(Key, "is on, but fault injection is only for test clusters on one machine; it requires loopback hosts and no TLS");
         return true;
     }
 }

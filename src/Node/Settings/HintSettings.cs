@@ -2,30 +2,30 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>How a node keeps hints for other nodes and hands them off.</summary>
+/// <summary>Hinted handoff settings.</summary>
 public sealed record HintSettings
 {
-    /// <summary>An owner that has not acknowledged a write for this long, nor by the write's deadline, gets a hint.</summary>
+    /// <summary>A hint is stored for a replica that has not acknowledged a write within this time or by the write's deadline.</summary>
     public required TimeSpan After { get; init; }
 
     /// <summary>
-    /// While a write has fewer than W acknowledgements, a stand-in replaces an owner that has not acknowledged for this long.
+    /// If a write is still short of W acknowledgments after this time, a fallback node replaces a replica that has not responded.
     /// </summary>
     public required TimeSpan StandInAfter { get; init; }
 
     /// <summary>
-    /// The limit in bytes for hints and for the records that they refer to. Beyond it, the hints of a partition are collapsed into one
-    /// entry.
+    /// The maximum total size, in bytes, of hints and the records that they refer to. Over the limit, a partition's hints are collapsed
+    /// into one entry.
     /// </summary>
     public required long LimitBytes { get; init; }
 
-    /// <summary>The rate in bytes per second at which the node hands off records, to all targets together.</summary>
+    /// <summary>The rate limit for hint replay, in bytes per second, across all targets.</summary>
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>The limit for the bytes in flight to one target.</summary>
+    /// <summary>The maximum unacknowledged bytes per target.</summary>
     public required int WindowBytes { get; init; }
 
-    /// <summary>How often the node checks whether it can hand off anything.</summary>
+    /// <summary>How often the node checks for hints to replay.</summary>
     public required TimeSpan Interval { get; init; }
 
     internal static HintSettings Read(SettingsReader read) => new()

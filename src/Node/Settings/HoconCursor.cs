@@ -1,11 +1,11 @@
 namespace AkkaKv.Node;
 
-/// <summary>A position in a HOCON text, whose lines end in a line feed. Counts the lines, and knows blanks and comments.</summary>
+/// <summary>A position in HOCON text with LF line endings. Tracks the line number and recognizes whitespace and comments.</summary>
 internal sealed class HoconCursor(string text, string source)
 {
     private int _line = 1;
 
-    /// <summary>A part of one line, up to the line's end. A line can be the whole text, so its end is not sought at every step.</summary>
+    /// <summary>Caches the end of the current line. A line can be the whole text, so searching at every step would be quadratic.</summary>
     private (int From, int End) _known = (0, -1);
 
     /// <summary>The index of the next character.</summary>
@@ -18,9 +18,9 @@ internal sealed class HoconCursor(string text, string source)
 
     public bool IsAtLineEnd => IsAtEnd || text[At] == '\n';
 
-    public bool IsAtComment => Next == '#' || Sees("//");
+    public bool IsAtComment => Next == '#' || StartsWith("//");
 
-    /// <summary>The place of the next character.</summary>
+    /// <summary>The location of the next character.</summary>
     public SettingOrigin Here => new(source, _line);
 
     /// <summary>The text from here to the end of the line.</summary>
@@ -33,9 +33,9 @@ internal sealed class HoconCursor(string text, string source)
         }
     }
 
-    public bool Sees(string what) => text.AsSpan(At).StartsWith(what, StringComparison.Ordinal);
+    public bool StartsWith(string what) => text.AsSpan(At).StartsWith(what, StringComparison.Ordinal);
 
-    /// <summary>Returns the next characters and goes on behind them.</summary>
+    /// <summary>Consumes and returns the next characters.</summary>
     public string Take(int count = 1)
     {
         var taken = text.AsSpan(At, Math.Min(count, text.Length - At));
@@ -44,7 +44,9 @@ internal sealed class HoconCursor(string text, string source)
         return taken.ToString();
     }
 
-    /// <summary>Takes characters up to a text, which is taken too but not returned. Returns null, and stays, if the text does not follow.</summary>
+    /// <summary>
+    /// Consumes text through a delimiter and returns the part before it. Returns null without moving if there is no delimiter.
+    /// </summary>
     public string? TakeUntil(string end)
     {
         if (text.IndexOf(end, At, StringComparison.Ordinal) is not (>= 0 and var found)) return null;
@@ -53,27 +55,27 @@ internal sealed class HoconCursor(string text, string source)
         return taken;
     }
 
-    /// <summary>Takes the blanks before the next character or line end.</summary>
-    public string TakeBlanks()
+    /// <summary>Consumes whitespace, stopping at the end of the line.</summary>
+    public string TakeWhitespace()
     {
         var end = At;
-        while (end < text.Length && text[end] != '\n' && IsBlank(text[end])) end++;
+        while (end < text.Length && text[end] != '\n' && IsWhitespace(text[end])) end++;
         return Take(end - At);
     }
 
-    /// <summary>Skips blanks, line ends and comments, and also commas if they separate something here.</summary>
-    public void SkipGap(bool commas = false)
+    /// <summary>Skips whitespace, line breaks, comments and, optionally, commas.</summary>
+    public void SkipTrivia(bool commas = false)
     {
-        while (!IsAtEnd && (IsBlank(Next) || IsAtComment || (commas && Next == ','))) Take(IsAtComment ? RestOfLine.Length : 1);
+        while (!IsAtEnd && (IsWhitespace(Next) || IsAtComment || (commas && Next == ','))) Take(IsAtComment ? RestOfLine.Length : 1);
     }
 
-    /// <summary>Returns to an earlier place.</summary>
+    /// <summary>Moves back to an earlier index.</summary>
     public void Return(int at)
     {
         _line -= text.AsSpan(at, At - at).Count('\n');
         At = at;
     }
 
-    /// <summary>True for all white space, and for the byte order mark, which some editors leave between files that were joined.</summary>
-    public static bool IsBlank(char letter) => char.IsWhiteSpace(letter) || letter == '\uFEFF';
+    /// <summary>True for whitespace and for the byte order mark, which can appear in the middle of concatenated files.</summary>
+    public static bool IsWhitespace(char letter) => char.IsWhiteSpace(letter) || letter == '\uFEFF';
 }

@@ -3,19 +3,19 @@ using System.Text;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads text in quotes, as in JSON, and text of several lines between three quotes.</summary>
-/// <param name="text">The place where it reads.</param>
-/// <param name="problems">Takes the error that a text never ends.</param>
-/// <param name="fail">Takes other errors: what is wrong, and where.</param>
+/// <summary>Reads JSON-style quoted strings and triple-quoted multi-line strings.</summary>
+/// <param name="text">The cursor to read from.</param>
+/// <param name="problems">Collects the error for an unterminated triple-quoted string.</param>
+/// <param name="fail">Reports any other error, with its location.</param>
 internal sealed class HoconQuotes(HoconCursor text, SettingProblems problems, Action<string, SettingOrigin> fail)
 {
     private const string Quotes = "\"\"\"";
 
-    /// <summary>Reads a text from its opening quote on.</summary>
+    /// <summary>Reads a string, starting at its opening quote.</summary>
     public string Read()
     {
         var opening = text.Here;
-        if (text.Sees(Quotes))
+        if (text.StartsWith(Quotes))
         {
             text.Take(Quotes.Length);
             if (text.TakeUntil(Quotes) is { } lines)
@@ -74,11 +74,11 @@ internal sealed class HoconQuotes(HoconCursor text, SettingProblems problems, Ac
         }
     }
 
-    /// <summary>Refuses text that was not UTF-8 in its file, and returns what it probably means.</summary>
+    /// <summary>Reports an error if the text was not valid UTF-8 in the file, and reinterprets the invalid bytes as Latin-1.</summary>
     public string Utf8(string read)
     {
-        if (!SettingsFile.HasForeignBytes(read)) return read;
-        fail($"is not readable, because line {text.Here.Line} is not UTF-8; save the file as UTF-8", text.Here);
+        if (!SettingsFile.HasInvalidBytes(read)) return read;
+        fail($"cannot be read because line {text.Here.Line} is not valid UTF-8; save the file as UTF-8", text.Here);
         return SettingsFile.FromLatin1(read);
     }
 }

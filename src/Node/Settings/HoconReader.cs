@@ -4,30 +4,30 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads HOCON. It continues after an error with what was most likely meant, so that one run finds all errors.</summary>
+/// <summary>Parses HOCON. It recovers from each error with the most likely intent, so that one pass finds all errors.</summary>
 /// <remarks>
-/// Akka.NET's own parser knows no lines, skips text that it does not understand, and takes all memory for <c>[cache/*]</c> or <c>${?NAME}</c>. What it reads
-/// as it was meant has the same result here.
+/// Akka.NET's parser reports no line numbers, silently skips text that it does not understand, and runs out of memory on <c>[cache/*]</c>
+/// or <c>${?NAME}</c>. Any input that it parses correctly gives the same result here.
 /// </remarks>
 internal sealed partial class HoconReader
 {
-    /// <summary>The limit for sections and lists inside each other.</summary>
-    private const int MostNested = 64;
+    /// <summary>The maximum nesting depth of sections and lists.</summary>
+    private const int MaximumDepth = 64;
 
-    /// <summary>Characters that have a meaning of their own outside of quotes, or are kept for one.</summary>
+    /// <summary>Characters that are special or reserved outside quotes.</summary>
     private const string Reserved = "$\"{}[]:=,#`^?!@*&\\";
 
     private readonly HoconCursor _text;
     private readonly SettingProblems _problems;
     private readonly HoconQuotes _quotes;
 
-    /// <summary>The names of the sections around the next setting, and its own.</summary>
+    /// <summary>The path of the setting being read.</summary>
     private readonly List<string> _path = [];
 
     private int _nested;
 
-    /// <summary>True from a line that is no setting to the next setting, so that text that is no configuration has one error and not many.</summary>
-    private bool _isLost;
+    /// <summary>True from an unparsable line to the next valid setting, so that a run of such lines produces only one error.</summary>
+    private bool _isRecovering;
 
     private HoconReader(HoconCursor text, SettingProblems problems)
     {
@@ -39,16 +39,16 @@ internal sealed partial class HoconReader
     private string Key => SettingPath.KeyOf(_path);
 
     /// <summary>Reads settings.</summary>
-    /// <param name="text">The text. Its lines end in a line feed.</param>
+    /// <param name="text">The text, with LF line endings.</param>
     /// <param name="source">The source, for <see cref="SettingOrigin"/>.</param>
-    /// <param name="problems">Takes errors and warnings.</param>
+    /// <param name="problems">Collects errors and warnings.</param>
     public static SettingTree Read(string text, string source, SettingProblems problems)
     {
         var cursor = new HoconCursor(text, source);
         var reader = new HoconReader(cursor, problems);
         var root = new SettingTree(cursor.Here);
-        cursor.SkipGap(commas: true);
-        // The braces around everything are optional.
+        cursor.SkipTrivia(commas: true);
+        // The root braces are optional.
         if (cursor.Next == '{') reader.ReadSection(root);
         while (!reader.ReadSettings(root))
         {
@@ -71,7 +71,7 @@ internal sealed partial class HoconReader
     /// <summary>Reads settings to the end of the text, or to a closing brace. Returns false at a brace.</summary>
     private bool ReadSettings(SettingTree section)
     {
-        for (_text.SkipGap(commas: true); !_text.IsAtEnd; _text.SkipGap(commas: true))
+        for (_text.SkipTrivia(commas: true); !_text.IsAtEnd; _text.SkipTrivia(commas: true))
         {
             if (_text.Next == '}') return false;
             ReadSetting(section);
@@ -96,19 +96,19 @@ internal sealed partial class HoconReader
         var items = ImmutableArray.CreateBuilder<SettingValue>();
         _text.Take();
         if (!Enter(opening)) return new SettingList([], opening);
-        var (line, behind) = (opening.Line, _text.At);
-        for (_text.SkipGap(commas: true); _text.Next != ']'; _text.SkipGap(commas: true))
+        var (line, after) = (opening.Line, _text.At);
+        for (_text.SkipTrivia(commas: true); _text.Next != ']'; _text.SkipTrivia(commas: true))
         {
             if (_text.IsAtEnd || _text.Next == '}' || (_text.Here.Line > line && SettingStart().IsMatch(_text.RestOfLine)))
             {
                 FailToClose("[", opening);
-                _text.Return(behind);
+                _text.Return(after);
                 _nested--;
                 return new SettingList(items.ToImmutable(), opening);
             }
 
             items.Add(ReadValue(isInList: true));
-            (line, behind) = (_text.Here.Line, _text.At);
+            (line, after) = (_text.Here.Line, _text.At);
         }
 
         _text.Take();
@@ -127,18 +127,18 @@ internal sealed partial class HoconReader
         }
 
         var names = ReadNames();
-        var behind = _text.At;
-        // A brace may stand in the next line.
-        _text.SkipGap();
-        var isAddition = _text.Sees("+=");
+        var after = _text.At;
+        // The opening brace may be on the next line.
+        _text.SkipTrivia();
+        var isAddition = _text.StartsWith("+=");
         if (names.Count == 0 || !(isAddition || _text.Next is '=' or ':' or '{'))
         {
-            _text.Return(behind);
+            _text.Return(after);
             SkipLine(names, start);
             return;
         }
 
-        _isLost = false;
+        _isRecovering = false;
         _path.AddRange(names);
         foreach (var name in names.SkipLast(1)) section = section.Section(name, start);
         if (_text.Next == '{')
@@ -150,7 +150,8 @@ internal sealed partial class HoconReader
             _text.Take(isAddition ? 2 : 1);
             var value = ReadAssigned(start);
             section.Add(names[^1], isAddition
-                ? new SettingJoin([new SettingReference([.. _path], IsOptional: true, IsList: false, start), new SettingList([value], start)], start)
+                ? new SettingJoin(
+                    [new SettingReference([.. _path], IsOptional: true, IsList: false, start), new SettingList([value], start)], start)
                 : value);
         }
 
@@ -164,7 +165,7 @@ internal sealed partial class HoconReader
         do
         {
             if (names.Count > 0) _text.Take();
-            _text.TakeBlanks();
+            _text.TakeWhitespace();
             if (ReadName() is not { } name) return [];
             names.Add(name);
         }
@@ -177,7 +178,7 @@ internal sealed partial class HoconReader
     {
         var name = new StringBuilder();
         var isQuoted = false;
-        while (!_text.IsAtLineEnd && !_text.IsAtComment && _text.Next != '.' && !_text.Sees("+="))
+        while (!_text.IsAtLineEnd && !_text.IsAtComment && _text.Next != '.' && !_text.StartsWith("+="))
         {
             isQuoted |= _text.Next == '"';
             if (_text.Next == '"') name.Append(_quotes.Read());
@@ -190,11 +191,11 @@ internal sealed partial class HoconReader
 
     private SettingValue ReadAssigned(SettingOrigin start)
     {
-        _text.TakeBlanks();
+        _text.TakeWhitespace();
         if (!_text.IsAtLineEnd && !_text.IsAtComment) return ReadValue(isInList: false);
-        // The value may stand in a later line. If a setting stands there instead, this one is empty.
+        // The value may be on a later line. If another setting comes first, this value is empty.
         var at = _text.At;
-        _text.SkipGap();
+        _text.SkipTrivia();
         if (!_text.IsAtEnd && _text.Next != '}' && !SettingStart().IsMatch(_text.RestOfLine)) return ReadValue(isInList: false);
         _text.Return(at);
         return new SettingText("", start);
@@ -206,9 +207,9 @@ internal sealed partial class HoconReader
         var parts = new List<(int At, SettingValue Value)>();
         while (true)
         {
-            var blanks = _text.TakeBlanks();
+            var blanks = _text.TakeWhitespace();
             if (_text.IsAtLineEnd || _text.IsAtComment || _text.Next is ',' or '}' || (_text.Next == ']' && isInList)) break;
-            // After a section, the next setting may follow in the same line.
+            // After a section, the next setting may follow on the same line.
             if (parts is [.., (_, SettingTree)] && _text.Next is not ('{' or '$')) break;
             if (_text.Next is '=' or ':' && IsNextSetting(parts))
             {
@@ -223,7 +224,7 @@ internal sealed partial class HoconReader
             {
                 parts.Add((at, new SettingText(_quotes.Read(), start)));
             }
-            else if (_text.Sees("${"))
+            else if (_text.StartsWith("${"))
             {
                 parts.Add((at, ReadReference()));
             }
@@ -259,7 +260,7 @@ internal sealed partial class HoconReader
         };
     }
 
-    // Returns to the last part of a value if that is the name of another setting.
+    // If the last part of a value is the name of another setting, rewinds to it.
     private bool IsNextSetting(List<(int At, SettingValue Value)> parts)
     {
         var at = _text.At;
@@ -273,18 +274,22 @@ internal sealed partial class HoconReader
     private string ReadWord()
     {
         var word = new StringBuilder();
-        while (!_text.IsAtLineEnd && !_text.IsAtComment && !HoconCursor.IsBlank(_text.Next) && !Reserved.Contains(_text.Next, StringComparison.Ordinal))
+        while (!_text.IsAtLineEnd && !_text.IsAtComment && !HoconCursor.IsWhitespace(_text.Next)
+            && !Reserved.Contains(_text.Next, StringComparison.Ordinal))
+        {
             word.Append(_text.Take());
+        }
+
         if (_text.IsAtComment && _path.Count > 0)
         {
             var mark = _text.Next == '#' ? "#" : "//";
-            _problems.Warn(Key, $"{Key} ends before '{mark}', which begins a comment; put the text in quotes if it belongs to the value", _text.Here);
+            _problems.Warn(Key, $"{Key} is cut off at '{mark}', which starts a comment; quote the value to include it", _text.Here);
         }
 
         return _quotes.Utf8(word.ToString());
     }
 
-    // Reads a value that lacks its quotes, and asks for them.
+    // Reads a value that should have been quoted, and reports an error that shows the quoted form.
     private SettingText ReadUnquoted(char reserved, bool isInList)
     {
         var start = _text.Here;
@@ -295,10 +300,10 @@ internal sealed partial class HoconReader
         var text = _quotes.Utf8(_text.Take(length).TrimEnd().TrimEnd(','));
         var items = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Select(item => Written(item.Trim('\'', '\u2018', '\u2019', '\u201C', '\u201D'))).ToList();
-        var advice = text.Contains('"', StringComparison.Ordinal) || text.Contains("${", StringComparison.Ordinal) || SecretText.OfSetting(Key, text) != text
-            ? "put the whole text in quotes"
-            : $"write {(items.Count == 1 ? items[0] : $"[{string.Join(", ", items)}]")}";
-        Fail($"holds '{reserved}' outside of quotes; {advice}", start);
+        var canEcho = !text.Contains('"', StringComparison.Ordinal) && !text.Contains("${", StringComparison.Ordinal)
+            && SecretText.OfSetting(Key, text) == text;
+        var advice = canEcho ? $"write {(items.Count == 1 ? items[0] : $"[{string.Join(", ", items)}]")}" : "put the whole value in quotes";
+        Fail($"contains an unquoted '{reserved}'; {advice}", start);
         return new SettingText(text, start);
     }
 
@@ -307,7 +312,7 @@ internal sealed partial class HoconReader
         '}' => true,
         ']' => isInList,
         ',' => isInList || SettingStart().IsMatch(rest[1..]),
-        var letter => HoconCursor.IsBlank(letter) && rest is [_, '#', ..] or [_, '/', '/', ..],
+        var letter => HoconCursor.IsWhitespace(letter) && rest is [_, '#', ..] or [_, '/', '/', ..],
     };
 
     private static string Written(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal)}\"";
@@ -319,14 +324,15 @@ internal sealed partial class HoconReader
         var isOptional = _text.Next == '?';
         if (isOptional) _text.Take();
         var path = ReadNames();
-        var isList = _text.Sees("[]");
+        var isList = _text.StartsWith("[]");
         if (isList) _text.Take(2);
         if (path.Count == 0 || _text.Next != '}')
         {
             Fail(
                 _text.Next == ':'
-                    ? $"has a default in its reference, which HOCON does not have; write {Key} = DEFAULT, and {Key} = ${{?NAME}} in the next line"
-                    : "has a reference that names nothing or is not closed; it must be ${NAME} or ${?NAME}",
+                    ? "has a substitution with a default, which HOCON does not support; "
+                        + $"write {Key} = DEFAULT, then {Key} = ${{?NAME}} on the next line"
+                    : "has an empty or unclosed substitution; it must be ${NAME} or ${?NAME}",
                 start);
             while (!_text.IsAtLineEnd && _text.Next != '}') _text.Take();
             path = [];
@@ -338,32 +344,33 @@ internal sealed partial class HoconReader
 
     private bool Enter(SettingOrigin opening)
     {
-        if (++_nested <= MostNested) return true;
-        _problems.AddStructural($"Sections and lists are nested more than {MostNested} deep", opening);
+        if (++_nested <= MaximumDepth) return true;
+        _problems.AddStructural($"Sections and lists are nested more than {MaximumDepth} deep", opening);
         _text.Take(int.MaxValue);
         return false;
     }
 
     private void FailToClose(string bracket, SettingOrigin opening)
     {
-        var message = $"The '{bracket}' in line {opening.Line} is never closed: is the file truncated?";
+        var message = $"The '{bracket}' on line {opening.Line} is never closed; is the file truncated?";
         if (bracket == "[") _problems.Add(Key, message, opening);
-        // The sections around this one are not closed either.
+        // The enclosing sections are unclosed too. Report only the innermost.
         else if (!_problems.HasStructural) _problems.AddStructural(message, opening);
     }
 
-    // Skips a line that is no setting.
+    // Skips a line that is not a setting.
     private void SkipLine(List<string> names, SettingOrigin start)
     {
-        var hasControl = names.Append(_text.Take(_text.RestOfLine.Length)).Any(text => text.Any(letter => char.IsControl(letter) && letter != '\t'));
-        if (_isLost) return;
-        _isLost = true;
+        var hasControl = names.Append(_text.Take(_text.RestOfLine.Length))
+            .Any(text => text.Any(letter => char.IsControl(letter) && letter != '\t'));
+        if (_isRecovering) return;
+        _isRecovering = true;
         _problems.Add(
             null,
             names switch
             {
                 [var number, ..] when number.All(char.IsAsciiDigit) => "Expected a setting; write numbers without thousands separators",
-                _ when hasControl => "This line has control characters, perhaps from coloured output; take them out",
+                _ when hasControl => "This line contains control characters, possibly terminal color codes; remove them",
                 _ => "Expected a setting in the form key = value",
             },
             start);
@@ -372,7 +379,7 @@ internal sealed partial class HoconReader
     private void Fail(string what, SettingOrigin origin) =>
         _problems.Add(_path.Count == 0 ? null : Key, $"{(_path.Count == 0 ? "A name" : Key)} {what}", origin);
 
-    /// <summary>The start of a setting: its name and what follows that.</summary>
+    /// <summary>The start of a setting: its name and the separator or opening brace.</summary>
     [GeneratedRegex("""^\s*("[^"]*"|[\w-]+)(\.("[^"]*"|[\w-]+))*\s*(\+?=|\{|:(\s|$))""")]
     private static partial Regex SettingStart();
 
@@ -380,7 +387,7 @@ internal sealed partial class HoconReader
     [GeneratedRegex("""^include\s*("|(file|url|classpath|required)\s*\()""")]
     private static partial Regex Include();
 
-    /// <summary>An IPv6 address in brackets, perhaps with a port, which would otherwise be a list.</summary>
+    /// <summary>A bracketed IPv6 address with an optional port, which would otherwise parse as a list.</summary>
     [GeneratedRegex(@"^\[[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[\w.-]+)?\](:\d+)?")]
     private static partial Regex Address();
 }

@@ -7,25 +7,25 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Host names and addresses as people write them. URLs and Akka's addresses have an IPv6 address in brackets, so this is the form in which the node
-/// keeps it.
+/// Parses and normalizes host names and IP addresses. IPv6 addresses are kept in brackets, as in URLs and Akka addresses.
 /// </summary>
 internal static partial class HostText
 {
     private static readonly SearchValues<char> NotInNames = SearchValues.Create("/:@[]%?# \t\\");
 
-    /// <summary>Returns the host in the form of URLs; null if the text is neither a host name nor an address.</summary>
+    /// <summary>Returns the host as written in a URL; null if the text is neither a host name nor an IP address.</summary>
     public static string? Of(string text)
     {
         if (WithPort().IsMatch(text)) return null;
-        // A number alone would be an IPv4 address too: 8301 is 0.0.32.109.
+        // IPAddress would also accept a bare number: 8301 parses as 0.0.32.109.
         if (text.AsSpan().ContainsAny('.', ':') && IPAddress.TryParse(text, out var address))
             return address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : text;
         return text.Length > 0 && !text.All(char.IsAsciiDigit) && !text.AsSpan().ContainsAny(NotInNames) ? text : null;
     }
 
     /// <summary>
-    /// Returns host:port in the form of URLs; null if the text is something else. An IPv6 address must be in brackets, or its end could be a port.
+    /// Returns host:port as written in a URL; null if the text is invalid. An IPv6 address must be in brackets, because its last group
+    /// could be mistaken for a port.
     /// </summary>
     public static string? WithPortOf(string text)
     {
@@ -37,21 +37,23 @@ internal static partial class HostText
     }
 
     /// <summary>
-    /// True for an IPv6 address with a zone, such as fe80::1%eth0. The zone is a network interface of one machine, so other machines cannot use it.
+    /// True for an IPv6 address with a zone, such as fe80::1%eth0. A zone names a local interface, so peers cannot use it.
     /// </summary>
     public static bool HasZone(string host) => host.Contains('%', StringComparison.Ordinal);
 
-    /// <summary>True for an address that means all addresses of a machine.</summary>
-    public static bool IsAny(string host) => host == "*" || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
+    /// <summary>True for a wildcard address.</summary>
+    public static bool IsAny(string host) => host == "*"
+        || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
 
     /// <summary>True if only this machine can reach the host.</summary>
     public static bool IsLoopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     [GeneratedRegex(@"^(\[[^\]]*\]|[^:\[\]]+):([0-9]+)$")]
     private static partial Regex WithPort();
 
-    /// <summary>What stands before the host in an address of Akka.</summary>
+    /// <summary>The part of an Akka address that precedes the host.</summary>
     [GeneratedRegex(@"^akka(\.ssl)?\.tcp://akkakv@")]
     private static partial Regex AkkaAddress();
 }

@@ -1,17 +1,17 @@
 namespace AkkaKv.Node;
 
-/// <summary>How long a node waits before it suspects a member, and before it trusts that member again. In milliseconds.</summary>
-/// <param name="Interval">The time between two signs of life to the same member; at least 10.</param>
+/// <summary>Failure detector settings. All times are in milliseconds.</summary>
+/// <param name="Interval">The time between heartbeats to the same member; at least 10.</param>
 /// <param name="SuspectAfter">
-/// A member is suspected after it has sent no sign of life, or echoed none, for this long; at least four intervals.
+/// A member is suspected if it has not sent a heartbeat, or not acknowledged one, for this long; at least four intervals.
 /// </param>
 /// <param name="TrustAfter">
-/// A suspected member is trusted again after it was heard without a gap for this long. The time doubles each time that the member was lost
-/// within the last minute, up to eight times the value.
+/// A suspected member is trusted again after its heartbeats have arrived without interruption for this long. The time doubles for each
+/// failure in the last minute, up to eight times this value.
 /// </param>
 public sealed record LivenessSettings(long Interval, long SuspectAfter, long TrustAfter)
 {
-    /// <summary>A sign of life that is later than this counts as late. The member is not suspected yet.</summary>
+    /// <summary>The delay after which a heartbeat counts as late, although the member is not yet suspected.</summary>
     internal long LateAfter => 4 * Interval;
 
     internal static LivenessSettings Read(SettingsReader read)

@@ -1,17 +1,17 @@
 namespace AkkaKv.Node;
 
-/// <summary>When a node is removed from the Akka cluster, and how a removed node joins again.</summary>
+/// <summary>When a node is downed (removed from the Akka cluster), and how it rejoins.</summary>
 public sealed record MembershipSettings
 {
     /// <summary>
-    /// A member of the Akka cluster is removed after it was unreachable for this long, if this node can reach a majority of the ring.
+    /// An Akka cluster member that is unreachable for this long is downed, if this node can reach a majority of the ring.
     /// </summary>
     public required TimeSpan DownAfter { get; init; }
 
-    /// <summary>Removed nodes join again one after the other, with about this much time between them.</summary>
+    /// <summary>The approximate delay between downed nodes when several rejoin.</summary>
     public required TimeSpan RejoinStagger { get; init; }
 
-    /// <summary>The longest time that a node waits before it joins again after it was removed repeatedly.</summary>
+    /// <summary>The maximum backoff before a node that is downed repeatedly rejoins.</summary>
     public required TimeSpan RejoinBackOffLimit { get; init; }
 
     internal static MembershipSettings Read(SettingsReader read) => new()

@@ -6,9 +6,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// The settings of a node. They are read once at the start from HOCON and the embedded reference, checked, and never change.
-/// </summary>
+/// <summary>A node's settings. They are read from HOCON and validated once, at startup, and are immutable.</summary>
 public sealed record NodeSettings
 {
     private readonly SettingsLayers _layers;
@@ -19,13 +17,15 @@ public sealed record NodeSettings
         _layers = layers;
         Name = ReadName(read);
         DataDirectory = Path.GetFullPath(read.Required("akkakv.node.data-directory"));
-        DataCenter = ReadPlace(read, "akkakv.node.data-center");
-        Rack = ReadPlace(read, "akkakv.node.rack");
+        DataCenter = ReadLocation(read, "akkakv.node.data-center");
+        Rack = ReadLocation(read, "akkakv.node.rack");
         Weight = read.Number("akkakv.node.weight", 1, 1000);
 
         _addresses = AddressSettings.Read(read);
-        HttpHosts = read.Items("akkakv.http.hosts", HostText.Of, "the name of a host, without scheme and port").ToImmutableHashSet(StringComparer.OrdinalIgnoreCase);
-        OwnNames = ImmutableHashSet.Create(StringComparer.OrdinalIgnoreCase, Name, HttpHost, RemoteHost, PublicHost, Environment.MachineName);
+        HttpHosts = read.Items("akkakv.http.hosts", HostText.Of, "a host name without a scheme or port")
+            .ToImmutableHashSet(StringComparer.OrdinalIgnoreCase);
+        OwnNames = ImmutableHashSet.Create(
+            StringComparer.OrdinalIgnoreCase, Name, HttpHost, RemoteHost, PublicHost, Environment.MachineName);
         HttpConnections = read.Number("akkakv.http.max-connections", 1, 1_000_000);
         UntakenBytes = read.Bytes("akkakv.http.untaken-bytes", 8 * 1024 * 1024, 1L << 40);
         DrainTime = read.Duration("akkakv.http.drain-time", TimeSpan.Zero, TimeSpan.FromSeconds(25));
@@ -49,7 +49,8 @@ public sealed record NodeSettings
             QueueBytes = (int)read.Bytes("akkakv.lanes.queue-bytes", LaneInbox.MaximumMessageBytes, 1024 * 1024 * 1024),
         };
         LaneHeartbeat = read.Duration("akkakv.lanes.heartbeat-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10));
-        LaneSilence = read.Duration("akkakv.lanes.silence-limit", 2 * LaneHeartbeat, TimeSpan.FromMinutes(1), "akkakv.lanes.heartbeat-interval");
+        LaneSilence = read.Duration(
+            "akkakv.lanes.silence-limit", 2 * LaneHeartbeat, TimeSpan.FromMinutes(1), "akkakv.lanes.heartbeat-interval");
         Liveness = LivenessSettings.Read(read);
         Membership = MembershipSettings.Read(read);
         Transfers = TransferSettings.Read(read);
@@ -58,7 +59,8 @@ public sealed record NodeSettings
         BlockBytes = (int)read.Bytes("akkakv.storage.block-bytes", 1024, 1024 * 1024);
         BlockCacheBytes = read.Bytes("akkakv.storage.cache-bytes", 0, 1L << 40);
         LastLevelCompression = read.Choice(
-            "akkakv.storage.last-level-compression", ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
+            "akkakv.storage.last-level-compression",
+            ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
         ZstdLevel = read.Number("akkakv.storage.zstd-level", 1, 19);
         Hints = HintSettings.Read(read);
         Repair = RepairSettings.Read(read);
@@ -81,7 +83,7 @@ public sealed record NodeSettings
     /// <summary>The full path of the data directory.</summary>
     public string DataDirectory { get; }
 
-    /// <summary>The name of the node's data centre.</summary>
+    /// <summary>The name of the node's data center.</summary>
     public string DataCenter { get; }
 
     /// <summary>The name of the node's rack.</summary>
@@ -108,126 +110,124 @@ public sealed record NodeSettings
     /// <summary>The port on which the node listens for HTTP; 0 chooses a free one.</summary>
     public int HttpPort => _addresses.HttpPort;
 
-    /// <summary>
-    /// More host names under which clients on this machine may send HTTP requests, and whose web pages may change data through the node.
-    /// </summary>
+    /// <summary>Additional host names that local HTTP clients may use for this node. Web pages from these hosts may modify data.</summary>
     public ImmutableHashSet<string> HttpHosts { get; }
 
     /// <summary>The names and addresses of this node and its machine.</summary>
     internal ImmutableHashSet<string> OwnNames { get; }
 
-    /// <summary>The limit for open connections of HTTP clients.</summary>
+    /// <summary>The maximum number of concurrent HTTP connections.</summary>
     public int HttpConnections { get; }
 
-    /// <summary>The limit for responses, in bytes, that clients have not received yet, over all clients.</summary>
+    /// <summary>The maximum total size, in bytes, of responses that clients have not read yet.</summary>
     public long UntakenBytes { get; }
 
-    /// <summary>How long a node that was told to stop keeps serving while <c>/health/ready</c> reports that it is not ready.</summary>
+    /// <summary>How long a stopping node keeps serving while <c>/health/ready</c> reports that it is not ready.</summary>
     public TimeSpan DrainTime { get; }
 
-    /// <summary>How long at most a started node reports that it is not ready because other members still hold hints for it.</summary>
+    /// <summary>The maximum time that a starting node waits for hinted handoff before it reports ready.</summary>
     public TimeSpan CatchUpTime { get; }
 
-    /// <summary>The limit for a value, in bytes.</summary>
+    /// <summary>The maximum value size, in bytes.</summary>
     public int ValueBytesLimit { get; }
 
-    /// <summary>The limits for the number and the size of a key's siblings.</summary>
+    /// <summary>The limits on the number and total size of a key's siblings.</summary>
     internal SiblingLimits SiblingLimits { get; }
 
     /// <summary>The lowest fencing token for a new lock holder.</summary>
     internal long MinimumFencingToken { get; }
 
-    /// <summary>The limit for concurrent requests.</summary>
+    /// <summary>The maximum number of concurrent requests.</summary>
     public int RequestsInFlight { get; }
 
-    /// <summary>The limit for the bytes of concurrent requests with large values.</summary>
+    /// <summary>The maximum total size, in bytes, of large values in flight.</summary>
     public long BytesInFlight { get; }
 
-    /// <summary>If even the fastest requests take longer than this, the node accepts fewer requests at a time.</summary>
+    /// <summary>If even the fastest requests take longer than this, the node lowers its concurrency limit.</summary>
     public TimeSpan QueueTime { get; }
 
-    /// <summary>The timeout of requests that do not set one.</summary>
+    /// <summary>The default request timeout.</summary>
     public TimeSpan RequestTimeout { get; }
 
-    /// <summary>A read asks another owner if a response takes longer than this.</summary>
+    /// <summary>A read is also sent to another replica (a hedged read) if a response takes longer than this.</summary>
     public TimeSpan HedgeAfter { get; }
 
-    /// <summary>The number of event loops: threads that handle requests. Each serves the keys of some of the stores.</summary>
+    /// <summary>The number of event loop threads that handle requests. Each serves the keys of a subset of the stores.</summary>
     public int Loops { get; }
 
-    /// <summary>True if lanes use TCP connections of their own; false if they use Akka messages.</summary>
+    /// <summary>True if lanes use dedicated TCP connections; false if they use Akka messages.</summary>
     public bool HasLaneDoor => _addresses.HasLaneDoor;
 
-    /// <summary>The port on which the node listens for the connections of lanes; 0 chooses a free one.</summary>
+    /// <summary>The lane listener's port; 0 chooses a free one.</summary>
     public int LanePort => _addresses.LanePort;
 
-    /// <summary>The port that other nodes use for the connections of lanes; 0 for the port on which this node listens.</summary>
+    /// <summary>The lane port advertised to peers; 0 advertises the listening port.</summary>
     public int PublicLanePort => _addresses.PublicLanePort;
 
-    /// <summary>The limits of the lanes' queues.</summary>
+    /// <summary>The flow control window and queue limit of each lane.</summary>
     public LaneSettings Lanes { get; }
 
-    /// <summary>The interval of the heartbeats on a lane.</summary>
+    /// <summary>The heartbeat interval on a lane.</summary>
     public TimeSpan LaneHeartbeat { get; }
 
     /// <summary>A lane closes when the peer has sent nothing for this long.</summary>
     public TimeSpan LaneSilence { get; }
 
-    /// <summary>When a member is suspected, and when it is trusted again.</summary>
+    /// <summary>Failure detector settings.</summary>
     public LivenessSettings Liveness { get; }
 
-    /// <summary>When a node is removed from the Akka cluster, and how it joins again.</summary>
+    /// <summary>Settings for downing nodes and rejoining the Akka cluster.</summary>
     public MembershipSettings Membership { get; }
 
-    /// <summary>The size in bytes at which a memtable is written to a table.</summary>
+    /// <summary>The size, in bytes, at which a memtable is flushed to an SSTable.</summary>
     public int MemtableBytes { get; }
 
-    /// <summary>The size of a table's blocks in bytes, before compression.</summary>
+    /// <summary>The uncompressed size of an SSTable block, in bytes.</summary>
     public int BlockBytes { get; }
 
-    /// <summary>The size in bytes of the cache for decompressed blocks, shared by all stores of the node.</summary>
+    /// <summary>The size, in bytes, of the decompressed block cache that all of the node's stores share.</summary>
     public long BlockCacheBytes { get; }
 
-    /// <summary>The compression of a store's last level.</summary>
+    /// <summary>The compression used for a store's last level.</summary>
     public BlockCompression LastLevelCompression { get; }
 
-    /// <summary>The compression level of zstd, 1 to 19.</summary>
+    /// <summary>The zstd compression level, from 1 to 19.</summary>
     public int ZstdLevel { get; }
 
-    /// <summary>How the node verifies and repairs its stores.</summary>
+    /// <summary>Disk verification and recovery settings.</summary>
     public DiskSettings Disks { get; }
 
-    /// <summary>How the node keeps hints for other nodes and hands them off.</summary>
+    /// <summary>Hinted handoff settings.</summary>
     public HintSettings Hints { get; }
 
-    /// <summary>How the node compares its records with those of other owners.</summary>
+    /// <summary>Anti-entropy settings.</summary>
     public RepairSettings Repair { get; }
 
-    /// <summary>How repair jobs are scheduled.</summary>
+    /// <summary>Settings for scheduled full repair.</summary>
     public RepairJobSettings RepairJobs { get; }
 
-    /// <summary>How the node pulls the rows of partitions that move to it.</summary>
+    /// <summary>Settings for streaming partitions to this node.</summary>
     public TransferSettings Transfers { get; }
 
-    /// <summary>How the node publishes its metrics and logs.</summary>
+    /// <summary>Metrics export and log format settings.</summary>
     public TelemetrySettings Telemetry { get; }
 
-    /// <summary>When the autoscaler adds or removes nodes.</summary>
+    /// <summary>Autoscaler settings.</summary>
     public AutoscaleSettings Autoscale { get; }
 
-    /// <summary>How the cluster forms its first ring.</summary>
+    /// <summary>Seed nodes and the settings of the cluster's first ring.</summary>
     public ClusterSettings Cluster { get; }
 
-    /// <summary>Which nodes, clients and administrators the node accepts.</summary>
+    /// <summary>TLS and access token settings.</summary>
     public SecuritySettings Security { get; }
 
-    /// <summary>The scheme of the nodes' Akka addresses. A node with TLS and one without cannot connect.</summary>
+    /// <summary>The scheme of Akka addresses. Nodes with and without TLS cannot connect to each other.</summary>
     internal string AkkaScheme => Security.Remote is null ? "akka.tcp" : "akka.ssl.tcp";
 
-    /// <summary>True if the node's links to other nodes may be cut, to see what a broken network does (<see cref="CutLinks"/>).</summary>
+    /// <summary>True if fault injection may cut this node's links to simulate a network partition (<see cref="CutLinks"/>).</summary>
     internal bool CanCutLinks { get; }
 
-    /// <summary>The lowest level of messages that are logged.</summary>
+    /// <summary>The minimum log level.</summary>
     public LogLevel LogLevel { get; }
 
     /// <summary>Log-ready warnings about settings that have no effect or a surprising one, each with its source location.</summary>
@@ -236,21 +236,22 @@ public sealed record NodeSettings
     /// <summary>The complete configuration, for Akka.</summary>
     internal Config Config { get; }
 
-    /// <summary>Reads settings from text and the reference.</summary>
-    /// <exception cref="SettingsException">Settings are wrong. The message names all of them, each with its line and what to write instead.</exception>
+    /// <summary>Reads settings from HOCON text. Omitted settings take their defaults.</summary>
+    /// <exception cref="SettingsException">Settings are invalid. The message lists each error with its line and a fix.</exception>
     public static NodeSettings FromHocon(string hocon) => SettingsLoader.Load(hocon, SettingOrigin.Text, [], null);
 
-    /// <summary>Reads settings from a file and the reference.</summary>
+    /// <summary>Reads settings from a HOCON file. Omitted settings take their defaults.</summary>
     /// <param name="path">The path of the file.</param>
-    /// <param name="overrides">Texts of the form <c>key=value</c>. They override the file and the environment variables.</param>
+    /// <param name="overrides">Settings in the form <c>key=value</c>. They override the file and the environment variables.</param>
     /// <param name="environment">
-    /// Environment variables (see <see cref="EnvironmentOfThisProcess"/>). Those that begin with <c>AKKAKV__</c> or <c>AKKA__</c> override
-    /// the file. Null for none; references such as <c>${HOSTNAME}</c> then take the variables of this process.
+    /// Environment variables (see <see cref="EnvironmentOfThisProcess"/>). Those that start with <c>AKKAKV__</c> or <c>AKKA__</c> override
+    /// the file. If null, no variable overrides the file, and substitutions such as <c>${HOSTNAME}</c> use this process's environment.
     /// </param>
     /// <exception cref="SettingsException">
-    /// The file cannot be read, or settings are wrong. The message names all of them, each with its place and what to write instead.
+    /// The file cannot be read, or settings are invalid. The message lists each error with its location and a fix.
     /// </exception>
-    public static NodeSettings FromFile(string path, IEnumerable<string>? overrides = null, IReadOnlyDictionary<string, string>? environment = null) =>
+    public static NodeSettings FromFile(
+        string path, IEnumerable<string>? overrides = null, IReadOnlyDictionary<string, string>? environment = null) =>
         SettingsLoader.Load(SettingsFile.Read(path), path, overrides ?? [], environment);
 
     /// <summary>Returns the effective value and source of every setting, sorted by key.</summary>
@@ -265,18 +266,16 @@ public sealed record NodeSettings
         return name;
     }
 
-    // Reads the name of a data centre or a rack. Other nodes and tools print it.
-    private static string ReadPlace(SettingsReader read, string key)
+    // Data center and rack names must be printable, because other nodes and tools display them.
+    private static string ReadLocation(SettingsReader read, string key)
     {
         var name = read.Required(key);
-        if (!IsPlaceName(name)) read.Fail(key, "holds a control character; it must be plain text");
+        if (!IsPlaceName(name)) read.Fail(key, "contains a control character; it must be plain text");
         return name;
     }
 
-    /// <summary>
-    /// False if a name has characters that a terminal does not show as they are: control characters, and those that change the direction of
-    /// text.
-    /// </summary>
+    /// <summary>False if a name contains characters that alter terminal output, such as control or bidirectional characters.</summary>
     internal static bool IsPlaceName(string name) => !name.Any(letter => char.IsControl(letter)
-        || char.GetUnicodeCategory(letter) is UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
+        || char.GetUnicodeCategory(letter)
+            is UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>The node cannot start or must stop. The message says why, and what to do.</summary>
+/// <summary>The node cannot start or must stop. The message gives the cause and the next step.</summary>
 public sealed class NodeStartException : Exception
 {
     /// <summary>Creates the exception with a message.</summary>
@@ -9,10 +9,10 @@ public sealed class NodeStartException : Exception
     {
     }
 
-    /// <summary>True if an immediate restart can succeed, because the restart itself removes the reason.</summary>
+    /// <summary>True if restarting resolves the problem, so the node can be restarted immediately.</summary>
     public bool CanStartAgain { get; init; }
 
-    /// <summary>True if the node stops because it has left the ring while it served. This is the requested end and not an error.</summary>
+    /// <summary>True if the node is stopping because it left the ring while running. This is a normal exit, not a failure.</summary>
     public bool IsDismissal { get; init; }
 
     /// <summary>Creates the exception with a message and its cause.</summary>

@@ -10,7 +10,7 @@ internal static partial class Quantity
     private static readonly FrozenDictionary<string, decimal> Ticks = Table(
         (0.01m, "ns nano nanos nanosecond nanoseconds"),
         (TimeSpan.TicksPerMicrosecond, "us micro micros microsecond microseconds"),
-        // HOCON's unit for a number without one.
+        // The leading space adds the empty unit: in HOCON, a bare number means milliseconds.
         (TimeSpan.TicksPerMillisecond, " ms milli millis millisecond milliseconds"),
         (TimeSpan.TicksPerSecond, "s sec secs second seconds"),
         (TimeSpan.TicksPerMinute, "m min mins minute minutes"),
@@ -28,7 +28,7 @@ internal static partial class Quantity
         (1_000_000_000, "GB gigabyte gigabytes"),
         (1_000_000_000_000, "TB terabyte terabytes"));
 
-    /// <summary>Reads a duration. A number without a unit has milliseconds.</summary>
+    /// <summary>Parses a duration. A number without a unit is in milliseconds.</summary>
     public static bool TryDuration(string text, out TimeSpan duration)
     {
         var isRead = TryRead(text, Ticks, out var ticks);
@@ -42,7 +42,8 @@ internal static partial class Quantity
     private static bool TryRead(string text, FrozenDictionary<string, decimal> units, out long result)
     {
         result = 0;
-        if (NumberAndUnit().Match(text) is not { Success: true } match || !units.TryGetValue(match.Groups[2].Value, out var unit)) return false;
+        if (NumberAndUnit().Match(text) is not { Success: true } match || !units.TryGetValue(match.Groups[2].Value, out var unit))
+            return false;
         var value = decimal.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture);
         if (value > long.MaxValue / unit) return false;
         result = (long)(value * unit);
@@ -50,7 +51,8 @@ internal static partial class Quantity
     }
 
     private static FrozenDictionary<string, decimal> Table(params (decimal Factor, string Names)[] units) =>
-        units.SelectMany(unit => unit.Names.Split(' ').Select(name => KeyValuePair.Create(name, unit.Factor))).ToFrozenDictionary(StringComparer.Ordinal);
+        units.SelectMany(unit => unit.Names.Split(' ').Select(name => KeyValuePair.Create(name, unit.Factor)))
+            .ToFrozenDictionary(StringComparer.Ordinal);
 
     [GeneratedRegex(@"^([0-9]{1,19}(?:\.[0-9]{1,9})?)\s*([A-Za-z]*)$")]
     private static partial Regex NumberAndUnit();

@@ -1,27 +1,27 @@
 namespace AkkaKv.Node;
 
-/// <summary>How repair jobs are scheduled over the whole cluster.</summary>
+/// <summary>Settings for scheduled full repair across the cluster.</summary>
 public sealed record RepairJobSettings
 {
-    /// <summary>False if no repair jobs run. Owners still run exchanges on their own timers.</summary>
+    /// <summary>False if no repair jobs run. Background anti-entropy is not affected.</summary>
     public required bool IsEnabled { get; init; }
 
     /// <summary>True if a purge of deleted records follows each full round.</summary>
     public required bool Purges { get; init; }
 
-    /// <summary>Each partition gets a full round once in this time.</summary>
+    /// <summary>How often each partition gets a full repair round.</summary>
     public required TimeSpan RoundInterval { get; init; }
 
-    /// <summary>The number of partitions, over the whole cluster, whose jobs may work at the same time.</summary>
+    /// <summary>The maximum number of partitions repaired concurrently, across the cluster.</summary>
     public required int Places { get; init; }
 
     /// <summary>How often a job checks for work and renews its lease.</summary>
     public required TimeSpan StepInterval { get; init; }
 
-    /// <summary>The longest time that one exchange between two owners may take.</summary>
+    /// <summary>The timeout for one exchange between two replicas.</summary>
     public required TimeSpan ExchangeLimit { get; init; }
 
-    /// <summary>How long a lease lasts that its job does not renew: three steps.</summary>
+    /// <summary>How long a lease lasts without renewal: three step intervals.</summary>
     public TimeSpan Lease => 3 * StepInterval;
 
     internal static RepairJobSettings Read(SettingsReader read) => new()

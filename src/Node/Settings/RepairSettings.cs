@@ -2,28 +2,28 @@ using System.Numerics;
 
 namespace AkkaKv.Node;
 
-/// <summary>How a node compares its records with those of other owners.</summary>
+/// <summary>Anti-entropy settings: how a node compares its records with other replicas.</summary>
 public sealed record RepairSettings
 {
-    /// <summary>False if the node keeps no hash tree and runs no exchanges.</summary>
+    /// <summary>False if the node maintains no Merkle trees and runs no exchanges.</summary>
     public required bool IsEnabled { get; init; }
 
-    /// <summary>The node compares each partition that it owns with one other owner once in this time.</summary>
+    /// <summary>How often the node compares each of its partitions with one other replica.</summary>
     public required TimeSpan Interval { get; init; }
 
-    /// <summary>The rate in bytes per second at which the exchanges that this node starts send and receive, together.</summary>
+    /// <summary>The rate limit, in bytes per second, for traffic in both directions in the exchanges that this node starts.</summary>
     public required long BytesPerSecond { get; init; }
 
     /// <summary>
-    /// The rate in bytes per second at which the node reads rows for exchanges, its own and those of its peers, and for checks of its hash
-    /// tree.
+    /// The rate limit, in bytes per second, for reading rows for exchanges (started by this node or by peers) and for verifying Merkle
+    /// trees.
     /// </summary>
     public required long ReadBytesPerSecond { get; init; }
 
-    /// <summary>The time in which the node checks all leaves of its hash tree against the rows once.</summary>
+    /// <summary>How often the node verifies every Merkle tree leaf against the stored rows.</summary>
     public required TimeSpan ScrubInterval { get; init; }
 
-    /// <summary>The binary logarithm of the number of leaves.</summary>
+    /// <summary>The base-2 logarithm of the number of leaves.</summary>
     public required int LeafBits { get; init; }
 
     internal static RepairSettings Read(SettingsReader read)

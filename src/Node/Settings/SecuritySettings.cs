@@ -4,15 +4,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Which nodes, clients and administrators a node accepts (docs/security.md).</summary>
+/// <summary>TLS and access token settings (docs/operate/security.md).</summary>
 public sealed record SecuritySettings
 {
-    private const int TokenLeast = 16;
+    private const int MinimumTokenLength = 16;
 
     /// <summary>True if the node may accept connections from other machines without TLS.</summary>
     public required bool AllowsPlaintext { get; init; }
 
-    /// <summary>Mutual TLS with other nodes and Akka clients; null for plain text.</summary>
+    /// <summary>Mutual TLS with other nodes and Akka clients; null for plaintext.</summary>
     public required PeerTls? Remote { get; init; }
 
     /// <summary>The certificate of the HTTP server; null for plain HTTP.</summary>
@@ -21,12 +21,10 @@ public sealed record SecuritySettings
     /// <summary>The token that requests to <c>/cluster</c> must carry; empty if only clients on this machine may send them.</summary>
     public required string AdminToken { get; init; }
 
-    /// <summary>The token with which clients may read everything under <c>/cluster</c>, and change nothing there; empty for none.</summary>
+    /// <summary>The token that grants read-only access to everything under <c>/cluster</c>; empty for none.</summary>
     public string ViewerToken { get; init; } = "";
 
-    /// <summary>
-    /// The addresses on which the node accepts connections from other machines without TLS, for the log; empty if there are none.
-    /// </summary>
+    /// <summary>Log-ready descriptions of the listeners that accept plaintext connections from other machines.</summary>
     public required IReadOnlyList<string> OpenDoors { get; init; }
 
     /// <inheritdoc/>
@@ -39,7 +37,7 @@ public sealed record SecuritySettings
         var open = new List<string>();
         var (admin, viewer) = (ReadToken(read, "akkakv.http.admin-token"), ReadToken(read, "akkakv.http.viewer-token"));
         if (viewer.Token.Length > 0 && viewer.Token == admin.Token)
-            read.Fail(viewer.Key, "holds the admin token too, so whoever may look could change everything; choose another one");
+            read.Fail(viewer.Key, "is the same as the admin token, which would give viewers full access; choose a different token");
         if (!hasRemote) CheckListener(read, "akkakv.remote", addresses.RemoteHost, allows, open);
         if (!hasHttp) CheckListener(read, "akkakv.http", addresses.HttpHost, allows, open);
         return new SecuritySettings
@@ -53,15 +51,16 @@ public sealed record SecuritySettings
         };
     }
 
-    private static void CheckListener(SettingsReader read, string door, string host, bool allows, List<string> open)
+    private static void CheckListener(SettingsReader read, string listener, string host, bool allows, List<string> open)
     {
         if (HostText.IsLoopback(host)) return;
-        open.Add($"{door}.host is {host}");
-        if (allows || !read.AreRight("akkakv.security.allow-plaintext", $"{door}.tls.enabled")) return;
+        open.Add($"{listener}.host is {host}");
+        if (allows || !read.AreValid("akkakv.security.allow-plaintext", $"{listener}.tls.enabled")) return;
         read.Fail(
-            $"{door}.host",
-            $"is {host}, which other machines reach, and {door}.tls.enabled is off: anybody who reaches the port could read and change everything. "
-            + "Turn TLS on, or set akkakv.security.allow-plaintext = on in a private network");
+            $"{listener}.host",
+            $"is {host}, which is reachable from other machines, but {listener}.tls.enabled is off, "
+            + "so anyone who can connect could read and modify all data. "
+            + "Enable TLS, or set akkakv.security.allow-plaintext = on if the network is private");
     }
 
     private static PeerTls? ReadPeerTls(SettingsReader read)
@@ -79,7 +78,7 @@ public sealed record SecuritySettings
         }
         catch (ArgumentException)
         {
-            read.Fail($"{Section}.authorities-file", $"is empty, and so is {Section}.pinned: no other node could connect");
+            read.Fail($"{Section}.authorities-file", $"and {Section}.pinned are both empty, so no peer could connect; set at least one");
             return null;
         }
     }
@@ -92,7 +91,7 @@ public sealed record SecuritySettings
             () => PeerTls.ReadCertificate(file, read.Text($"{section}.key-file"), read.Text($"{section}.password")));
     }
 
-    // Reads a file that a setting names. Returns null, with an error, if that fails.
+    // Opens the file named by a setting. On failure, records an error and returns null.
     private static T? Open<T>(SettingsReader read, string key, string file, Func<T> open)
         where T : class
     {
@@ -107,7 +106,7 @@ public sealed record SecuritySettings
         }
     }
 
-    /// <summary>Reads a token from its setting, or from the file that the setting beside it names. Returns it with the key that holds it.</summary>
+    /// <summary>Reads a token from a setting or from the file in its <c>-file</c> variant. Also returns the key that supplied it.</summary>
     private static (string Key, string Token) ReadToken(SettingsReader read, string setting)
     {
         var key = setting;
@@ -119,8 +118,14 @@ public sealed record SecuritySettings
             token = Open(read, key, file, () => File.ReadAllText(file))?.Trim() ?? "";
         }
 
-        if (token.Length is > 0 and < TokenLeast || !token.All(each => each is > ' ' and < (char)127))
-            read.Fail(key, $"holds a token of {token.Length} characters; it must be at least {TokenLeast}, of ASCII without spaces");
+        if (token.Length is > 0 and < MinimumTokenLength || !token.All(each => each is > ' ' and < (char)127))
+        {
+            read.Fail(
+                key,
+                $"has an invalid token of {token.Length} characters; "
+                + $"it must be at least {MinimumTokenLength} ASCII characters without spaces");
+        }
+
         return (key, token);
     }
 }

@@ -5,23 +5,24 @@ using System.Text;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Replaces references by their values. <c>${NAME}</c> takes the setting of that name: first from the same source, then from the others, the strongest
-/// first. If no source has it, it takes the environment variable of that name.
+/// Resolves HOCON substitutions. <c>${NAME}</c> is looked up in the same source first, then in the other sources in order of precedence,
+/// and finally in the environment.
 /// </summary>
 /// <remarks>
-/// A reference to the setting that it belongs to takes the earlier value: <c>a = 1</c>, then <c>a = ${a}2</c>. Lightbend's HOCON asks all sources together.
-/// Here the own one comes first, because the released parser knew no other, and a data directory must not move when a stronger source sets the node's name.
+/// A self-reference resolves to the previous value: <c>a = 1</c>, then <c>a = ${a}2</c>. Lightbend's HOCON resolves against all sources
+/// merged. Here the same source comes first, for compatibility with earlier releases: a data directory derived from the node name must not
+/// move when a higher-precedence source overrides that name.
 /// </remarks>
 internal sealed class SettingReferences
 {
-    /// <summary>The limit for the values that references lead to. References to references can make any number of them out of a few lines.</summary>
-    private const int MostWork = 100_000;
+    /// <summary>Bounds the total work, because a few lines of nested substitutions can expand exponentially.</summary>
+    private const int MaximumWork = 100_000;
 
-    /// <summary>A text that is joined from parts counts once for each of these characters.</summary>
-    private const int LettersOfWork = 64;
+    /// <summary>Concatenating this many characters counts as one unit of work.</summary>
+    private const int CharactersPerWorkUnit = 64;
 
-    /// <summary>The limit for references that lead to each other.</summary>
-    private const int MostSteps = 64;
+    /// <summary>The maximum length of a substitution chain.</summary>
+    private const int MaximumChainLength = 64;
 
     private readonly IReadOnlyList<SettingTree> _sources;
     private readonly IReadOnlyDictionary<string, string> _environment;
@@ -36,7 +37,7 @@ internal sealed class SettingReferences
     private int _steps;
     private int _work;
 
-    /// <summary>Creates the resolver for the sources of settings, the strongest first.</summary>
+    /// <summary>Creates a resolver. The sources are in order of precedence, highest first.</summary>
     public SettingReferences(IReadOnlyList<SettingTree> sources, IReadOnlyDictionary<string, string> environment, SettingProblems problems)
     {
         _sources = sources;
@@ -44,10 +45,12 @@ internal sealed class SettingReferences
         _problems = problems;
     }
 
-    /// <summary>Returns the settings of one source without references.</summary>
+    /// <summary>Returns one source's settings with all substitutions resolved.</summary>
     public SettingTree Resolve(int source) => (SettingTree)ValueOf(_sources[source], source, [])!;
 
-    /// <summary>Merges values of the same name, the strongest first. A section is merged with weaker ones up to the first value that is none.</summary>
+    /// <summary>
+    /// Merges the values of one key, highest precedence first. Sections merge until the first value that is not a section.
+    /// </summary>
     public static SettingValue? Merge(IEnumerable<SettingValue?> values)
     {
         var sections = new List<SettingTree>();
@@ -60,14 +63,15 @@ internal sealed class SettingReferences
 
         if (sections.Count < 2) return sections.FirstOrDefault();
         var merged = new SettingTree(sections[0].Origin);
-        foreach (var name in sections.AsEnumerable().Reverse().SelectMany(section => section.Fields).Select(field => field.Key).Distinct().ToList())
+        var names = sections.AsEnumerable().Reverse().SelectMany(section => section.Fields).Select(field => field.Key).Distinct().ToList();
+        foreach (var name in names)
             merged.Add(name, Merge(sections.Select(section => section.ValuesOf(name) is [.., var last] ? last : null))!);
         return merged;
     }
 
     private SettingValue? ValueOf(SettingValue value, int source, ImmutableArray<string> path)
     {
-        if (_steps > 0 && IsTooMuch(1, value.Origin)) return null;
+        if (_steps > 0 && ExceedsWorkLimit(1, value.Origin)) return null;
         switch (value)
         {
             case SettingTree section:
@@ -109,9 +113,9 @@ internal sealed class SettingReferences
     private SettingValue? Follow(SettingReference reference, int source, ImmutableArray<string> path)
     {
         var key = SettingPath.KeyOf(reference.Path);
-        if (_steps == MostSteps)
+        if (_steps == MaximumChainLength)
         {
-            Fail(path, $"refers to {key}, which refers to others without end", reference.Origin);
+            Fail(path, $"refers to {key} through a chain of more than {MaximumChainLength} substitutions", reference.Origin);
             return null;
         }
 
@@ -123,25 +127,26 @@ internal sealed class SettingReferences
 
         _steps++;
         var isOutermost = _following.Add(reference);
-        // A setting that refers to itself means what is weaker than it.
-        var others = Enumerable.Range(0, _sources.Count).Where(other => other != source && (other > source || !_resolving.ContainsKey((source, key))));
+        // A self-reference sees only lower-precedence sources.
+        var others = Enumerable.Range(0, _sources.Count)
+            .Where(other => other != source && (other > source || !_resolving.ContainsKey((source, key))));
         var found = Merge(others.Prepend(source).Select(each => Find(each, reference.Path)));
         if (isOutermost) _following.Remove(reference);
         _steps--;
-        found ??= OfEnvironment(reference, key);
+        found ??= FromEnvironment(reference, key);
         if (found is null && !reference.IsOptional) FailToFind(reference, key, path);
         return found is SettingText text ? text with { Origin = reference.Origin } : found;
     }
 
     private void FailToFind(SettingReference reference, string key, ImmutableArray<string> path)
     {
-        // One message is enough for all that follows from it.
-        if (_work > MostWork || _problems.Has(key))
+        // Report only the root cause.
+        if (_work > MaximumWork || _problems.Has(key))
             _problems.AddConsequence(SettingPath.KeyOf(path));
         else if (_resolving.Keys.Any(place => place.Key == key))
-            Fail(path, $"refers to {key}, which itself needs this value", reference.Origin);
+            Fail(path, $"refers to {key}, which creates a circular reference", reference.Origin);
         else
-            Fail(path, $"refers to {key}, which is neither a setting nor an environment variable of this process; write ${{?{key}}} if it may be missing", reference.Origin);
+            Fail(path, $"refers to {key}, which is not a setting or environment variable; use ${{?{key}}} if optional", reference.Origin);
     }
 
     // Finds a setting in a source without resolving the sections around it, which may contain the reference being followed.
@@ -164,7 +169,7 @@ internal sealed class SettingReferences
                 : [value];
             foreach (var part in parts.Reverse().Where(part => !_following.Contains(part)))
             {
-                if (IsTooMuch(1, part.Origin)) yield break;
+                if (ExceedsWorkLimit(1, part.Origin)) yield break;
                 var resolved = part is SettingReference ? ResolvePart(value, part, source, path) : part;
                 if (resolved is SettingTree section) yield return section;
                 else if (resolved is not null) yield break;
@@ -172,16 +177,19 @@ internal sealed class SettingReferences
         }
     }
 
-    private SettingValue? OfEnvironment(SettingReference reference, string name)
+    private SettingValue? FromEnvironment(SettingReference reference, string name)
     {
         if (reference.IsList)
         {
-            var items = Enumerable.Range(0, int.MaxValue).Select(number => _environment.GetValueOrDefault(string.Create(CultureInfo.InvariantCulture, $"{name}_{number}")))
-                .TakeWhile(value => value is not null).Select(value => (SettingValue)new SettingText(ShellText.Of(value!), reference.Origin)).ToImmutableArray();
+            var items = Enumerable.Range(0, int.MaxValue)
+                .Select(number => _environment.GetValueOrDefault(string.Create(CultureInfo.InvariantCulture, $"{name}_{number}")))
+                .TakeWhile(value => value is not null)
+                .Select(value => (SettingValue)new SettingText(ShellText.Of(value!), reference.Origin))
+                .ToImmutableArray();
             return items.IsEmpty ? null : new SettingList(items, reference.Origin);
         }
 
-        // An empty variable is the only way in which many containers can omit one.
+        // An optional substitution treats an empty variable as unset, because container definitions often cannot omit a variable.
         return _environment.TryGetValue(name, out var text) && (ShellText.Of(text) is { Length: > 0 } || !reference.IsOptional)
             ? new SettingText(ShellText.Of(text), reference.Origin) { IsFromShell = true }
             : null;
@@ -190,33 +198,34 @@ internal sealed class SettingReferences
     private SettingValue? Join(SettingJoin join, ImmutableArray<SettingValue?> parts, ImmutableArray<string> path)
     {
         var present = parts.OfType<SettingValue>().ToList();
-        // Blanks around sections and lists have no meaning, nor do those around references without a value.
-        var meant = present.Where(part => part is not SettingText text || !string.IsNullOrWhiteSpace(text.Text)).ToList();
-        if (meant.Count == 0) return present.Count == parts.Length ? new SettingText("", join.Origin) : null;
-        if (meant.TrueForAll(part => part is SettingTree)) return Merge(meant.AsEnumerable().Reverse());
-        if (meant.TrueForAll(part => part is SettingList)) return new SettingList([.. meant.Cast<SettingList>().SelectMany(list => list.Items)], join.Origin);
-        if (!meant.TrueForAll(part => part is SettingText))
+        // Whitespace around sections, lists and undefined substitutions is not significant.
+        var significant = present.Where(part => part is not SettingText text || !string.IsNullOrWhiteSpace(text.Text)).ToList();
+        if (significant.Count == 0) return present.Count == parts.Length ? new SettingText("", join.Origin) : null;
+        if (significant.TrueForAll(part => part is SettingTree)) return Merge(significant.AsEnumerable().Reverse());
+        if (significant.TrueForAll(part => part is SettingList))
+            return new SettingList([.. significant.Cast<SettingList>().SelectMany(list => list.Items)], join.Origin);
+        if (!significant.TrueForAll(part => part is SettingText))
         {
-            Fail(path, "joins a text with a list or a section", join.Origin);
+            Fail(path, "concatenates a string with a list or a section", join.Origin);
             return null;
         }
 
         var text = new StringBuilder();
         foreach (var part in present.Cast<SettingText>())
         {
-            if (IsTooMuch(part.Text.Length / LettersOfWork, join.Origin)) return null;
+            if (ExceedsWorkLimit(part.Text.Length / CharactersPerWorkUnit, join.Origin)) return null;
             text.Append(part.Text);
         }
 
         return new SettingText(text.ToString(), join.Origin);
     }
 
-    private bool IsTooMuch(int work, SettingOrigin origin)
+    private bool ExceedsWorkLimit(int work, SettingOrigin origin)
     {
-        if (_work > MostWork) return true;
+        if (_work > MaximumWork) return true;
         _work += work;
-        if (_work > MostWork) _problems.AddStructural("References lead to too many values here", origin);
-        return _work > MostWork;
+        if (_work > MaximumWork) _problems.AddStructural("Substitutions expand to too many values", origin);
+        return _work > MaximumWork;
     }
 
     private void Fail(ImmutableArray<string> path, string what, SettingOrigin origin) =>

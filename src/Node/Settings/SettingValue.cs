@@ -2,40 +2,41 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Node;
 
-/// <summary>A value as it was written, with the place where that was.</summary>
+/// <summary>A parsed value and its source location.</summary>
 internal abstract record SettingValue(SettingOrigin Origin);
 
-/// <summary>A text, a number or a switch: HOCON does not tell them apart.</summary>
+/// <summary>A string, number or Boolean. They are all kept as text until they are read.</summary>
 internal sealed record SettingText(string Text, SettingOrigin Origin) : SettingValue(Origin)
 {
-    /// <summary>The text as the released parser read it: without blanks at its ends, also within quotes, and empty for null.</summary>
-    public string Meant => Text.Trim() is "null" ? "" : Text.Trim();
+    /// <summary>The text as earlier releases read it: trimmed, even if it was quoted, and empty for <c>null</c>.</summary>
+    public string Normalized => Text.Trim() is "null" ? "" : Text.Trim();
 
-    /// <summary>True if the text comes from an environment variable or a command line, where a list is one text with commas.</summary>
+    /// <summary>True if the text came from an environment variable or the command line, where lists are comma-separated.</summary>
     public bool IsFromShell { get; init; }
 }
 
 /// <summary>A list.</summary>
 internal sealed record SettingList(ImmutableArray<SettingValue> Items, SettingOrigin Origin) : SettingValue(Origin);
 
-/// <summary>The value of another setting or of an environment variable: <c>${NAME}</c>.</summary>
-/// <param name="Path">The names that lead to the other setting.</param>
-/// <param name="IsOptional">True for <c>${?NAME}</c>, which is no value at all if there is none.</param>
-/// <param name="IsList">True for <c>${NAME[]}</c>, which takes the variables <c>NAME_0</c>, <c>NAME_1</c> and so on as a list.</param>
-/// <param name="Origin">Where it was written.</param>
-internal sealed record SettingReference(ImmutableArray<string> Path, bool IsOptional, bool IsList, SettingOrigin Origin) : SettingValue(Origin);
+/// <summary>A substitution, <c>${NAME}</c>: the value of another setting or of an environment variable.</summary>
+/// <param name="Path">The path of the other setting.</param>
+/// <param name="IsOptional">True for <c>${?NAME}</c>, which is ignored if the name is undefined.</param>
+/// <param name="IsList">True for <c>${NAME[]}</c>, which reads the variables <c>NAME_0</c>, <c>NAME_1</c> and so on as a list.</param>
+/// <param name="Origin">Where the substitution was written.</param>
+internal sealed record SettingReference(ImmutableArray<string> Path, bool IsOptional, bool IsList, SettingOrigin Origin)
+    : SettingValue(Origin);
 
-/// <summary>Several values in a row, which make one text, list or section.</summary>
+/// <summary>Adjacent values that concatenate into one string, list or section.</summary>
 internal sealed record SettingJoin(ImmutableArray<SettingValue> Parts, SettingOrigin Origin) : SettingValue(Origin);
 
-/// <summary>A section: settings by their names, in the order in which they were first written.</summary>
+/// <summary>A section: settings by name, in order of first appearance.</summary>
 internal sealed record SettingTree(SettingOrigin Origin) : SettingValue(Origin)
 {
     private readonly OrderedDictionary<string, List<SettingValue>> _fields = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The values of each name, the latest last. There are several if a later one contains a reference: that may turn out to have no value, or to be a
-    /// section to merge with the earlier one.
+    /// The values assigned to each name, oldest first. A name keeps several if a later value contains a substitution, which may turn out to
+    /// be undefined or to be a section that merges with the earlier value.
     /// </summary>
     public IEnumerable<KeyValuePair<string, List<SettingValue>>> Fields => _fields;
 
@@ -44,9 +45,11 @@ internal sealed record SettingTree(SettingOrigin Origin) : SettingValue(Origin)
 
     /// <summary>The latest value under a path; null if there is none. Only for trees without references.</summary>
     public SettingValue? Find(IEnumerable<string> path) =>
-        path.Aggregate((SettingValue?)this, (value, name) => value is SettingTree tree && tree._fields.TryGetValue(name, out var values) ? values[^1] : null);
+        path.Aggregate(
+            (SettingValue?)this,
+            (value, name) => value is SettingTree tree && tree._fields.TryGetValue(name, out var values) ? values[^1] : null);
 
-    /// <summary>Adds a value, which replaces the earlier ones of the name as far as that is already certain.</summary>
+    /// <summary>Adds a value, and discards earlier values of the name if the new one is certain to replace them.</summary>
     public void Add(string name, SettingValue value)
     {
         if (!_fields.TryGetValue(name, out var values)) _fields[name] = values = [];
@@ -54,7 +57,7 @@ internal sealed record SettingTree(SettingOrigin Origin) : SettingValue(Origin)
         values.Add(value);
     }
 
-    /// <summary>The section of a name to which settings can be added; it is created if the latest value is none.</summary>
+    /// <summary>Returns the named section, and creates it if the name's latest value is not a section.</summary>
     public SettingTree Section(string name, SettingOrigin origin)
     {
         if (ValuesOf(name) is [.., SettingTree last]) return last;
@@ -67,9 +70,10 @@ internal sealed record SettingTree(SettingOrigin Origin) : SettingValue(Origin)
     public void Set(IReadOnlyList<string> path, SettingValue value) =>
         path.SkipLast(1).Aggregate(this, (section, name) => section.Section(name, value.Origin)).Add(path[^1], value);
 
-    /// <summary>All values that are no sections, with their paths. Only for trees without references.</summary>
+    /// <summary>All values other than sections, with their paths. Only for trees without references.</summary>
     public IEnumerable<(ImmutableArray<string> Path, SettingValue Value)> Leaves() => Leaves([]);
 
-    private IEnumerable<(ImmutableArray<string> Path, SettingValue Value)> Leaves(ImmutableArray<string> above) => _fields.SelectMany(field =>
-        field.Value[^1] is SettingTree section ? section.Leaves(above.Add(field.Key)) : [(above.Add(field.Key), field.Value[^1])]);
+    private IEnumerable<(ImmutableArray<string> Path, SettingValue Value)> Leaves(ImmutableArray<string> above) =>
+        _fields.SelectMany(field =>
+            field.Value[^1] is SettingTree section ? section.Leaves(above.Add(field.Key)) : [(above.Add(field.Key), field.Value[^1])]);
 }

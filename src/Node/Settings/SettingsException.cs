@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>A setting is missing or wrong. The message names its key and the allowed values.</summary>
+/// <summary>A setting is missing or invalid. The message gives its key and the allowed values.</summary>
 public sealed class SettingsException : Exception
 {
     /// <summary>Creates the exception with a message.</summary>
@@ -15,6 +15,6 @@ public sealed class SettingsException : Exception
     {
     }
 
-    /// <summary>The key of the wrong setting; null if the error is not in one setting.</summary>
+    /// <summary>The key of the first invalid setting; null if the error does not concern a single setting.</summary>
     public string? Key { get; init; }
 }

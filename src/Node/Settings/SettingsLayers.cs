@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads the four sources of settings, the strongest first: overrides of the command line, environment variables, the node's file, and the embedded
-/// reference. Every value keeps the place where it was written.
+/// Merges the four sources of settings. From highest precedence to lowest: command-line overrides, environment variables, the node's file,
+/// and the embedded reference configuration. Every value keeps its source location.
 /// </summary>
 internal sealed partial class SettingsLayers
 {
@@ -22,41 +22,46 @@ internal sealed partial class SettingsLayers
     /// <summary>Reads all sources.</summary>
     /// <param name="file">The text of the node's file.</param>
     /// <param name="fileName">The name of the file, for messages.</param>
-    /// <param name="overrides">The overrides of the command line, each of the form <c>key=value</c>.</param>
+    /// <param name="overrides">Command-line overrides in the form <c>key=value</c>.</param>
     /// <param name="variables">Environment variables that set keys.</param>
-    /// <param name="environment">Environment variables to which settings may refer.</param>
-    /// <param name="problems">Takes errors and warnings. Keys with errors are left out, so they have their defaults.</param>
-    /// <exception cref="SettingsException">Braces do not match, so the keys are not known.</exception>
+    /// <param name="environment">Environment variables available to substitutions.</param>
+    /// <param name="problems">Collects errors and warnings. Keys with errors are omitted, so they take their defaults.</param>
+    /// <exception cref="SettingsException">Braces or quotes are unbalanced, so the keys cannot be determined.</exception>
     public static SettingsLayers Read(
-        string file, string fileName, IEnumerable<string> overrides, IReadOnlyDictionary<string, string> variables, IReadOnlyDictionary<string, string> environment,
-        SettingProblems problems)
+        string file, string fileName, IEnumerable<string> overrides, IReadOnlyDictionary<string, string> variables,
+        IReadOnlyDictionary<string, string> environment, SettingProblems problems)
     {
         SettingTree[] sources =
         [
-            ReadOverrides(overrides, problems), EnvironmentSettings.Read(variables, Known.All, problems), HoconReader.Read(SettingsFile.WithLineFeeds(file), fileName, problems),
+            ReadOverrides(overrides, problems),
+            EnvironmentSettings.Read(variables, Known.All, problems),
+            HoconReader.Read(SettingsFile.WithLineFeeds(file), fileName, problems),
             Reference,
         ];
         if (problems.HasStructural) problems.ThrowIfAny();
         var references = new SettingReferences(sources, environment, problems);
         var resolved = sources.Select((source, index) => index < sources.Length - 1 ? references.Resolve(index) : source).ToList();
         if (problems.HasStructural) problems.ThrowIfAny();
-        var merged = (SettingTree)SettingReferences.Merge(resolved.Select((source, index) => index < sources.Length - 1 ? Known.Check(source, problems) : source).ToList())!;
+        var validated = resolved.Select((source, index) => index < sources.Length - 1 ? Known.Check(source, problems) : source).ToList();
+        var merged = (SettingTree)SettingReferences.Merge(validated)!;
         foreach (var (path, value) in merged.Leaves().ToList())
         {
-            if (value is SettingText { IsFromShell: true } text && Reference.Find(path) is SettingList)
-                merged.Set(path, new SettingList([.. ShellText.ListOf(text.Text).Select(item => new SettingText(item, text.Origin))], text.Origin));
+            if (value is not SettingText { IsFromShell: true } text || Reference.Find(path) is not SettingList) continue;
+            var items = ShellText.ListOf(text.Text).Select(item => new SettingText(item, text.Origin));
+            merged.Set(path, new SettingList([.. items], text.Origin));
         }
 
         return new SettingsLayers(merged);
     }
 
-    /// <summary>All keys of AkkaKv, and those of Akka that AkkaKv or the user sets, in order.</summary>
+    /// <summary>All AkkaKv settings, and the Akka settings that AkkaKv or the user overrides, sorted by key.</summary>
     public ImmutableArray<EffectiveSetting> Effective() =>
     [
         .. Merged.Leaves().Where(leaf => leaf.Path[0] is "akka" or "akkakv").Select(leaf =>
         {
             var key = SettingPath.KeyOf(leaf.Path);
-            return new EffectiveSetting(key, SecretText.OfSetting(key, TextOf(leaf.Value)), leaf.Value.Origin.Source, Reference.Find(leaf.Path) is { } value ? TextOf(value) : null)
+            var byDefault = Reference.Find(leaf.Path) is { } value ? TextOf(value) : null;
+            return new EffectiveSetting(key, SecretText.OfSetting(key, TextOf(leaf.Value)), leaf.Value.Origin.Source, byDefault)
             {
                 Line = leaf.Value.Origin.TextLine,
             };
@@ -66,7 +71,7 @@ internal sealed partial class SettingsLayers
     private static string TextOf(SettingValue value) => value switch
     {
         SettingList list => $"[{string.Join(", ", list.Items.Select(TextOf))}]",
-        SettingText text => text.Meant,
+        SettingText text => text.Normalized,
         _ => "{...}",
     };
 
@@ -78,7 +83,8 @@ internal sealed partial class SettingsLayers
             if (Assignment().Match(text) is { Success: true } assignment)
                 settings.Set(SettingPath.Of(assignment.Groups[1].Value), ValueOf(assignment.Groups[2].Value));
             else if (text.Contains('=', StringComparison.Ordinal))
-                settings = (SettingTree)SettingReferences.Merge([HoconReader.Read(SettingsFile.WithLineFeeds(text), SettingOrigin.Override, problems), settings])!;
+                settings = (SettingTree)SettingReferences.Merge(
+                    [HoconReader.Read(SettingsFile.WithLineFeeds(text), SettingOrigin.Override, problems), settings])!;
             else
                 problems.Add(null, $"'{text}' is not of the form key=value", new SettingOrigin(SettingOrigin.Override));
         }
@@ -86,7 +92,7 @@ internal sealed partial class SettingsLayers
         return settings;
     }
 
-    // What is no HOCON is meant as it was typed: the shell has taken its quotes.
+    // Text that is not valid HOCON is taken literally, because the shell has already removed its quotes.
     private static SettingValue ValueOf(string text) => HoconReader.ReadValue(text, SettingOrigin.Override) switch
     {
         SettingText read => read with { IsFromShell = true, Origin = new SettingOrigin(SettingOrigin.Override) },
@@ -103,7 +109,7 @@ internal sealed partial class SettingsLayers
         return reference;
     }
 
-    /// <summary>One setting in one line: a key of plain names, and a value.</summary>
+    /// <summary>A single-line assignment to a key that has no quoted names.</summary>
     [GeneratedRegex(@"^\s*([\w-]+(?:\.[\w-]+)*)\s*=([^\r\n]*)\s*$")]
     private static partial Regex Assignment();
 }

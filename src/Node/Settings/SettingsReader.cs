@@ -4,19 +4,19 @@ using System.Globalization;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads the values of settings. A wrong value is an error in <see cref="SettingProblems"/>, and reading continues with the default, so that all errors are
-/// found.
+/// Reads typed values. An invalid value is recorded in <see cref="SettingProblems"/> and replaced with its default, so that one pass finds
+/// all errors.
 /// </summary>
 internal sealed class SettingsReader(SettingTree settings, SettingTree reference, SettingProblems problems)
 {
-    /// <summary>The number of wrong items that an error names.</summary>
-    private const int MostShown = 10;
+    /// <summary>The maximum number of invalid list items named in one error.</summary>
+    private const int MaximumShown = 10;
 
-    /// <summary>The pairs of characters that look like quotes but are part of the text.</summary>
+    /// <summary>Character pairs that look like quotes but that HOCON treats as part of the value.</summary>
     private static readonly string[] OtherQuotes = ["''", "\u201C\u201D", "\u201E\u201C", "\u2018\u2019", "\u00AB\u00BB"];
 
-    /// <summary>True if none of the settings has an error. Only then can one see whether they fit together.</summary>
-    public bool AreRight(params ReadOnlySpan<string> keys)
+    /// <summary>True if none of the settings has an error. Check this before validating settings against each other.</summary>
+    public bool AreValid(params ReadOnlySpan<string> keys)
     {
         foreach (var key in keys)
         {
@@ -26,39 +26,39 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return true;
     }
 
-    /// <summary>Adds an error, unless the setting has one already.</summary>
+    /// <summary>Adds an error, unless the setting already has one.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="what">What is wrong, as the rest of a sentence that begins with the key.</param>
-    /// <param name="because">Another setting that the value does not fit. If only that one was set, the error is told at its place.</param>
+    /// <param name="what">The problem, as the rest of a sentence that starts with the key.</param>
+    /// <param name="because">A setting that conflicts with this one. If only that one was set, the error points to its location.</param>
     public void Fail(string key, string what, string? because = null)
     {
         var origin = OriginOf(key);
         if (because is not null && origin.Source == EffectiveSetting.Reference) origin = OriginOf(because);
-        if (problems.Has(key) || (origin.Source == EffectiveSetting.Reference && problems.IsMeant(key))) return;
+        if (problems.Has(key) || (origin.Source == EffectiveSetting.Reference && problems.IsMisspelled(key))) return;
         problems.Add(key, $"{key} {what}", origin);
     }
 
     /// <summary>Adds a warning.</summary>
     public void Warn(string key, string what) => problems.Warn(key, $"{key} {what}", OriginOf(key));
 
-    /// <summary>The text of a setting; empty if it has none.</summary>
+    /// <summary>Reads a string; empty if the setting has no value.</summary>
     public string Text(string key)
     {
         switch (settings.Find(SettingPath.Of(key)))
         {
-            case SettingText { Meant: var text }:
+            case SettingText { Normalized: var text }:
                 if (OtherQuotes.Any(pair => text.Length > 1 && text[0] == pair[0] && text[^1] == pair[1]))
-                    Warn(key, $"has {text[0]}{text[^1]} around its text, which are part of it; only \" is a quote here");
+                    Warn(key, $"is enclosed in {text[0]}{text[^1]}, which become part of the value; use \" for quoting");
                 return text;
             case SettingList:
-                Fail(key, "is a list; it must be one value");
+                Fail(key, "is a list; it must be a single value");
                 return DefaultOf(key);
             default:
                 return "";
         }
     }
 
-    /// <summary>A text that must not be empty.</summary>
+    /// <summary>Reads a string that must not be empty.</summary>
     public string Required(string key)
     {
         if (Text(key) is { Length: > 0 } text) return text;
@@ -66,39 +66,39 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return DefaultOf(key);
     }
 
-    /// <summary>The items of a list.</summary>
+    /// <summary>Reads a list of strings.</summary>
     public ImmutableArray<string> List(string key, string example = "\"...\"")
     {
         if (settings.Find(SettingPath.Of(key)) is SettingList list && list.Items.All(item => item is SettingText))
-            return [.. list.Items.Select(item => ((SettingText)item).Meant)];
+            return [.. list.Items.Select(item => ((SettingText)item).Normalized)];
         Fail(key, $"must be a list: [{example}, ...]");
         return [];
     }
 
-    /// <summary>The items of a list in the form that the node uses.</summary>
+    /// <summary>Reads a list, and validates and normalizes each item.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="read">Returns that form; null for an item that is wrong.</param>
-    /// <param name="rule">What each item must be.</param>
+    /// <param name="read">Returns the normalized item, or null if it is invalid.</param>
+    /// <param name="rule">Describes a valid item, for the error message.</param>
     public ImmutableArray<string> Items(string key, Func<string, string?> read, string rule)
     {
         var items = List(key).Select(item => (Text: item, Value: read(item))).ToList();
-        var wrong = items.Where(item => item.Value is null).Select(item => $"'{item.Text}'").Take(MostShown).ToList();
-        if (wrong.Count > 0) Fail(key, $"holds {string.Join(" and ", wrong)}; each must be {rule}");
+        var wrong = items.Where(item => item.Value is null).Select(item => $"'{item.Text}'").Take(MaximumShown).ToList();
+        if (wrong.Count > 0) Fail(key, $"contains {string.Join(" and ", wrong)}; each item must be {rule}");
         return [.. items.Select(item => item.Value).OfType<string>()];
     }
 
-    /// <summary>A host name or an address; an IPv6 address has brackets around it.</summary>
+    /// <summary>Reads a host name or an IP address. IPv6 addresses are returned in brackets.</summary>
     public string Host(string key)
     {
         var text = Required(key);
         if (HostText.Of(text) is { } host) return host;
         Fail(key, HostText.WithPortOf(text) is null
-            ? $"is '{text}'; it must be a host name or an address, without scheme and port"
-            : $"is '{text}'; write the host without its port, which is {key[..key.LastIndexOf('.')]}.port");
+            ? $"is '{text}'; it must be a host name or an address, without a scheme or port"
+            : $"is '{text}'; remove the port and set it in {key[..key.LastIndexOf('.')]}.port");
         return DefaultOf(key);
     }
 
-    /// <summary>One of some words, in any case.</summary>
+    /// <summary>Reads one of a fixed set of words, ignoring case.</summary>
     public T Choice<T>(string key, params (string Name, T Value)[] choices)
     {
         var text = Text(key);
@@ -112,60 +112,65 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return choices.First(choice => choice.Name == DefaultOf(key)).Value;
     }
 
-    /// <summary>A switch: on or off.</summary>
-    public bool Switch(string key) => Choice(key, ("on", true), ("off", false), ("true", true), ("false", false), ("yes", true), ("no", false), ("1", true), ("0", false));
+    /// <summary>Reads a Boolean.</summary>
+    public bool Switch(string key) => Choice(
+        key, ("on", true), ("off", false), ("true", true), ("false", false), ("yes", true), ("no", false), ("1", true), ("0", false));
 
-    /// <summary>A number.</summary>
+    /// <summary>Reads an integer.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="least">The lowest allowed value.</param>
-    /// <param name="most">The highest allowed value.</param>
-    /// <param name="because">The setting that gives a bound; null if it is fixed.</param>
-    public int Number(string key, int least, int most, string? because = null) => (int)LongNumber(key, least, most, because);
+    /// <param name="minimum">The lowest allowed value.</param>
+    /// <param name="maximum">The highest allowed value.</param>
+    /// <param name="because">The setting that determines a bound; null if both bounds are fixed.</param>
+    public int Number(string key, int minimum, int maximum, string? because = null) => (int)LongNumber(key, minimum, maximum, because);
 
-    /// <summary>A number that may exceed the range of an <see cref="int"/>.</summary>
-    public long LongNumber(string key, long least, long most, string? because = null)
+    /// <summary>Reads a 64-bit integer.</summary>
+    public long LongNumber(string key, long minimum, long maximum, string? because = null)
     {
         var text = Text(key);
-        // Programs that write JSON may write a whole number as 3.0.
-        var isWhole = decimal.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && decimal.IsInteger(number);
-        if (isWhole && number >= least && number <= most) return (long)number;
-        Fail(key, $"is '{text}'; it must be a number from {least} to {most}{Because(because)}", because);
+        // JSON generators may write an integer as 3.0.
+        const NumberStyles Styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;
+        var isInteger = decimal.TryParse(text, Styles, CultureInfo.InvariantCulture, out var number) && decimal.IsInteger(number);
+        if (isInteger && number >= minimum && number <= maximum) return (long)number;
+        Fail(key, $"is '{text}'; it must be a number from {minimum} to {maximum}{Because(because)}", because);
         return long.Parse(DefaultOf(key), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>A number of bytes, also with a unit: <c>64MiB</c>.</summary>
-    public long Bytes(string key, long least, long most)
+    /// <summary>Reads a size in bytes, with an optional unit: <c>64MiB</c>.</summary>
+    public long Bytes(string key, long minimum, long maximum)
     {
         var text = Text(key);
-        if (Quantity.TryBytes(text, out var bytes) && bytes >= least && bytes <= most) return bytes;
-        Fail(key, $"is '{text}'; it must be a number of bytes from {least} to {most}, or a size such as 64KiB or 4MiB");
-        return Quantity.TryBytes(DefaultOf(key), out bytes) ? bytes : least;
+        if (Quantity.TryBytes(text, out var bytes) && bytes >= minimum && bytes <= maximum) return bytes;
+        Fail(key, $"is '{text}'; it must be a number of bytes from {minimum} to {maximum}, or a size such as 64KiB or 4MiB");
+        return Quantity.TryBytes(DefaultOf(key), out bytes) ? bytes : minimum;
     }
 
-    /// <summary>A duration.</summary>
-    public TimeSpan Duration(string key, TimeSpan least, TimeSpan most, string? because = null)
+    /// <summary>Reads a duration.</summary>
+    public TimeSpan Duration(string key, TimeSpan minimum, TimeSpan maximum, string? because = null)
     {
         var text = Text(key);
         if (!Quantity.TryDuration(text, out var duration))
         {
             Fail(key, $"is '{text}'; it must be a duration such as 250ms, 5s, 10m, 2h or 7d");
         }
-        else if (duration < least || duration > most)
+        else if (duration < minimum || duration > maximum)
         {
-            Fail(key, $"is {duration.TotalMilliseconds} ms; it must be from {least.TotalMilliseconds} to {most.TotalMilliseconds} ms{Because(because)}", because);
+            var range = $"from {minimum.TotalMilliseconds} to {maximum.TotalMilliseconds} ms";
+            Fail(key, $"is {duration.TotalMilliseconds} ms; it must be {range}{Because(because)}", because);
         }
         else
         {
-            if (text.All(char.IsAsciiDigit) && text != "0" && text.Length < 3) Warn(key, $"is {text} without a unit, which means {text} ms; write {text}s for seconds");
+            if (text.All(char.IsAsciiDigit) && text != "0" && text.Length < 3)
+                Warn(key, $"is {text} without a unit, which means {text} ms; write {text}s for seconds");
             return duration;
         }
 
-        return Quantity.TryDuration(DefaultOf(key), out duration) ? duration : least;
+        return Quantity.TryDuration(DefaultOf(key), out duration) ? duration : minimum;
     }
 
     private string Because(string? key) => key is null ? "" : $", because {key} is {Text(key)}";
 
     private string DefaultOf(string key) => reference.Find(SettingPath.Of(key)) is SettingText text ? text.Text : "";
 
-    private SettingOrigin OriginOf(string key) => settings.Find(SettingPath.Of(key))?.Origin ?? new SettingOrigin(EffectiveSetting.Reference);
+    private SettingOrigin OriginOf(string key) =>
+        settings.Find(SettingPath.Of(key))?.Origin ?? new SettingOrigin(EffectiveSetting.Reference);
 }

@@ -4,19 +4,21 @@ using System.Net;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Text from environment variables and command lines. Shells take quotes away, files of variables for containers keep them, and both leave blanks and line
-/// ends behind a value.
+/// Cleans up text from environment variables and command lines. Shells strip quotes, container env files keep them, and both can leave
+/// trailing whitespace.
 /// </summary>
 internal static class ShellText
 {
-    /// <summary>The text without the blanks and the pair of quotes around it.</summary>
+    /// <summary>Removes surrounding whitespace and one pair of enclosing quotes.</summary>
     public static string Of(string text)
     {
         var trimmed = text.Trim();
-        return trimmed is ['"' or '\'', .., _] && trimmed[0] == trimmed[^1] && !trimmed.AsSpan(1, trimmed.Length - 2).Contains(trimmed[0]) ? trimmed[1..^1] : trimmed;
+        var isQuoted = trimmed is ['"' or '\'', .., _] && trimmed[0] == trimmed[^1]
+            && !trimmed.AsSpan(1, trimmed.Length - 2).Contains(trimmed[0]);
+        return isQuoted ? trimmed[1..^1] : trimmed;
     }
 
-    /// <summary>The items of a list: separated by commas, or as in HOCON and JSON.</summary>
+    /// <summary>Parses a comma-separated list, or a HOCON or JSON array.</summary>
     public static ImmutableArray<string> ListOf(string text)
     {
         if (text.StartsWith('[') && HoconReader.ReadValue(text, "") is SettingList list && list.Items.All(item => item is SettingText))
@@ -25,7 +27,7 @@ internal static class ShellText
         return [.. items.Split(',').Select(Of).Where(item => item.Length > 0)];
     }
 
-    // True if the first bracket closes at the end, unless it is that of an IPv6 address.
+    // True if the whole text is enclosed in one pair of brackets and is not an IPv6 address.
     private static bool IsInBrackets(string text)
     {
         var (depth, at) = (0, 0);

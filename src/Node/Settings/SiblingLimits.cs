@@ -3,14 +3,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Limits for the number of a key's siblings and for their total size. The lower limits only warn the writer; the upper ones refuse the
-/// write.
-/// </summary>
-/// <param name="WarnCount">The number of siblings from which on the writer is warned.</param>
-/// <param name="MaximumCount">A write that would leave more siblings is refused; at most <see cref="Record.MaximumSiblings"/>.</param>
-/// <param name="WarnBytes">The total size of the values from which on the writer is warned.</param>
-/// <param name="MaximumBytes">A write that would leave a greater total size is refused; at most <see cref="Record.MaximumBytes"/>.</param>
+/// <summary>Limits on the number and total size of a key's siblings. Soft limits warn the client; hard limits reject the write.</summary>
+/// <param name="WarnCount">The sibling count at which the client is warned.</param>
+/// <param name="MaximumCount">The hard limit on the sibling count; at most <see cref="Record.MaximumSiblings"/>.</param>
+/// <param name="WarnBytes">The total value size at which the client is warned.</param>
+/// <param name="MaximumBytes">The hard limit on the total value size; at most <see cref="Record.MaximumBytes"/>.</param>
 internal sealed record SiblingLimits(int WarnCount, int MaximumCount, int WarnBytes, int MaximumBytes)
 {
     /// <summary>The limits of the reference configuration.</summary>
@@ -25,30 +22,31 @@ internal sealed record SiblingLimits(int WarnCount, int MaximumCount, int WarnBy
     }
 
     /// <summary>
-    /// True if a write exceeds a limit and also increases what the record had. Merging replicas can bring a record over a limit, and
-    /// clients must then be able to reduce it step by step.
+    /// True if a write exceeds a limit and also grows the record. Merging replicas can push a record over a limit, and clients must then be
+    /// able to shrink it step by step.
     /// </summary>
     public bool Refuses(Record? held, Record made) =>
         (made.Siblings.Length > MaximumCount && made.Siblings.Length > (held?.Siblings.Length ?? 0))
         || (BytesOf(made) is var bytes && bytes > MaximumBytes && bytes > (held is null ? 0 : BytesOf(held)));
 
     /// <summary>
-    /// True if a merged record would be too large for nodes to send to each other. Each owner applies the limits above only to its own
-    /// copy. So owners that accept writes separately can together create a record several times as large, which is still below this limit
-    /// in a usual cluster.
+    /// True if a merged record would be too large to send between nodes. Each replica applies the configured limits only to its own copy,
+    /// so replicas that accept writes independently can produce a merged record several times that size. In a typical cluster, such a
+    /// record is still below this limit.
     /// </summary>
     public static bool CannotBeSent(Record? held, Record merged, int bytes) =>
         bytes > LaneInbox.MaximumMergedBytes - Record.MaximumBytes && merged.Siblings.Length > (held?.Siblings.Length ?? 0);
 
-    /// <summary>The warning for the writer of a record; empty if there is none.</summary>
+    /// <summary>The warning for the client that wrote a record; empty if there is none.</summary>
     public string WarningOf(Record made)
     {
-        // A single version is only what its writer has sent, however large it is.
+        // A single version is exactly what the client sent, so its size needs no warning.
         if (made.Siblings.Length == 1) return "";
         var bytes = BytesOf(made);
         return made.Siblings.Length < WarnCount && bytes < WarnBytes ? "" : string.Create(
             CultureInfo.InvariantCulture,
-            $"The key has {made.Siblings.Length} concurrent versions of {bytes} bytes in all, and at {MaximumCount} or {MaximumBytes} bytes no more are taken. Read it, merge them, and put the result with the context of that read.");
+            $"The key has {made.Siblings.Length} concurrent versions totaling {bytes} bytes; the limit is {MaximumCount} versions or "
+            + $"{MaximumBytes} bytes. Read the key, merge the versions, and write the result with the context from that read.");
     }
 
     public static SiblingLimits Read(SettingsReader read)

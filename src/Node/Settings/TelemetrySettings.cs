@@ -1,15 +1,15 @@
 namespace AkkaKv.Node;
 
-/// <summary>How a node publishes its metrics and logs (docs/metrics.md).</summary>
+/// <summary>How a node publishes its metrics and logs (docs/reference/metrics.md).</summary>
 public sealed record TelemetrySettings
 {
     /// <summary>True if <c>GET /metrics</c> returns the metrics in Prometheus's text format.</summary>
     public required bool HasPrometheus { get; init; }
 
-    /// <summary>A port that returns the metrics and nothing else, beside the HTTP port; 0 for none.</summary>
+    /// <summary>An additional port that serves only metrics; 0 for none.</summary>
     public int PrometheusPort { get; init; }
 
-    /// <summary>The OpenTelemetry collector to which the node sends its metrics by OTLP (gRPC); null for none.</summary>
+    /// <summary>The OpenTelemetry collector that receives the node's metrics over OTLP (gRPC); null for none.</summary>
     public required Uri? OtlpEndpoint { get; init; }
 
     /// <summary>How often the node sends its metrics to the collector.</summary>
@@ -19,7 +19,8 @@ public sealed record TelemetrySettings
     public required bool LogsJson { get; init; }
 
     /// <inheritdoc/>
-    public override string ToString() => $"Prometheus {(HasPrometheus ? "on" : "off")}, OTLP {SecretText.Of(OtlpEndpoint?.ToString() ?? "off")}";
+    public override string ToString() =>
+        $"Prometheus {(HasPrometheus ? "on" : "off")}, OTLP {SecretText.Of(OtlpEndpoint?.ToString() ?? "off")}";
 
     internal static TelemetrySettings Read(SettingsReader read) => new()
     {
@@ -34,7 +35,8 @@ public sealed record TelemetrySettings
     {
         const string Key = "akkakv.metrics.otlp-endpoint";
         var text = read.Text(Key);
-        if (text.Length == 0 || (Uri.TryCreate(text, UriKind.Absolute, out var endpoint) && endpoint.Scheme is "http" or "https")) return text.Length == 0 ? null : new Uri(text);
+        if (text.Length == 0) return null;
+        if (Uri.TryCreate(text, UriKind.Absolute, out var endpoint) && endpoint.Scheme is "http" or "https") return endpoint;
         read.Fail(Key, $"is '{text}'; it must be a URL such as http://collector:4317");
         return null;
     }
@@ -43,7 +45,7 @@ public sealed record TelemetrySettings
     {
         const string Key = "akkakv.log-level";
         var text = read.Text(Key);
-        // The short names are those of other loggers.
+        // Also accept the short names that other logging libraries use.
         var name = text.ToLowerInvariant() switch { "info" => "information", "warn" => "warning", var other => other };
         if (Enum.TryParse<LogLevel>(name, ignoreCase: true, out var level) && level != LogLevel.None) return level;
         read.Fail(Key, $"is '{text}'; it must be trace, debug, information, warning or error");

@@ -1,12 +1,12 @@
 namespace AkkaKv.Node;
 
-/// <summary>How a node pulls the rows of partitions that move to it.</summary>
+/// <summary>Settings for streaming the partitions that move to a node.</summary>
 public sealed record TransferSettings
 {
-    /// <summary>The rate in bytes per second at which the node pulls rows.</summary>
+    /// <summary>The rate limit, in bytes per second, for data streamed to the node.</summary>
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>The number of partitions that the node pulls at the same time.</summary>
+    /// <summary>The maximum number of partitions streamed to the node concurrently.</summary>
     public required int Parallel { get; init; }
 
     internal static TransferSettings Read(SettingsReader read) => new()

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A configuration file of a test's own; and where those of the repository are.</summary>
+/// <summary>A temporary configuration file. Also locates the repository's own files.</summary>
 internal sealed class ConfigFile : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -9,10 +9,10 @@ internal sealed class ConfigFile : IDisposable
 
     public string Path => _directory["node.conf"];
 
-    /// <summary>A file that is shipped.</summary>
+    /// <summary>The path of a shipped configuration file.</summary>
     public static string Example(string name) => System.IO.Path.Combine(RepositoryRoot, "hocon", name);
 
-    /// <summary>A file of the repository.</summary>
+    /// <summary>The full path of a repository file.</summary>
     public static string RepositoryFile(string path) => System.IO.Path.Combine(RepositoryRoot, path);
 
     private static string RepositoryRoot

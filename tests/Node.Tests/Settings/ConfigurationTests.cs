@@ -36,7 +36,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Variables_of_akka_should_reach_its_settings_and_empty_ones_set_nothing()
+    public void Akka_variables_should_apply_and_empty_variables_should_be_ignored()
     {
         using var file = new ConfigFile("akkakv.node.name = n1");
         var environment = new Dictionary<string, string> { ["AKKA__REMOTE__RETRY_GATE_CLOSED_FOR"] = "7s", ["AKKAKV__HTTP__PORT"] = "", ["AKKAKV_SERVERS"] = "x" };
@@ -51,16 +51,16 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
-    [InlineData("AKKAKV__HTTP__PROT", "1", "akkakv.http.prot is not known; did you mean akkakv.http.port?")]
+    [InlineData("AKKAKV__HTTP__PROT", "1", "akkakv.http.prot is not a known setting; did you mean akkakv.http.port?")]
     [InlineData("AKKAKV__HTTP__PORT", "eighty", "akkakv.http.port is 'eighty'")]
-    [InlineData("AKKAKV__HTTP____PORT", "1", "names no key")]
-    public void Fault_of_a_variable_should_be_told_with_its_name(string variable, string value, string fault)
+    [InlineData("AKKAKV__HTTP____PORT", "1", "is not a valid setting name")]
+    public void Invalid_variable_should_be_reported_by_name(string variable, string value, string error)
     {
         using var file = new ConfigFile("akkakv.node.name = n1");
 
         var wrong = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(file.Path, environment: new Dictionary<string, string> { [variable] = value }));
 
-        Assert.Contains(fault, wrong.Message, StringComparison.Ordinal);
+        Assert.Contains(error, wrong.Message, StringComparison.Ordinal);
         Assert.Contains(variable, wrong.Message, StringComparison.Ordinal);
     }
 
@@ -77,7 +77,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Example_for_development_should_be_one_node_that_is_complete()
+    public void Development_example_should_be_a_complete_single_node()
     {
         var settings = NodeSettings.FromFile(ConfigFile.Example("dev.conf"));
         Assert.Equal((1, 1, 8081), (settings.Cluster.Expect, settings.Cluster.Replicas, settings.HttpPort));
@@ -85,7 +85,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Example_for_a_cluster_should_lack_nothing_but_its_certificates()
+    public void Cluster_example_should_need_only_its_certificates()
     {
         var path = ConfigFile.Example("cluster.conf");
         var missing = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path));
@@ -102,13 +102,13 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Example_for_containers_should_want_a_name_and_the_word_that_plain_text_is_meant()
+    public void Container_example_should_require_a_name_and_a_plaintext_opt_in()
     {
         var path = ConfigFile.Example("docker.conf");
         var environment = new Dictionary<string, string> { ["AKKAKV__NODE__NAME"] = "n1", ["AKKAKV__CLUSTER__SEED_NODES"] = "n1:4053,n2:4053,n3:4053" };
         var refused = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path, environment: environment));
-        Assert.Contains("akkakv.remote.host is 0.0.0.0, which other machines reach", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("akkakv.http.host is 0.0.0.0, which other machines reach", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.remote.host is 0.0.0.0, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.http.host is 0.0.0.0, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
 
         environment["AKKAKV__SECURITY__ALLOW_PLAINTEXT"] = "on";
         var settings = NodeSettings.FromFile(path, environment: environment);
@@ -118,11 +118,11 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Every_key_of_the_reference_should_stand_under_a_comment()
+    public void Every_reference_setting_should_be_documented()
     {
         var bare = new List<string>();
         var isExplained = false;
-        foreach (var line in File.ReadLines(ConfigFile.Example("akkakv.conf")).TakeWhile(line => line != "# What AkkaKv asks of Akka.NET. Everything else is Akka's own reference; a node's file may override both."))
+        foreach (var line in File.ReadLines(ConfigFile.Example("akkakv.conf")).TakeWhile(line => line != "akka {"))
         {
             var text = line.Trim();
             if (text.StartsWith('#')) isExplained = true;
@@ -130,7 +130,7 @@ public sealed class ConfigurationTests
             else if (!isExplained && text.Contains('=', StringComparison.Ordinal)) bare.Add(text);
         }
 
-        // An address, which says what it is; and what the dispatchers are made of, which is Akka's.
+        // The listen address is self-explanatory, and Akka documents the dispatcher settings.
         string[] plain = ["host = \"127.0.0.1\"", "type = ", "executor = ", "throughput = ", "parallelism-"];
         Assert.DoesNotContain(bare, text => !plain.Any(known => text.StartsWith(known, StringComparison.Ordinal)));
     }

@@ -14,7 +14,7 @@ public sealed class HoconReaderTests
     [InlineData("Akka.Persistence", "Akka.Persistence.persistence.conf")]
     [InlineData("Akka.Cluster.Sharding", "Akka.Cluster.Sharding.reference.conf")]
     [InlineData("AkkaKv.Node", "AkkaKv.Node.akkakv.conf")]
-    public void File_should_have_the_same_meaning_as_for_akka(string assembly, string name)
+    public void Parser_should_agree_with_akka(string assembly, string name)
     {
         using var resource = new StreamReader(Assembly.Load(assembly).GetManifestResourceStream(name)!);
         var text = resource.ReadToEnd();
@@ -23,7 +23,7 @@ public sealed class HoconReaderTests
         var read = Leaves(AkkaConfig.Of(Resolved(text)).Root).ToDictionary();
 
         Assert.NotEmpty(akka);
-        // Where a section is a copy of another one with changes, Akka's parser has only the changes.
+        // If a section extends another one, Akka's parser keeps only the overrides.
         Assert.Equal(akka, read.Where(leaf => akka.ContainsKey(leaf.Key)).ToDictionary());
     }
 
@@ -55,23 +55,23 @@ public sealed class HoconReaderTests
     [InlineData("a { x = 1 }, a = ${a.x}", "a=1")]
     [InlineData("n = 5, a { x = 1 }, a = ${n}, a { y = 2, z = ${?a.x} }", "n=5", "a.y=2")]
     [InlineData("", new string[0])]
-    public void Text_should_be_read_as_hocon_says(string text, params string[] leaves) =>
+    public void Parser_should_follow_the_hocon_specification(string text, params string[] leaves) =>
         Assert.Equal(leaves, Resolved(text).Leaves().Select(leaf => $"{SettingPath.KeyOf(leaf.Path)}={Shown(leaf.Value)}"));
 
     [Theory]
-    [InlineData("a = [cache/*]", "a holds '*' outside of quotes; write \"cache/*\" (line 1).")]
-    [InlineData("a = [$tmp/]", "a holds '$' outside of quotes; write \"$tmp/\" (line 1).")]
-    [InlineData("a = kv1:4053, kv2:4053", "a holds ':' outside of quotes; write [\"kv1:4053\", \"kv2:4053\"] (line 1).")]
-    [InlineData("a = C:\\data # here", "a holds ':' outside of quotes; write \"C:\\\\data\" (line 1).")]
-    [InlineData("{ a = ::1, b = 2 }", "a holds ':' outside of quotes; write \"::1\" (line 1).")]
-    [InlineData("a = [[::1]:4053]", "a holds '[' outside of quotes; write \"[::1]:4053\" (line 1).")]
-    [InlineData("a = \u201Cx:1\u201D", "a holds ':' outside of quotes; write \"x:1\" (line 1).")]
-    [InlineData("password = a=b", "password holds '=' outside of quotes; put the whole text in quotes (line 1).")]
+    [InlineData("a = [cache/*]", "a contains an unquoted '*'; write \"cache/*\" (line 1).")]
+    [InlineData("a = [$tmp/]", "a contains an unquoted '$'; write \"$tmp/\" (line 1).")]
+    [InlineData("a = kv1:4053, kv2:4053", "a contains an unquoted ':'; write [\"kv1:4053\", \"kv2:4053\"] (line 1).")]
+    [InlineData("a = C:\\data # here", "a contains an unquoted ':'; write \"C:\\\\data\" (line 1).")]
+    [InlineData("{ a = ::1, b = 2 }", "a contains an unquoted ':'; write \"::1\" (line 1).")]
+    [InlineData("a = [[::1]:4053]", "a contains an unquoted '['; write \"[::1]:4053\" (line 1).")]
+    [InlineData("a = \u201Cx:1\u201D", "a contains an unquoted ':'; write \"x:1\" (line 1).")]
+    [InlineData("password = a=b", "password contains an unquoted '='; put the whole value in quotes (line 1).")]
     [InlineData("a = 1\nb = x c = 2", "b is followed by another setting on the same line; separate them with a comma or a newline (line 2).")]
     [InlineData("a = \"x\nb = 1", "a has an unterminated string; use triple quotes for multi-line strings (line 1).")]
     [InlineData("a = \"C:\\data\"", "a has an invalid escape sequence; double the backslash (line 1).")]
-    [InlineData("a = [\"x\"\nb = 1", "The '[' in line 1 is never closed: is the file truncated? (line 1)")]
-    [InlineData("a {\n b {\n}", "The '{' in line 1 is never closed: is the file truncated? (line 1)")]
+    [InlineData("a = [\"x\"\nb = 1", "The '[' on line 1 is never closed; is the file truncated? (line 1)")]
+    [InlineData("a {\n b {\n}", "The '{' on line 1 is never closed; is the file truncated? (line 1)")]
     [InlineData("a = 1\n}\nb = 2", "Unmatched '}'; remove it or add the missing opening brace (line 2).")]
     [InlineData("a = \"\"\"x", "Unterminated triple-quoted string (line 1).")]
     [InlineData("a = 10,000", "Expected a setting; write numbers without thousands separators (line 1).")]
@@ -79,28 +79,28 @@ public sealed class HoconReaderTests
     [InlineData("include file(\"x\")", "include is not supported; copy the included settings into this file (line 1).")]
     [InlineData("a { include required(\"x\") }", "include is not supported; copy the included settings into this file (line 1).")]
     [InlineData("[a]\nfor b", "Expected a setting in the form key = value (line 1).")]
-    [InlineData("\u001B[1ma = 1", "This line has control characters, perhaps from coloured output; take them out (line 1).")]
-    [InlineData("a = ${PORT:-80}", "a has a default in its reference, which HOCON does not have; write a = DEFAULT, and a = ${?NAME} in the next line (line 1).")]
-    public void Error_should_be_told_with_its_line_and_what_to_write(string text, string error) => Assert.Equal(error, Error(text));
+    [InlineData("\u001B[1ma = 1", "This line contains control characters, possibly terminal color codes; remove them (line 1).")]
+    [InlineData("a = ${PORT:-80}", "a has a substitution with a default, which HOCON does not support; write a = DEFAULT, then a = ${?NAME} on the next line (line 1).")]
+    public void Error_should_give_the_line_and_a_fix(string text, string error) => Assert.Equal(error, Error(text));
 
     [Fact]
-    public void Errors_behind_the_first_one_should_be_found_too() => Assert.Equal(
+    public void Parser_should_continue_after_an_error() => Assert.Equal(
         ["a", "b", "c", "d"],
         Error("a = x:1\nb = \"x\nc = [*, y]\nd = \\").Split('\n').Select(error => error.Split(' ')[0]));
 
     [Fact]
-    public void Deep_nesting_should_be_refused() => Assert.Contains("more than 64 deep", Error("a = " + new string('[', 1_000_000)), StringComparison.Ordinal);
+    public void Deep_nesting_should_be_rejected() => Assert.Contains("more than 64 deep", Error("a = " + new string('[', 1_000_000)), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("a = [", "x:1,", "]")]
     [InlineData("a = x:", " ", "1")]
     [InlineData("a = [", "\"\\\",", "]")]
     [InlineData("a = ", "x ", "= 1")]
-    public void Long_line_should_take_no_more_than_its_length(string start, string middle, string end) =>
+    public void Long_line_should_parse_in_linear_time(string start, string middle, string end) =>
         Assert.StartsWith("a ", Error(start + string.Concat(Enumerable.Repeat(middle, 200_000)) + end), StringComparison.Ordinal);
 
     [Fact]
-    public void Any_text_should_be_read_to_its_end()
+    public void Parser_should_terminate_on_any_input()
     {
         const string Letters = "ab.=:{}[]\",#/$?*\\+ \n\u00A0";
         Seeded.Run(5_000, seed =>

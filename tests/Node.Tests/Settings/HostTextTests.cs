@@ -17,7 +17,7 @@ public sealed class HostTextTests
     [InlineData("http://kv1", null)]
     [InlineData("kv1 kv2", null)]
     [InlineData("", null)]
-    public void Host_should_have_the_form_of_urls(string text, string? host) => Assert.Equal(host, HostText.Of(text));
+    public void Host_should_be_normalized_for_urls(string text, string? host) => Assert.Equal(host, HostText.Of(text));
 
     [Theory]
     [InlineData("kv1:4053", "kv1:4053")]

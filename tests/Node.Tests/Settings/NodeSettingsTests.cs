@@ -18,11 +18,11 @@ public sealed class NodeSettingsTests
     [InlineData("remote.public-port", "70000", "from 0 to 65535")]
     [InlineData("http.host", "\"\"", "empty")]
     [InlineData("http.port", "eighty", "'eighty'")]
-    [InlineData("http.port", "4053", "and so is akkakv.remote.port")]
+    [InlineData("http.port", "4053", "the same as akkakv.remote.port")]
     [InlineData("http.host", "\"127.0.0.1:8080\"", "akkakv.http.port")]
     [InlineData("http.host", "8080", "a host name or an address")]
     [InlineData("remote.host", "\"fe80::1%1\"", "akkakv.remote.public-host")]
-    [InlineData("remote.public-host", "\"http://kv1\"", "without scheme")]
+    [InlineData("remote.public-host", "\"http://kv1\"", "without a scheme")]
     [InlineData("cluster.seed-nodes", "[localhost]", "'localhost'")]
     [InlineData("cluster.seed-nodes", "[\"localhost:0\"]", "'localhost:0'")]
     [InlineData("cluster.seed-nodes", "[\":4053\"]", "':4053'")]
@@ -101,7 +101,7 @@ public sealed class NodeSettingsTests
     [InlineData("log-format", "xml", "text or json")]
     [InlineData("log-level", "loud", "'loud'")]
     [InlineData("log-level", "none", "'none'")]
-    public void Wrong_value_should_be_named_with_its_key_and_what_is_allowed(string key, string value, string allowed)
+    public void Invalid_value_should_be_reported_with_its_key_and_allowed_values(string key, string value, string allowed)
     {
         var settings = key == "node.name" ? $"akkakv.{key} = {value}" : $"akkakv.node.name = n1\nakkakv.{key} = {value}";
         var wrong = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(settings));
@@ -113,11 +113,11 @@ public sealed class NodeSettingsTests
     [InlineData("mode = on", "akkakv.autoscale.provider is none")]
     [InlineData("mode = dry-run, least = 2", "akkakv.autoscale.least is 2, fewer than akkakv.cluster.replicas (3)")]
     [InlineData("mode = dry-run, most = 2", "akkakv.autoscale.most is 2, less than akkakv.autoscale.least (3)")]
-    [InlineData("mode = dry-run, p99 { high = 20ms, low = 17ms }", "akkakv.autoscale.p99.low is more than 80 % of akkakv.autoscale.p99.high")]
+    [InlineData("mode = dry-run, p99 { high = 20ms, low = 17ms }", "akkakv.autoscale.p99.low is more than 80% of akkakv.autoscale.p99.high")]
     [InlineData("mode = on, provider = local", "akkakv.autoscale.local.url is ''")]
     [InlineData("mode = on, provider = kubernetes, kubernetes.stateful-set = \"\"", "akkakv.autoscale.kubernetes.stateful-set is empty")]
-    public void Autoscaler_that_cannot_work_should_be_refused(string autoscale, string fault) => Assert.StartsWith(
-        fault,
+    public void Inconsistent_autoscale_settings_should_be_rejected(string autoscale, string error) => Assert.StartsWith(
+        error,
         Assert.Throws<SettingsException>(() => NodeSettings.FromHocon($"akkakv {{ node.name = n1, autoscale {{ {autoscale} }} }}")).Message,
         StringComparison.Ordinal);
 
@@ -128,25 +128,25 @@ public sealed class NodeSettingsTests
     [InlineData("akkakv.loglevel = error", "akkakv.loglevel", "akkakv.log-level")]
     [InlineData("akakv.http.port = 1", "akakv", "akkakv")]
     [InlineData("akkakv.cluster.write_quorum = 2", "akkakv.cluster.write_quorum", "akkakv.cluster.write-quorum")]
-    public void Unknown_key_should_be_refused_with_the_nearest_known_one(string hocon, string unknown, string nearest) => Assert.StartsWith(
-        $"{unknown} is not known; did you mean {nearest}?",
+    public void Unknown_key_should_be_rejected_with_the_nearest_known_one(string hocon, string unknown, string nearest) => Assert.StartsWith(
+        $"{unknown} is not a known setting; did you mean {nearest}?",
         Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(hocon)).Message,
         StringComparison.Ordinal);
 
     [Theory]
     [InlineData("akkakv = 5", "akkakv is a section")]
     [InlineData("this is prose", "line 1")]
-    [InlineData("# {\nakkakv {\n  node.name = \"n1}\" // }\n", "The '{' in line 2 is never closed")]
-    [InlineData("akkakv.node.name = n1\nakkakv.cluster.seed-nodes = [\"a:1\"", "The '[' in line 2 is never closed")]
+    [InlineData("# {\nakkakv {\n  node.name = \"n1}\" // }\n", "The '{' on line 2 is never closed")]
+    [InlineData("akkakv.node.name = n1\nakkakv.cluster.seed-nodes = [\"a:1\"", "The '[' on line 2 is never closed")]
     [InlineData("akkakv.node = n1", "akkakv.node")]
     [InlineData("akkakv.node.name = n1\nakkakv.cluster.seed-nodes = \"localhost:4053\"", "akkakv.cluster.seed-nodes")]
     [InlineData("akkakv.node.name = n1\nakkakv.cluster.seed-nodes = { a = 1 }", "akkakv.cluster.seed-nodes")]
     [InlineData("akkakv.node.name = { first = n1 }", "akkakv.node.name")]
-    public void Text_that_is_no_configuration_should_be_refused(string hocon, string fault) => Assert.Contains(
-        fault, Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(hocon)).Message, StringComparison.Ordinal);
+    public void Malformed_configuration_should_be_rejected(string hocon, string error) => Assert.Contains(
+        error, Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(hocon)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Defaults_should_be_those_of_the_reference()
+    public void Defaults_should_match_the_reference()
     {
         var settings = NodeSettings.FromHocon("akkakv.node.name = n1");
 
@@ -165,7 +165,7 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void Values_should_be_taken_over_the_reference()
+    public void Values_should_override_the_reference()
     {
         var settings = NodeSettings.FromHocon(
             """
@@ -189,7 +189,7 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void Data_centre_should_have_its_own_number_of_replicas_where_one_is_given()
+    public void Replica_count_should_be_configurable_per_data_center()
     {
         Assert.Empty(NodeSettings.FromHocon("akkakv.node.name = n1").Cluster.ReplicasByDataCenter);
         var settings = NodeSettings.FromHocon("akkakv { node.name = n1, cluster.replicas-by-data-center = [\"west=2\", \"a=b=1\"] }");
@@ -202,8 +202,8 @@ public sealed class NodeSettingsTests
     [InlineData("west=17")]
     [InlineData("=2")]
     [InlineData("west=2\", \"west=3")]
-    public void Number_of_replicas_of_a_data_centre_that_is_none_should_be_refused(string text) => Assert.StartsWith(
-        "akkakv.cluster.replicas-by-data-center holds",
+    public void Invalid_data_center_replica_count_should_be_rejected(string text) => Assert.StartsWith(
+        "akkakv.cluster.replicas-by-data-center contains",
         Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(
             $"akkakv {{ node.name = n1, cluster.replicas-by-data-center = [\"{text}\"] }}")).Message,
         StringComparison.Ordinal);
@@ -213,7 +213,7 @@ public sealed class NodeSettingsTests
     [InlineData("[::1]", "akka.tcp://akkakv@[::1]:4053")]
     [InlineData("0:0:0:0:0:0:0:1", "akka.tcp://akkakv@[::1]:4053")]
     [InlineData("localhost", "akka.tcp://akkakv@localhost:4053")]
-    public void Host_should_have_the_form_of_akkas_addresses(string host, string address)
+    public void Host_should_be_normalized_for_akka_addresses(string host, string address)
     {
         var settings = NodeSettings.FromHocon($"akkakv {{ node.name = n1, remote.host = \"{host}\", http.host = \"{host}\" }}");
         Assert.Equal(address, $"akka.tcp://akkakv@{settings.PublicHost}:{settings.RemotePort}");
@@ -222,7 +222,7 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void File_should_be_read_with_overrides_that_win()
+    public void Overrides_should_take_precedence_over_the_file()
     {
         using var directory = new TempDirectory();
         var path = directory["node.conf"];

@@ -35,5 +35,5 @@ public sealed class QuantityTests
     [InlineData("1e3")]
     [InlineData("s")]
     [InlineData("9999999999999999999d")]
-    public void Other_text_should_be_none(string text) => Assert.False(Quantity.TryDuration(text, out _) || Quantity.TryBytes(text, out _));
+    public void Invalid_quantity_should_not_parse(string text) => Assert.False(Quantity.TryDuration(text, out _) || Quantity.TryBytes(text, out _));
 }

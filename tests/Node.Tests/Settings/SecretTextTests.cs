@@ -21,21 +21,21 @@ public sealed class SecretTextTests
     [InlineData("akka.plugin.target", "Host=db;Password=hu sh;Port=1", "Host=db;Password=***;Port=1")]
     [InlineData("akka.cluster.seed-nodes", "[akka.tcp://akkakv@kv1:4053, akka.ssl.tcp://akkakv@kv2:4053]", "[akka.tcp://akkakv@kv1:4053, akka.ssl.tcp://akkakv@kv2:4053]")]
     [InlineData("akkakv.cluster.conflicts.last-write-wins", "[token:, cache/]", "[token:, cache/]")]
-    public void Setting_should_be_shown_without_what_is_secret(string key, string value, string shown) => Assert.Equal(shown, SecretText.OfSetting(key, value));
+    public void Secrets_should_be_redacted_from_settings(string key, string value, string shown) => Assert.Equal(shown, SecretText.OfSetting(key, value));
 
     [Theory]
     [InlineData("akkakv.metrics.otlp-endpoint = \"ftp://ann:xyzzy@collector\"")]
     [InlineData("akkakv.metrics.otlp-endpoint = \"http://ann:xy/zzy@collector:x\"")]
     [InlineData("akkakv.http.admin-token = \"xyzzy")]
     [InlineData("akkakv.remote.tls.password = xy$zzy")]
-    public void Fault_of_a_setting_should_not_tell_its_secret(string hocon)
+    public void Error_should_not_reveal_a_secret(string hocon)
     {
-        var fault = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("akkakv.node.name = n1\n" + hocon));
-        Assert.DoesNotContain("zzy", fault.ToString().Split("   at ")[0], StringComparison.Ordinal);
+        var error = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("akkakv.node.name = n1\n" + hocon));
+        Assert.DoesNotContain("zzy", error.ToString().Split("   at ")[0], StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Settings_as_text_should_not_tell_secrets() => Assert.DoesNotContain("hush", NodeSettings.FromHocon(
+    public void ToString_should_not_reveal_secrets() => Assert.DoesNotContain("hush", NodeSettings.FromHocon(
         "akkakv { node.name = n1, metrics.otlp-endpoint = \"http://a:hush@b\", autoscale { provider = local, local { url = \"http://127.0.0.1\", token = hush } } }").ToString(),
         StringComparison.Ordinal);
 }

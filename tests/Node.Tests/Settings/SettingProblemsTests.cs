@@ -5,7 +5,7 @@ public sealed class SettingProblemsTests
     private static readonly Dictionary<string, string> NoVariables = [];
 
     [Fact]
-    public void All_errors_should_be_told_at_once_with_their_places()
+    public void All_errors_should_be_reported_together_with_their_locations()
     {
         using var file = new ConfigFile("""
             akkakv {
@@ -25,9 +25,9 @@ public sealed class SettingProblemsTests
         Assert.Equal(
             $"""
             akkakv.node.name is 'n 1'; it must be 1 to 63 letters, digits, '-' or '_' ({file.Path}:2).
-            akkakv.http.prot is not known; did you mean akkakv.http.port? ({file.Path}:3)
+            akkakv.http.prot is not a known setting; did you mean akkakv.http.port? ({file.Path}:3)
             akkakv.cluster.expect is 3, fewer than akkakv.cluster.replicas (5); a ring needs a node for each replica ({file.Path}:5).
-            akkakv.cluster.seed-nodes holds ':' outside of quotes; write "kv1:4053" ({file.Path}:6).
+            akkakv.cluster.seed-nodes contains an unquoted ':'; write "kv1:4053" ({file.Path}:6).
             akkakv.request.timeout is '5 parsecs'; it must be a duration such as 250ms, 5s, 10m, 2h or 7d ({file.Path}:8).
             akkakv.node.weight is '0'; it must be a number from 1 to 1000 (--set).
             akkakv.http.port is 'eighty'; it must be a number from 0 to 65535 (AKKAKV__HTTP__PORT).
@@ -36,7 +36,7 @@ public sealed class SettingProblemsTests
     }
 
     [Fact]
-    public void Value_that_does_not_fit_should_be_told_where_the_other_one_was_set()
+    public void Conflict_with_a_default_should_point_to_the_setting_that_was_set()
     {
         var wrong = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("akkakv.node.name = n1\n\nakkakv.cluster.replicas = 1"));
 
@@ -45,7 +45,7 @@ public sealed class SettingProblemsTests
     }
 
     [Fact]
-    public void Error_should_not_bring_others_that_follow_from_it()
+    public void Error_should_not_cascade()
     {
         Assert.Equal(
             "akkakv.cluster.replicas is 'three'; it must be a number from 1 to 16 (line 2).",
@@ -53,26 +53,26 @@ public sealed class SettingProblemsTests
     }
 
     [Fact]
-    public void Text_that_is_no_configuration_should_have_a_short_message()
+    public void Malformed_configuration_should_have_a_short_message()
     {
         var lines = string.Join('\n', Enumerable.Range(0, 5_000).Select(number => $"akkakv.key{number} = 1"));
 
         var message = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(lines)).Message;
 
-        Assert.StartsWith("akkakv.key0 is not known", message, StringComparison.Ordinal);
+        Assert.StartsWith("akkakv.key0 is not a known setting", message, StringComparison.Ordinal);
         Assert.EndsWith("There are 4971 more errors.", message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("akkakv.node.name = n1\nhttp.port = 1", "http.port sets nothing here; did you mean akkakv.http.port? (line 2)")]
-    [InlineData("akkakv.node.name = n1\nakkakv.node.rack = 'r1'", "akkakv.node.rack has '' around its text, which are part of it; only \" is a quote here (line 2).")]
-    [InlineData("akkakv.node.name = n1\nakkakv.node.data-directory = /var//lib", "akkakv.node.data-directory ends before '//', which begins a comment; put the text in quotes if it belongs to the value (line 2).")]
+    [InlineData("akkakv.node.name = n1\nhttp.port = 1", "http.port has no effect; did you mean akkakv.http.port? (line 2)")]
+    [InlineData("akkakv.node.name = n1\nakkakv.node.rack = 'r1'", "akkakv.node.rack is enclosed in '', which become part of the value; use \" for quoting (line 2).")]
+    [InlineData("akkakv.node.name = n1\nakkakv.node.data-directory = /var//lib", "akkakv.node.data-directory is cut off at '//', which starts a comment; quote the value to include it (line 2).")]
     [InlineData("akkakv.node.name = n1\nakkakv.http.drain-time = 5", "akkakv.http.drain-time is 5 without a unit, which means 5 ms; write 5s for seconds (line 2).")]
-    public void Setting_that_does_less_than_it_seems_should_bring_a_warning(string hocon, string warning) =>
+    public void Misleading_setting_should_produce_a_warning(string hocon, string warning) =>
         Assert.Equal([warning], NodeSettings.FromHocon(hocon).Warnings.ToArray());
 
     [Fact]
-    public void Variable_with_one_underscore_should_bring_a_warning_unless_kubernetes_set_it()
+    public void Variable_with_one_underscore_should_produce_a_warning_unless_kubernetes_set_it()
     {
         using var file = new ConfigFile("akkakv.node.name = n1");
 
@@ -83,16 +83,16 @@ public sealed class SettingProblemsTests
             ["AKKAKV_SERVERS"] = "kv1:8080",
         });
 
-        Assert.Equal(["AKKAKV_HTTP_PORT sets nothing; did you mean AKKAKV__HTTP__PORT?"], settings.Warnings.ToArray());
+        Assert.Equal(["AKKAKV_HTTP_PORT has no effect; did you mean AKKAKV__HTTP__PORT?"], settings.Warnings.ToArray());
         Assert.Equal(8080, settings.HttpPort);
     }
 
     [Fact]
-    public void Override_without_its_root_should_be_refused()
+    public void Override_without_its_root_should_be_rejected()
     {
         using var file = new ConfigFile("akkakv.node.name = n1");
         Assert.Equal(
-            "http.port sets nothing here; did you mean akkakv.http.port? (--set)",
+            "http.port has no effect; did you mean akkakv.http.port? (--set)",
             Assert.Throws<SettingsException>(() => NodeSettings.FromFile(file.Path, ["http.port=1"], NoVariables)).Message);
     }
 }

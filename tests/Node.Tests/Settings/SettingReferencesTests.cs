@@ -27,7 +27,7 @@ public sealed class SettingReferencesTests
     [InlineData("rack = ${akkakv.node.rack}b", "r1b")]
     [InlineData("rack = ${later}\nlater = ${RACK}", "r7")]
     [InlineData("rack = ${?RACK}\nakkakv.http.port = 9", "r7")]
-    public void Reference_should_take_a_setting_or_a_variable(string hocon, string rack) => Assert.Equal(rack, Read($"akkakv.node.name = n1\nakkakv.node.{hocon}").Rack);
+    public void Substitution_should_resolve_to_a_setting_or_a_variable(string hocon, string rack) => Assert.Equal(rack, Read($"akkakv.node.name = n1\nakkakv.node.{hocon}").Rack);
 
     [Theory]
     [InlineData("seed-nodes = ${SEEDS}", "a:1", "b:2")]
@@ -36,18 +36,18 @@ public sealed class SettingReferencesTests
     [InlineData("seed-nodes = [\"e:5\"] ${SEED[]}", "e:5", "c:3", "d:4")]
     [InlineData("seed-nodes = [\"e:5\", ${?NONE}]\nakkakv.cluster.seed-nodes += \"f:6\"", "e:5", "f:6")]
     [InlineData("seed-nodes = [${RACK}\":1\"]", "r7:1")]
-    public void List_should_be_made_of_variables(string hocon, params string[] seeds) =>
+    public void List_should_be_built_from_variables(string hocon, params string[] seeds) =>
         Assert.Equal(seeds, Read($"akkakv.node.name = n1\nakkakv.cluster.{hocon}").Cluster.SeedNodes.ToArray());
 
     [Fact]
-    public void Section_should_be_taken_with_changes()
+    public void Section_should_extend_a_substituted_section()
     {
         var settings = Read("base { port = 7, host = localhost }\nakkakv { node.name = n1, http = ${base} { port = 8 } }");
         Assert.Equal(("localhost", 8), (settings.HttpHost, settings.HttpPort));
     }
 
     [Fact]
-    public void Reference_should_find_what_a_stronger_source_sets_but_prefer_its_own_file()
+    public void Substitution_should_see_overrides_but_prefer_its_own_file()
     {
         using var file = new ConfigFile("akkakv.node.data-directory = \"/data/\"${akkakv.node.name}");
         Assert.Equal("/data/n2", NodeSettings.FromFile(file.Path, ["akkakv.node.name=n2"]).DataDirectory);
@@ -57,28 +57,28 @@ public sealed class SettingReferencesTests
     }
 
     [Theory]
-    [InlineData("${NONE}", "akkakv.node.rack refers to NONE, which is neither a setting nor an environment variable of this process; write ${?NONE} if it may be missing (line 2).")]
-    [InlineData("${a}\na = ${b}\nb = ${a}", "b refers to a, which itself needs this value (line 4).")]
-    [InlineData("[1] x", "akkakv.node.rack joins a text with a list or a section (line 2).")]
-    public void Reference_without_a_value_should_be_refused(string value, string error) => Assert.Equal(
+    [InlineData("${NONE}", "akkakv.node.rack refers to NONE, which is not a setting or environment variable; use ${?NONE} if optional (line 2).")]
+    [InlineData("${a}\na = ${b}\nb = ${a}", "b refers to a, which creates a circular reference (line 4).")]
+    [InlineData("[1] x", "akkakv.node.rack concatenates a string with a list or a section (line 2).")]
+    public void Unresolvable_substitution_should_be_rejected(string value, string error) => Assert.Equal(
         error, Assert.Throws<SettingsException>(() => NodeSettings.FromHocon($"akkakv.node.name = n1\nakkakv.node.rack = {value}")).Message);
 
     [Fact]
-    public void References_that_multiply_should_be_refused()
+    public void Exponential_substitutions_should_be_rejected()
     {
         var lines = Enumerable.Range(1, 40).Select(number => $"a{number} = ${{a{number - 1}}}${{a{number - 1}}}");
         Assert.Contains(
-            "lead to too many values",
+            "expand to too many values",
             Assert.Throws<SettingsException>(() => Read($"akkakv.node.name = n1\na0 = x\n{string.Join('\n', lines)}")).Message,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Long_chain_of_references_should_be_refused()
+    public void Long_chain_of_references_should_be_rejected()
     {
         var lines = Enumerable.Range(1, 5_000).Select(number => $"a{number} = ${{a{number + 1}}}");
         Assert.Contains(
-            "without end",
+            "more than 64 substitutions",
             Assert.Throws<SettingsException>(() => Read($"akkakv.node.name = n1\n{string.Join('\n', lines)}")).Message,
             StringComparison.Ordinal);
     }

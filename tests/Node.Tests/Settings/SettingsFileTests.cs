@@ -13,7 +13,7 @@ public sealed class SettingsFileTests
     [InlineData("utf-16", true, "\r\n")]
     [InlineData("utf-16BE", true, "\n")]
     [InlineData("utf-32", true, "\n")]
-    public void File_should_be_read_with_any_mark_and_line_end(string encoding, bool hasMark, string lineEnd)
+    public void File_should_be_read_with_any_byte_order_mark_and_line_ending(string encoding, bool hasMark, string lineEnd)
     {
         var encoder = Encoding.GetEncoding(encoding);
         using var file = new ConfigFile("");
@@ -26,7 +26,7 @@ public sealed class SettingsFileTests
     }
 
     [Fact]
-    public void Line_that_is_not_utf8_should_be_named_unless_it_is_a_comment()
+    public void Line_that_is_not_utf8_should_be_reported_unless_it_is_a_comment()
     {
         using var file = new ConfigFile("");
         File.WriteAllBytes(file.Path, Encoding.Latin1.GetBytes("# caf\u00E9\nakkakv.node.name = n1"));
@@ -34,14 +34,14 @@ public sealed class SettingsFileTests
 
         File.WriteAllBytes(file.Path, Encoding.Latin1.GetBytes("akkakv {\n  node.name = n1\n  node.data-directory = \"data/caf\u00E9\"\n  node.rack = caf\u00E9\n}"));
         var message = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(file.Path)).Message;
-        Assert.Contains($"akkakv.node.data-directory is not readable, because line 3 is not UTF-8; save the file as UTF-8 ({file.Path}:3).", message, StringComparison.Ordinal);
-        Assert.Contains("akkakv.node.rack is not readable, because line 4 is not UTF-8", message, StringComparison.Ordinal);
+        Assert.Contains($"akkakv.node.data-directory cannot be read because line 3 is not valid UTF-8; save the file as UTF-8 ({file.Path}:3).", message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.node.rack cannot be read because line 4 is not valid UTF-8", message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public void File_in_utf16_without_a_mark_should_be_named_as_such(string encoding)
+    public void Utf16_without_a_byte_order_mark_should_be_reported(string encoding)
     {
         using var file = new ConfigFile("");
         File.WriteAllBytes(file.Path, Encoding.GetEncoding(encoding).GetBytes("akkakv.node.name = n1"));
@@ -49,6 +49,6 @@ public sealed class SettingsFileTests
     }
 
     [Fact]
-    public void Endless_file_should_be_refused() =>
-        Assert.Contains("no configuration file", Assert.Throws<SettingsException>(() => NodeSettings.FromFile("/dev/zero")).Message, StringComparison.Ordinal);
+    public void Endless_file_should_be_rejected() =>
+        Assert.Contains("not a configuration file", Assert.Throws<SettingsException>(() => NodeSettings.FromFile("/dev/zero")).Message, StringComparison.Ordinal);
 }

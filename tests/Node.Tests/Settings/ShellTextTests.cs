@@ -10,7 +10,7 @@ public sealed class ShellTextTests
     [InlineData("\"", "\"")]
     [InlineData("\"a\",\"b\"", "\"a\",\"b\"")]
     [InlineData("it's", "it's")]
-    public void Text_should_lose_the_quotes_and_blanks_around_it(string text, string expected) => Assert.Equal(expected, ShellText.Of(text));
+    public void Surrounding_quotes_and_whitespace_should_be_removed(string text, string expected) => Assert.Equal(expected, ShellText.Of(text));
 
     [Theory]
     [InlineData("a:1,b:2", "a:1", "b:2")]

@@ -13,7 +13,7 @@ public sealed class SiblingLimitsTests
     [InlineData(5, 5, false)]
     [InlineData(9, 8, false)]
     [InlineData(8, 9, true)]
-    public void Write_that_adds_beyond_the_count_should_be_refused(int held, int made, bool isRefused) =>
+    public void Write_that_grows_past_the_count_limit_should_be_rejected(int held, int made, bool isRefused) =>
         Assert.Equal(isRefused, Limits.Refuses(Of(held, 1), Of(made, 1)));
 
     [Theory]
@@ -21,16 +21,16 @@ public sealed class SiblingLimitsTests
     [InlineData(49, 51, true)]
     [InlineData(60, 60, false)]
     [InlineData(60, 59, false)]
-    public void Write_that_adds_beyond_the_bytes_should_be_refused(int held, int made, bool isRefused) =>
+    public void Write_that_grows_past_the_size_limit_should_be_rejected(int held, int made, bool isRefused) =>
         Assert.Equal(isRefused, Limits.Refuses(Of(2, held), Of(2, made)));
 
     [Fact]
-    public void Writer_should_be_warned_of_siblings_and_never_of_one_version()
+    public void Writer_should_be_warned_about_siblings_but_not_a_single_version()
     {
         Assert.Empty(Limits.WarningOf(Of(1, 90)));
         Assert.Empty(Limits.WarningOf(Of(2, 24)));
-        Assert.Contains("2 concurrent versions of 50 bytes", Limits.WarningOf(Of(2, 25)), StringComparison.Ordinal);
-        Assert.Contains("3 concurrent versions of 3 bytes", Limits.WarningOf(Of(3, 1)), StringComparison.Ordinal);
+        Assert.Contains("2 concurrent versions totaling 50 bytes", Limits.WarningOf(Of(2, 25)), StringComparison.Ordinal);
+        Assert.Contains("3 concurrent versions totaling 3 bytes", Limits.WarningOf(Of(3, 1)), StringComparison.Ordinal);
     }
 
     private static Record Of(int siblings, int bytes) => Enumerable.Range(1, siblings)
