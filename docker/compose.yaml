@@ -1,7 +1,7 @@
-# Three nodes on one machine, each with a volume of its own.
+# Three nodes on one machine, each with its own volume.
 #   docker compose -f docker/compose.yaml up --build --wait
 #   curl -X PUT 'http://127.0.0.1:8081/kv/name?value=john'
-# The nodes talk in plain text on a network that only they are on; their HTTP ports are published on the loopback interface and nowhere else.
+# The nodes communicate in plaintext on a private network. Their HTTP ports are published only on the loopback interface.
 x-node: &node
   image: ${AKKAKV_IMAGE:-akkakv}
   build:
@@ -10,7 +10,8 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # At most: akkakv.http.drain-time (5 s), requests under way (6 s), leaving the Akka cluster (25 s); then the stores close. Mostly it takes 10 s.
+  # Worst case: akkakv.http.drain-time (5 s), in-flight requests (6 s), leaving the Akka cluster (25 s), then closing the stores. A typical
+  # shutdown takes 10 s.
   stop_grace_period: 60s
   restart: unless-stopped
   networks: [cluster]
@@ -19,7 +20,7 @@ x-environment: &environment
   AKKAKV__CLUSTER__SEED_NODES: n1:4053,n2:4053,n3:4053
   AKKAKV__CLUSTER__EXPECT: "3"
   AKKAKV__SECURITY__ALLOW_PLAINTEXT: "on"
-  # For requests to /cluster/... from outside of the containers, and for the command line in them.
+  # Used for /cluster/... requests from outside the containers, and by the CLI inside them.
   AKKAKV__HTTP__ADMIN_TOKEN: ${AKKAKV_ADMIN_TOKEN:-}
   AKKAKV_ADMIN_TOKEN: ${AKKAKV_ADMIN_TOKEN:-}
 

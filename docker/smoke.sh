@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Does it hold what it promises, in the form in which it is shipped? Puts keys, kills a node, reads and writes on, brings the node back, compares what
-# the three hold, and stops one as a service manager does.
-#   docker/smoke.sh compose            the image, by docker/compose.yaml (docker or podman; COMPOSE="podman-compose" for another command)
-#   docker/smoke.sh image NAME         an image that is there, on the network of this machine (podman; ENGINE=docker for another command)
-#   docker/smoke.sh files NAME         the same where containers cannot be run: each node has the image's files as its root, read-only, and its
-#                                      user, environment and command (root, buildah)
-#   docker/smoke.sh published FOLDER   what `dotnet publish src/Cli -o FOLDER` has made, with the image's configuration, one process a node
+# Smoke test for the shipped artifacts. It writes keys, kills a node, keeps reading and writing, restarts the node, compares all three
+# replicas, and stops one node with SIGTERM.
+#   docker/smoke.sh compose            builds and runs docker/compose.yaml (docker or podman; override with COMPOSE="podman-compose")
+#   docker/smoke.sh image NAME         runs an existing image on the host network (podman; override with ENGINE=docker)
+#   docker/smoke.sh files NAME         the same without a container runtime: each node runs with the image's files as a read-only
+#                                      root, and with the image's user, environment and command (needs root and buildah)
+#   docker/smoke.sh published FOLDER   runs the output of `dotnet publish src/Cli -o FOLDER` with the image's configuration
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 mode=${1:?"compose, image NAME, files NAME, or published FOLDER"}
 keys=100
-# HTTP of the three, then Akka; compose.yaml has its own.
+# The three nodes' HTTP ports, then their Akka ports. compose.yaml defines its own.
 read -ra ports <<<"${PORTS:-8081 8082 8083 14053 14054 14055}"
 compose="${COMPOSE:-docker compose} -f docker/compose.yaml"
 engine=${ENGINE:-podman}
@@ -23,7 +23,7 @@ say() { echo "smoke: $*"; }
 fail() { say "FAILED: $*" >&2; exit 1; }
 name_of() { echo "n$(($1 + 1))"; }
 
-# What tells node 0, 1 or 2 from the others, as NAME=VALUE, where all share the network of one machine.
+# The settings of node 0, 1 or 2, as NAME=VALUE, for modes in which all nodes share the host network.
 environment_of() {
   echo "AKKAKV__NODE__NAME=$(name_of "$1") AKKAKV__NODE__RACK=r$(($1 + 1))" \
     "AKKAKV__REMOTE__HOST=127.0.0.1 AKKAKV__REMOTE__PORT=${ports[$(($1 + 3))]} AKKAKV__REMOTE__PUBLIC_HOST=127.0.0.1 AKKAKV__LANES__PORT=0" \
@@ -41,10 +41,10 @@ start_published() {
   pids[$1]=$!
 }
 
-# What the image says of itself.
+# Reads the image's metadata.
 config_of() { buildah inspect --type image --format "{{range .OCIv1.Config.$1}}{{.}} {{end}}" "$target"; }
 
-# In a mount namespace and a root of its own; the process keeps its id all the way down.
+# Runs in a separate mount namespace and root. Every step execs, so the PID stays the same.
 start_files() {
   local data
   data="$work/$(name_of "$1")"
@@ -62,7 +62,7 @@ start_files() {
   pids[$1]=$!
 }
 
-# As compose.yaml runs it: nothing may be written but the volume, and no right beyond that of the image's user.
+# Matches compose.yaml: only the volume is writable, and the process has no extra privileges.
 create_container() {
   local name
   name=$(name_of "$1")
@@ -81,7 +81,7 @@ start() {
   esac
 }
 
-# Sends a signal and waits for the end; the exit code is that of the node, 137 for one that was killed.
+# Sends a signal and waits for the node to exit. Returns its exit code, which is 137 if it was killed.
 end_by() {
   local node=$2 code=0
   case $mode in
@@ -115,13 +115,13 @@ clean() {
   [ -z "$work" ] || rm -rf "$work"
 }
 
-# Asks again until the answer is there or a minute is over.
+# Retries a command until it succeeds, for up to a minute.
 until_true() {
   local what=$1 tries=0
   shift
   until "$@" >/dev/null 2>&1; do
     tries=$((tries + 1))
-    [ "$tries" -lt 300 ] || fail "not within a minute: $what"
+    [ "$tries" -lt 300 ] || fail "timed out after one minute waiting until $what"
     sleep 0.2
   done
 }
@@ -132,7 +132,7 @@ put() { curl -fsS -m 10 -X PUT --data-binary "$3" "$(url "$1" "/kv/$2?w=${4:-2}"
 get() { curl -fsS -m 10 -H 'Accept: application/octet-stream' "$(url "$1" "/kv/$2?r=${3:-2}")"; }
 
 case $mode in
-  published) target=$(cd "${2:?"the folder that dotnet publish has written"}" && pwd) ;;
+  published) target=$(cd "${2:?"the output directory of dotnet publish"}" && pwd) ;;
   image | files) target=${2:?"the name of the image"} ;;
   compose) ;;
   *) fail "'$mode' is not compose, image, files or published" ;;
@@ -146,7 +146,7 @@ if [ "$mode" = files ]; then
   user=$(buildah inspect --type image --format '{{.OCIv1.Config.User}}' "$target")
 fi
 
-say "starts three nodes"
+say "starting three nodes"
 case $mode in
   published | files) for node in 0 1 2; do start "$node"; done ;;
   image)
@@ -158,36 +158,36 @@ case $mode in
   *) $compose up -d --build ;;
 esac
 for node in 0 1 2; do until_true "$(name_of "$node") is ready" ready "$node"; done
-[ "$mode" != image ] || "$engine" exec "$prefix-n1" dotnet /app/akkakv.dll ready || fail "the image's health check says no of a node that is ready"
+[ "$mode" != image ] || "$engine" exec "$prefix-n1" dotnet /app/akkakv.dll ready || fail "the image's health check failed on a node that is ready"
 
-say "puts $keys keys on all three"
+say "writing $keys keys to all three nodes"
 for ((key = 0; key < keys; key++)); do until_true "key-$key is on all three" put $((key % 3)) "key-$key" "value-$key" all; done
 
-say "kills n2"
+say "killing n2"
 kill_hard 1
-for ((key = 0; key < keys; key++)); do [ "$(get $((key % 2 * 2)) "key-$key")" = "value-$key" ] || fail "key-$key is not what was put"; done
-say "writes on while it is away"
-for ((key = 0; key < keys; key++)); do put $((key % 2 * 2)) "key-$key" "later-$key" || fail "key-$key cannot be written with one node away"; done
+for ((key = 0; key < keys; key++)); do [ "$(get $((key % 2 * 2)) "key-$key")" = "value-$key" ] || fail "key-$key has the wrong value"; done
+say "writing while n2 is down"
+for ((key = 0; key < keys; key++)); do put $((key % 2 * 2)) "key-$key" "later-$key" || fail "key-$key cannot be written with one node down"; done
 
-say "starts n2 again"
+say "restarting n2"
 start 1
 until_true "n2 is ready again" ready 1
 
-# Ready means that it has what was written while it was away. It alone is asked now.
+# A ready node has received the writes that it missed. Kill the others so that only n2 can respond.
 kill_hard 0
 kill_hard 2
-for ((key = 0; key < keys; key++)); do [ "$(get 1 "key-$key" 1)" = "later-$key" ] || fail "n2 does not hold key-$key"; done
-say "all $keys keys are on n2, which was away when they were written"
+for ((key = 0; key < keys; key++)); do [ "$(get 1 "key-$key" 1)" = "later-$key" ] || fail "n2 is missing the latest value of key-$key"; done
+say "all $keys keys are on n2, which was down when they were written"
 
 start 0
 start 2
 for node in 0 1 2; do until_true "$(name_of "$node") is ready again" ready "$node"; done
 for ((key = 0; key < keys; key++)); do
-  for node in 0 1 2; do [ "$(get "$node" "key-$key" all)" = "later-$key" ] || fail "key-$key is not the same on all three"; done
+  for node in 0 1 2; do [ "$(get "$node" "key-$key" all)" = "later-$key" ] || fail "key-$key differs between nodes"; done
 done
 
-say "stops n3 as a service manager does"
+say "stopping n3 with SIGTERM"
 started=$SECONDS
-end_by TERM 2 || fail "n3 ended with $?"
+end_by TERM 2 || fail "n3 exited with code $?"
 [ $((SECONDS - started)) -le 30 ] || fail "n3 took $((SECONDS - started)) s to stop"
 say "passed"

@@ -1,6 +1,7 @@
-# Refuses an `apply` that would take nodes away. They have not left the ring, so keys would lose their quorum. That happens where a manifest has a
-# number of replicas, or had one when it was applied last (docs/containers.md). `kubectl scale` and the autoscaler use another way, and pass.
-#   kubectl apply -f docker/kubernetes/guard.yaml          once for a Kubernetes cluster, 1.30 or later
+# Rejects an `apply` that would remove nodes. Those nodes have not left the ring, so keys would lose their quorum. This happens if a
+# manifest sets "replicas", or did when it was last applied (docs/operate/kubernetes.md). `kubectl scale` and the autoscaler use the scale
+# subresource and are not affected.
+#   kubectl apply -f docker/kubernetes/guard.yaml          once per Kubernetes cluster; requires 1.30 or later
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -18,8 +19,8 @@ spec:
   validations:
     - expression: object.spec.replicas >= oldObject.spec.replicas
       messageExpression: >-
-        'this would leave ' + string(object.spec.replicas) + ' of ' + string(oldObject.spec.replicas) + ' nodes. Take "replicas" out of the manifest,
-        and out of what was applied last: see "The number of nodes" in docs/containers.md. To remove nodes, use kubectl scale'
+        'this would leave ' + string(object.spec.replicas) + ' of ' + string(oldObject.spec.replicas) + ' nodes. Remove "replicas" from the manifest
+        and from the last applied configuration; see docs/operate/kubernetes.md. To remove nodes, use kubectl scale'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,4 +1,4 @@
-# What a person should look at. For Prometheus: rule_files, or a PrometheusRule.
+# Prometheus alerting rules. Load them with rule_files, or copy them into a PrometheusRule.
 groups:
   - name: akkakv
     rules:
@@ -7,75 +7,75 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Other nodes keep its writes for it. Start it again on its own data directory. If that is lost, `akkakv cluster replace` gives its place to another node.
+          summary: "{{ $labels.instance }} is down"
+          description: Other nodes are storing hints for it. Restart it with its existing data directory. If the directory is lost, use `akkakv cluster replace`.
 
       - alert: AkkaKvKeysCannotBeWritten
         expr: max by (job) (akkakv_ring_partitions_without_write_quorum) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Keys of {{ $value }} partitions cannot be written"
-          description: Too few of their owners can be reached. `akkakv status` names the nodes that are missing.
+          summary: "{{ $value }} partitions have no write quorum"
+          description: Too few of their replicas are reachable. Run `akkakv status` to see which nodes are down.
 
       - alert: AkkaKvNextFailureCounts
         expr: min by (job) (akkakv_ring_failures_survivable) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: If one more node fails, some keys cannot be read or written
-          description: Start the missing nodes. `akkakv status` names them.
+          summary: One more node failure would make some keys unavailable
+          description: Run `akkakv status` to see which nodes are down, and restart them.
 
       - alert: AkkaKvDiskTakesNoWrites
         expr: max by (job, instance) (akkakv_storage_read_only) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} takes no writes"
-          description: Its disk is full or fails. `akkakv status --server` with its address has the reason. It goes on by itself when there is space again.
+          summary: "{{ $labels.instance }} is read-only"
+          description: Its disk is full or failing. Run `akkakv status --server` with its address to see the cause. Writes resume automatically when space is available.
 
       - alert: AkkaKvTooManyRequests
         expr: sum by (job, instance) (rate(akkakv_requests_refused_total[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses requests"
-          description: It gets more than it can answer soon. Add a node, or find the client that sends them.
+          summary: "{{ $labels.instance }} is rejecting requests"
+          description: The node is overloaded. Add a node, or find the client that is causing the load.
 
       - alert: AkkaKvSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(akkakv_request_duration_seconds_bucket[5m]))) > 0.5
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "One request in a hundred takes more than {{ $value | humanizeDuration }}"
-          description: Compare the nodes. One that is slower has a slow disk (akkakv_storage_log_sync_duration_seconds) or too much else to do.
+          summary: "p99 request latency is {{ $value | humanizeDuration }}"
+          description: Compare the nodes. An outlier usually has a slow disk (akkakv_storage_log_sync_duration_seconds) or a competing workload.
 
       - alert: AkkaKvHintsGrowOld
         expr: max by (job, target) (akkakv_hints_oldest_seconds) > 3 * 3600
         labels: { severity: warning }
         annotations:
-          summary: "Writes have waited for {{ $labels.target }} for {{ $value | humanizeDuration }}"
-          description: Start that node. If it is gone for good, replace it.
+          summary: "Hints for {{ $labels.target }} have been pending for {{ $value | humanizeDuration }}"
+          description: Restart that node. If it is permanently lost, replace it.
 
       - alert: AkkaKvRepairIsLate
         expr: max by (job, instance) (akkakv_repair_oldest_exchange_seconds) > 6 * 3600
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has not compared some copies for {{ $value | humanizeDuration }}"
-          description: "`akkakv repair` shows what holds it up."
+          summary: "Anti-entropy on {{ $labels.instance }} has not checked some partitions for {{ $value | humanizeDuration }}"
+          description: "Run `akkakv repair` to see what is blocking it."
 
       - alert: AkkaKvClockIsOff
         expr: abs(akkakv_clock_lead_milliseconds) > 500
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is {{ $value }} ms ahead of its peers'"
-          description: Beyond 1,000 ms the node refuses some writes. Set the clock right (NTP).
+          summary: "The clock on {{ $labels.instance }} is {{ $value }} ms off the peer median"
+          description: Above 1,000 ms of skew, the node rejects some writes. Synchronize the clock with NTP.
 
       - alert: AkkaKvDamagedTable
         expr: max by (job, instance) (akkakv_storage_compaction_stuck_tables) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has a table that it cannot merge"
-          description: Look at its log, and check the disk. `akkakv verify` names the damaged blocks.
+          summary: "{{ $labels.instance }} has an SSTable that cannot be compacted"
+          description: Check the node's log and its disk. Run `akkakv verify` to list the corrupt blocks.

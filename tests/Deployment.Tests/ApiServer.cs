@@ -5,8 +5,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>
-/// Kubernetes' API server with its store, on this machine. It checks and keeps objects as a real cluster does, but nothing runs them. It is there
-/// only where the programs are installed.
+/// A local Kubernetes API server and its etcd. It validates and stores objects like a real cluster, but runs no workloads. Available only
+/// if the programs are installed.
 /// </summary>
 public sealed class ApiServer : IAsyncLifetime
 {
@@ -26,7 +26,7 @@ public sealed class ApiServer : IAsyncLifetime
         Run("etcd", $"--data-dir={_folder}/etcd", "--unsafe-no-fsync", $"--listen-client-urls={store}", $"--advertise-client-urls={store}",
             $"--listen-peer-urls={peers}", $"--initial-advertise-peer-urls={peers}", $"--initial-cluster=default={peers}");
 
-        // The key for tokens of service accounts, which nobody asks for here.
+        // The signing key for service account tokens, which these tests never request.
         using var key = System.Security.Cryptography.RSA.Create(2048);
         await File.WriteAllTextAsync($"{_folder}/key.pem", key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync($"{_folder}/tokens.csv", $"{Token},tests,1,system:masters\n");
@@ -60,7 +60,7 @@ public sealed class ApiServer : IAsyncLifetime
     }
 
     /// <summary>Runs kubectl, which must succeed without a warning.</summary>
-    /// <returns>What it printed.</returns>
+    /// <returns>The command's output.</returns>
     public async Task<string> KubectlAsync(params string[] arguments)
     {
         var (exitCode, output, error) = await TryAsync(arguments);
@@ -71,16 +71,16 @@ public sealed class ApiServer : IAsyncLifetime
     /// <summary>Runs kubectl.</summary>
     public Task<(int ExitCode, string Output, string Error)> TryAsync(params string[] arguments) => TryAsync("", arguments);
 
-    /// <summary>Runs kubectl with a text at its standard input.</summary>
+    /// <summary>Runs kubectl with text on standard input.</summary>
     public Task<(int ExitCode, string Output, string Error)> TryAsync(string input, string[] arguments)
     {
         var start = Programs.Start("kubectl", arguments);
-        // Its cache lies in the home directory.
+        // kubectl keeps its cache in the home directory.
         (start.Environment["KUBECONFIG"], start.Environment["HOME"]) = ($"{_folder}/config", _folder);
         return Programs.RunAsync(start, input);
     }
 
-    /// <summary>Asks again until a condition holds.</summary>
+    /// <summary>Polls until a condition holds.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
         var watch = Stopwatch.StartNew();
@@ -97,7 +97,7 @@ public sealed class ApiServer : IAsyncLifetime
     private void Run(string program, params string[] arguments)
     {
         var process = Process.Start(Programs.Start(program, arguments))!;
-        // Nobody reads its log, but it must not wait for a reader.
+        // Drain the log so that the process does not block on a full pipe.
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };
         process.BeginOutputReadLine();

@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>What Kubernetes says to the manifests, and what an apply does to a set that is there.</summary>
+/// <summary>Checks that Kubernetes accepts the manifests, and how an apply affects an existing StatefulSet.</summary>
 public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>, IDisposable
 {
     private readonly ManifestFolder _folder = new();
@@ -10,10 +10,10 @@ public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>,
     public void Dispose() => _folder.Dispose();
 
     [ProgramFact("kube-apiserver", "etcd", "kubectl")]
-    public async Task Kubernetes_should_take_every_overlay_without_a_warning()
+    public async Task Kubernetes_should_accept_every_overlay_without_a_warning()
     {
         await server.KubectlAsync("apply", "-f", _folder["base/namespace.yaml"]);
-        // Pods that the namespace refuses would be missed here, where none are made; a warning names them.
+        // No pods are created here, so a pod that the namespace would reject shows up only as a warning.
         await server.KubectlAsync("label", "namespace", "akkakv", "pod-security.kubernetes.io/warn=restricted");
         await server.KubectlAsync("apply", "--dry-run=server", "--validate=strict", "-f", _folder["guard.yaml"]);
         foreach (var overlay in _folder.Overlays.Prepend("base"))
@@ -21,7 +21,7 @@ public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>,
     }
 
     [ProgramFact("kube-apiserver", "etcd", "kubectl")]
-    public async Task Apply_should_leave_the_nodes_that_were_added_since()
+    public async Task Apply_should_keep_nodes_added_by_scaling()
     {
         var first = _folder.Overlay("first", "namespace: grown\nresources: [../../base]\n");
         var later = _folder.Overlay("later", "namespace: grown\nresources: [../autoscale]\nimages: [{ name: akkakv, newTag: later }]\n");
@@ -36,7 +36,7 @@ public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>,
     }
 
     [ProgramFact("kube-apiserver", "etcd", "kubectl")]
-    public async Task Guard_should_refuse_an_apply_that_takes_nodes_away_until_no_manifest_has_named_a_number()
+    public async Task Guard_should_reject_an_apply_that_removes_nodes_until_replicas_is_unset()
     {
         var counted = _folder.Overlay("counted", "namespace: guarded\nresources: [../../base]\nreplicas: [{ name: akkakv, count: 3 }]\n");
         var uncounted = _folder.Overlay("uncounted", "namespace: guarded\nresources: [../../base]\n");
@@ -54,7 +54,7 @@ public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>,
             Assert.Equal("4", await NodesAsync("guarded"));
         }
 
-        // As the manual says.
+        // Follow the documented procedure.
         var made = await server.KubectlAsync("kustomize", _folder[uncounted]);
         Assert.Equal(0, (await server.TryAsync(made, ["apply", "set-last-applied", "-f", "-"])).ExitCode);
         await server.KubectlAsync("apply", "-k", _folder[uncounted]);

@@ -5,7 +5,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>Dockerfile and compose.yaml against what a node would do with them.</summary>
+/// <summary>Checks the Dockerfile and compose.yaml against the node's behavior.</summary>
 public sealed class ContainerTests
 {
     private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
@@ -34,7 +34,7 @@ public sealed class ContainerTests
     }
 
     [ProgramFact("docker-compose")]
-    public async Task Compose_should_take_the_file()
+    public async Task Compose_should_accept_the_file()
     {
         var (exitCode, _, error) = await Programs.RunAsync(
             Programs.Start("docker-compose", ["-f", Path.Combine(Files.Root, "docker", "compose.yaml"), "config", "--quiet"]));
@@ -42,7 +42,7 @@ public sealed class ContainerTests
     }
 
     [Fact]
-    public void Compose_should_give_nodes_no_more_than_they_need_and_time_to_stop()
+    public void Compose_should_give_nodes_minimal_privileges_and_time_to_stop()
     {
         foreach (var service in Services.Values.Cast<Dictionary<object, object>>())
         {
@@ -64,12 +64,12 @@ public sealed class ContainerTests
         Assert.Contains($"AKKAKV_SERVERS=http://127.0.0.1:{settings.HttpPort}", dockerfile, StringComparison.Ordinal);
         Assert.Contains("COPY hocon/docker.conf /etc/akkakv/node.conf", dockerfile, StringComparison.Ordinal);
         Assert.Matches("(?m)^USER 1654:1654$", dockerfile);
-        // Every project that the command line is made of is there before the restore.
+        // Every project that the CLI depends on is copied before the restore.
         foreach (var project in ProjectsOf(Path.Combine(Files.Root, "src", "Cli", "AkkaKv.Cli.csproj")).Distinct())
             Assert.Contains($"COPY {Path.GetRelativePath(Files.Root, project)} ", dockerfile, StringComparison.Ordinal);
     }
 
-    /// <summary>A project, and all that it refers to.</summary>
+    /// <summary>A project and its transitive references.</summary>
     private static IEnumerable<string> ProjectsOf(string project) => Regex.Matches(File.ReadAllText(project), "<ProjectReference Include=\"(.*?)\"")
         .Select(reference => Path.GetFullPath(reference.Groups[1].Value, Path.GetDirectoryName(project)!)).SelectMany(ProjectsOf).Prepend(project);
 

@@ -13,7 +13,7 @@ internal static class Files
 
     public static string Text(string path) => File.ReadAllText(Path.Combine(Root, path));
 
-    /// <summary>YAML with anchors and merges, read into a type that must know every key.</summary>
+    /// <summary>Deserializes YAML, including anchors and merge keys. Unknown keys are errors.</summary>
     public static T Read<T>(string path)
     {
         using var text = File.OpenText(path);

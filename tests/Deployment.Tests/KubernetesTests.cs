@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>The base's manifests against Kubernetes' own types, and against what a node would do with them.</summary>
+/// <summary>Checks the base manifests against the Kubernetes API types and against the node's behavior.</summary>
 public sealed class KubernetesTests
 {
     private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
@@ -25,7 +25,7 @@ public sealed class KubernetesTests
 
     [Theory]
     [MemberData(nameof(ObjectFiles))]
-    public void File_should_have_no_field_that_is_not_known(string file) => Assert.NotEmpty(Manifests.Load(Files.Kubernetes(file)).All);
+    public void File_should_have_no_unknown_fields(string file) => Assert.NotEmpty(Manifests.Load(Files.Kubernetes(file)).All);
 
     [Fact]
     public void Strict_reading_should_notice_a_field_that_is_misspelt()
@@ -50,7 +50,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Ports_should_be_those_on_which_the_node_listens()
+    public void Ports_should_match_the_node_listeners()
     {
         var settings = Settings();
         (string, int)[] ports =
@@ -65,7 +65,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Prometheus_should_be_let_in_to_the_metrics_and_to_nothing_else()
+    public void Prometheus_should_reach_only_the_metrics_port()
     {
         var annotations = Manifests.Base.Template.Metadata.Annotations;
         var port = Container.Ports.Single(port => port.ContainerPort.ToString(CultureInfo.InvariantCulture) == annotations["prometheus.io/port"]);
@@ -80,7 +80,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Names_should_be_those_under_which_pods_find_each_other()
+    public void Host_names_should_match_the_pod_dns_names()
     {
         var headless = Manifests.Base.All.OfType<V1Service>().Single(service => service.Spec.ClusterIP == "None");
         Assert.True(headless.Spec.PublishNotReadyAddresses);
@@ -99,7 +99,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Selectors_should_select_the_pods_and_nothing_should_stand_in_another_namespace()
+    public void Selectors_should_match_the_pods_and_all_objects_should_share_one_namespace()
     {
         var labels = Set.Spec.Template.Metadata.Labels;
         var selectors = Manifests.Base.All.OfType<V1Service>().Select(service => service.Spec.Selector)
@@ -118,7 +118,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Probes_should_ask_what_the_node_answers()
+    public void Probes_should_use_existing_routes()
     {
         var routes = Routes.Of(Settings());
         foreach (var probe in new[] { Container.StartupProbe, Container.LivenessProbe, Container.ReadinessProbe })
@@ -127,7 +127,7 @@ public sealed class KubernetesTests
             Assert.Equal("http", probe.HttpGet.Port.Value);
         }
 
-        // Restarting helps a process that hangs; one that is not ready needs its others.
+        // A restart helps a hung process, but not a node that is waiting for its peers.
         Assert.EndsWith("live", Container.LivenessProbe.HttpGet.Path, StringComparison.Ordinal);
         Assert.EndsWith("ready", Container.ReadinessProbe.HttpGet.Path, StringComparison.Ordinal);
     }
@@ -149,7 +149,7 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Data_should_lie_on_the_volume_and_nothing_else_be_written()
+    public void Only_the_data_volume_should_be_writable()
     {
         var mount = Container.VolumeMounts.Single();
         Assert.Equal(Settings().DataDirectory, mount.MountPath);

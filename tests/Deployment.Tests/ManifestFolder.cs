@@ -1,6 +1,6 @@
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>A copy of <c>docker/kubernetes</c> to which a test adds overlays of its own, as an operator does.</summary>
+/// <summary>A copy of <c>docker/kubernetes</c> where a test can add overlays, as an operator would.</summary>
 internal sealed class ManifestFolder : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("akkakv-manifests-").FullName;
@@ -13,7 +13,7 @@ internal sealed class ManifestFolder : IDisposable
 
     public string this[string path] => Path.Combine(_root, path);
 
-    /// <summary>The overlays that are there, as paths in this folder.</summary>
+    /// <summary>The existing overlays, as paths in this folder.</summary>
     public IEnumerable<string> Overlays => Directory.EnumerateDirectories(this["overlays"]).Order(StringComparer.Ordinal)
         .Select(folder => Path.GetRelativePath(_root, folder));
 
@@ -25,7 +25,7 @@ internal sealed class ManifestFolder : IDisposable
         return $"overlays/{name}";
     }
 
-    /// <summary>Copies an overlay, with another text in place of one.</summary>
+    /// <summary>Copies an overlay, replacing one string with another.</summary>
     /// <returns>The copy's path in this folder.</returns>
     public string Copy(string overlay, string name, string text, string instead)
     {
@@ -34,7 +34,7 @@ internal sealed class ManifestFolder : IDisposable
         return $"overlays/{name}";
     }
 
-    /// <summary>What kustomize makes of an overlay: that is what <c>kubectl apply -k</c> sends.</summary>
+    /// <summary>Renders an overlay with kustomize, as <c>kubectl apply -k</c> does.</summary>
     public async Task<Manifests> BuildAsync(string overlay)
     {
         var (exitCode, output, error) = await Programs.RunAsync(Programs.Start("kustomize", ["build", this[overlay]]));

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>Manifests as types of the Kubernetes client, in which every field must be known.</summary>
+/// <summary>Manifests deserialized into Kubernetes client types. Unknown fields are errors.</summary>
 internal sealed class Manifests(IReadOnlyList<object> all)
 {
     private static readonly Dictionary<string, Type> Types = new()
@@ -20,7 +20,7 @@ internal sealed class Manifests(IReadOnlyList<object> all)
         ["admissionregistration.k8s.io/v1/ValidatingAdmissionPolicyBinding"] = typeof(V1ValidatingAdmissionPolicyBinding),
     };
 
-    /// <summary>The base as its files have it, without kustomize.</summary>
+    /// <summary>The base manifests as written, without running kustomize.</summary>
     public static Manifests Base { get; } =
         new([.. Kustomization.OfBase.Resources.SelectMany(file => Load(Files.Kubernetes($"base/{file}")).All)]);
 
@@ -32,14 +32,14 @@ internal sealed class Manifests(IReadOnlyList<object> all)
 
     public V1Container Container => Template.Spec.Containers.Single();
 
-    /// <summary>Reads a file; a field that its kind does not have throws.</summary>
+    /// <summary>Reads a file. Throws on an unknown field.</summary>
     public static Manifests Load(string path) => Parse(File.ReadAllText(path));
 
     /// <inheritdoc cref="Load"/>
     public static Manifests Parse(string yaml) => new([.. KubernetesYaml.LoadAllFromString(yaml, Types, strict: true)]);
 
-    /// <summary>The environment of a pod as Kubernetes makes it. Nobody has made the optional secrets.</summary>
-    /// <param name="number">The pod's number in its set.</param>
+    /// <summary>A pod's environment as Kubernetes would build it, without the optional secrets.</summary>
+    /// <param name="number">The pod's ordinal in its StatefulSet.</param>
     public Dictionary<string, string> EnvironmentOf(int number = 0)
     {
         var environment = new Dictionary<string, string>();
@@ -63,7 +63,7 @@ internal sealed class Manifests(IReadOnlyList<object> all)
         return environment;
     }
 
-    /// <summary>A variable refers to those before it; Kubernetes leaves any other reference as it is.</summary>
+    /// <summary>A variable can refer only to earlier ones. Kubernetes leaves other references unexpanded.</summary>
     private static string Expanded(string value, Dictionary<string, string> before)
     {
         var text = before.Aggregate(value, (text, other) => text.Replace($"$({other.Key})", other.Value, StringComparison.Ordinal));
@@ -72,7 +72,7 @@ internal sealed class Manifests(IReadOnlyList<object> all)
     }
 }
 
-/// <summary>What the tests read of the base's kustomization.</summary>
+/// <summary>The parts of the base kustomization that the tests use.</summary>
 public sealed class Kustomization
 {
     public static Kustomization OfBase => Files.Read<Kustomization>(Files.Kubernetes("base/kustomization.yaml"));

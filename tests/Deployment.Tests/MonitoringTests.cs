@@ -6,7 +6,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>The dashboard and the alerts of <c>docker/monitoring</c>, asked of a real Prometheus that reads a real node.</summary>
+/// <summary>Runs the dashboard and alert queries in <c>docker/monitoring</c> on a real Prometheus that scrapes a real node.</summary>
 public sealed class MonitoringTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
@@ -56,7 +56,7 @@ public sealed class MonitoringTests
                 }
             }
 
-            // A rule is judged once, and its health stays unknown until then.
+            // A rule's health is unknown until its first evaluation.
             JsonElement[] alerts = [];
             await UntilAsync(async () =>
             {
@@ -105,14 +105,14 @@ public sealed class MonitoringTests
                 }
                 catch (HttpRequestException)
                 {
-                    // It is not there yet.
+                    // Prometheus is not listening yet.
                     return false;
                 }
             }
         }
     }
 
-    /// <summary>The names are those of the instruments: a dot is an underscore, a unit stands behind.</summary>
+    /// <summary>Prometheus names are instrument names with underscores for dots and a unit suffix.</summary>
     [Theory]
     [InlineData("grafana.json")]
     [InlineData("alerts.yaml")]

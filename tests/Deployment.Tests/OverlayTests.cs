@@ -6,7 +6,7 @@ using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>What kustomize makes of the overlays, and what a node would do with that.</summary>
+/// <summary>Checks the rendered overlays and the node settings that they produce.</summary>
 public sealed partial class OverlayTests : IDisposable
 {
     private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
@@ -18,13 +18,13 @@ public sealed partial class OverlayTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [ProgramFact("kustomize")]
-    public async Task Overlays_should_keep_what_the_base_promises()
+    public async Task Overlays_should_preserve_the_base_guarantees()
     {
         Assert.NotEmpty(_folder.Overlays);
         foreach (var overlay in _folder.Overlays.Prepend("base"))
         {
             var made = await _folder.BuildAsync(overlay);
-            // An apply would set the number again, and take away the nodes that were added since.
+            // An apply would reset the replica count and remove any nodes added since.
             Assert.Null(made.Set.Spec.Replicas);
             Assert.All(made.Set.Spec.Selector.MatchLabels, label => Assert.Equal(label.Value, made.Template.Metadata.Labels[label.Key]));
             Assert.Equal(Manifests.Base.All.Select(one => one.GetType()).Order(ByName), made.All.Select(one => one.GetType()).Order(ByName));
@@ -33,7 +33,7 @@ public sealed partial class OverlayTests : IDisposable
     }
 
     [ProgramFact("kustomize")]
-    public async Task Overlays_should_give_nodes_the_settings_that_they_are_for()
+    public async Task Overlays_should_produce_their_intended_settings()
     {
         var small = Settings(await _folder.BuildAsync("overlays/small"));
         Assert.Equal(16777216, small.MemtableBytes);
@@ -48,7 +48,7 @@ public sealed partial class OverlayTests : IDisposable
     }
 
     [ProgramFact("kustomize")]
-    public async Task Tls_should_switch_plain_text_off_on_all_ports()
+    public async Task Tls_should_disable_plaintext_on_all_ports()
     {
         var made = await _folder.BuildAsync("overlays/tls");
         using var secret = new TlsSecret();
@@ -64,7 +64,7 @@ public sealed partial class OverlayTests : IDisposable
     }
 
     [ProgramFact("kustomize")]
-    public async Task Zones_should_have_sets_and_nodes_of_their_own_in_one_cluster()
+    public async Task Zones_should_have_separate_stateful_sets_in_one_cluster()
     {
         var zones = await Task.WhenAll(Zones.Select(zone => _folder.BuildAsync(_folder.Copy("overlays/racks", zone, "zone-a", zone))));
         var nodes = zones.Select(zone => Settings(zone)).ToList();
@@ -77,7 +77,7 @@ public sealed partial class OverlayTests : IDisposable
         Assert.All(nodes, node => Assert.Equal(nodes[0].Cluster.SeedNodes.AsEnumerable(), node.Cluster.SeedNodes));
         Assert.Equal(nodes.Select(node => $"{node.PublicHost}:{node.RemotePort}"), nodes[0].Cluster.SeedNodes.Take(3));
         Assert.All(nodes, node => Assert.Equal(3, node.Cluster.Expect));
-        // No set takes the pods of another one for its own.
+        // No StatefulSet selects another one's pods.
         foreach (var zone in zones)
         {
             var selector = zone.Set.Spec.Selector.MatchLabels;
@@ -85,7 +85,7 @@ public sealed partial class OverlayTests : IDisposable
             Assert.Equal([zone], selected);
         }
 
-        // All else is the same, whichever zone is applied last.
+        // The shared objects are identical, so it does not matter which zone is applied last.
         Assert.All(zones, zone => Assert.Equal(Others(zones[0]), Others(zone)));
 
         static IEnumerable<string> Others(Manifests zone) => zone.All.Where(one => one is not V1StatefulSet).Select(one => KubernetesYaml.Serialize(one));
@@ -111,7 +111,7 @@ public sealed partial class OverlayTests : IDisposable
 
     private static Comparer<Type> ByName { get; } = Comparer<Type>.Create((one, other) => string.CompareOrdinal(one.Name, other.Name));
 
-    /// <summary>The settings of the first node; the files of a secret lie elsewhere than in a pod.</summary>
+    /// <summary>The first node's settings, with the secret's files redirected to a local directory.</summary>
     private static NodeSettings Settings(Manifests made, TlsSecret? secret = null)
     {
         var environment = made.EnvironmentOf();
@@ -124,7 +124,7 @@ public sealed partial class OverlayTests : IDisposable
         return NodeSettings.FromFile(Image, environment: environment);
     }
 
-    /// <summary>The kustomization in the manual, without its head.</summary>
+    /// <summary>The example kustomization in the docs, without its header.</summary>
     [GeneratedRegex(@"kind: Kustomization\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example();
 }

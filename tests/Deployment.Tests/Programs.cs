@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>Programs of Kubernetes and Docker that the tests call, where they are installed.</summary>
+/// <summary>The Kubernetes and Docker tools that the tests run, if installed.</summary>
 internal static class Programs
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
@@ -11,8 +11,8 @@ internal static class Programs
     public static ProcessStartInfo Start(string program, IEnumerable<string> arguments) =>
         new(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
 
-    /// <summary>Runs a program to its end.</summary>
-    /// <returns>Its exit code, what it wrote to standard output, and what to standard error.</returns>
+    /// <summary>Runs a program to completion.</summary>
+    /// <returns>The exit code, standard output and standard error.</returns>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(ProcessStartInfo start, string input = "")
     {
         using var process = Process.Start(start)!;

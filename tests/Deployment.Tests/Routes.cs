@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>What a node's HTTP door answers, without a node behind it.</summary>
+/// <summary>A node's HTTP routes, listed without starting a node.</summary>
 internal static class Routes
 {
     /// <summary>Each as METHOD path.</summary>

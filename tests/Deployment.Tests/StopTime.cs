@@ -6,13 +6,13 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>The longest time that a node takes from SIGTERM until it closes its stores.</summary>
 internal static class StopTime
 {
-    /// <summary>Time for the stores, which finish the write that is under way on a slow disk.</summary>
+    /// <summary>Time for the stores to finish an in-flight write on a slow disk.</summary>
     public const int StoresSeconds = 15;
 
-    /// <summary>Requests under way, then clients that send or read slowly (AkkaKvNode).</summary>
+    /// <summary>Time for in-flight requests, then for slow clients (AkkaKvNode).</summary>
     private static readonly TimeSpan Requests = TimeSpan.FromSeconds(6);
 
-    /// <summary>The phases of Akka's shutdown in which a node has something to do, mostly wait for other nodes.</summary>
+    /// <summary>The Akka shutdown phases that take time, mostly spent waiting for other nodes.</summary>
     private static readonly string[] Phases =
     [
         "cluster-sharding-shutdown-region", "cluster-leave", "cluster-exiting", "cluster-exiting-done", "cluster-shutdown", "actor-system-terminate",

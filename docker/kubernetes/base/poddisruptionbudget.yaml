@@ -1,4 +1,4 @@
-# With N=3 and W=2, one may be away at a time.
+# With N=3 and W=2, one node can be down at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-# What an autoscaler needs, and no more: to see the StatefulSet and to change the number of its replicas.
+# The minimum permissions for the autoscaler: read the StatefulSet and scale it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

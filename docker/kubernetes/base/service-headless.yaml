@@ -1,4 +1,4 @@
-# Gives each pod a name of its own, under which the others find it. Also while it is not ready: it becomes ready only when they have found it.
+# Gives each pod a stable DNS name. Unready pods are published too, because a node becomes ready only after its peers reach it.
 apiVersion: v1
 kind: Service
 metadata:

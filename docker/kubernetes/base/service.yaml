@@ -1,4 +1,4 @@
-# For clients: any ready node answers any request.
+# The service for clients. Any ready node can serve any request.
 apiVersion: v1
 kind: Service
 metadata:

@@ -2,5 +2,5 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: akkakv
-# Nodes ask nothing of Kubernetes. An autoscaler does: it mounts its token itself.
+# Nodes do not call the Kubernetes API. The autoscaler does, so the autoscale component mounts the token.
 automountServiceAccountToken: false

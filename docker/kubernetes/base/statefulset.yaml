@@ -4,19 +4,19 @@ metadata:
   name: akkakv
 spec:
   serviceName: akkakv-nodes
-  # No "replicas" here, nor in an overlay: each apply would set the number again, and take away nodes that an operator or the autoscaler has added. A
-  # new set has one node; `kubectl scale` adds others (docs/containers.md).
+  # Do not set "replicas" here or in an overlay: every apply would reset it and remove nodes that an operator or the autoscaler added. A new
+  # StatefulSet has one node; add more with `kubectl scale` (docs/operate/kubernetes.md).
   #
-  # All at once the first time: the first ring waits for akkakv.cluster.expect of them.
+  # Pods start in parallel, because the first ring waits for akkakv.cluster.expect nodes.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # A pod that is ready has reached the others, and they it. The next one is restarted a little later: clients look at the endpoints now and then.
+  # A ready pod and its peers can reach each other. Wait a little before restarting the next, because clients poll for endpoints.
   minReadySeconds: 5
   selector:
     matchLabels:
       app.kubernetes.io/name: akkakv
-  # A pod that goes away leaves its data: the replica comes back with its volume, and only leaving the ring gives it up.
+  # Keep a deleted pod's volume, so that its replica can return. A node gives up its data only by leaving the ring.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -31,9 +31,10 @@ spec:
     spec:
       serviceAccountName: akkakv
       automountServiceAccountToken: false
-      # At most: akkakv.http.drain-time (5 s), requests under way (6 s), leaving the Akka cluster (25 s); then the stores close. Mostly it takes 10 s.
+      # Worst case: akkakv.http.drain-time (5 s), in-flight requests (6 s), leaving the Akka cluster (25 s), then closing the stores. A
+      # typical shutdown takes 10 s.
       terminationGracePeriodSeconds: 60
-      # Variables such as AKKAKV_PORT, which Kubernetes would make of the services' names, mean nothing to a node.
+      # Nodes do not use the service variables that Kubernetes would generate, such as AKKAKV_PORT.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -72,7 +73,7 @@ spec:
             - name: metrics
               containerPort: 9464
           env:
-            # The pod's name is the node's: the same for ever for one volume. Variables below may refer to those above, and to no others.
+            # The node name is the pod name, which never changes for a volume. A variable can refer only to variables above it.
             - name: AKKAKV__NODE__NAME
               valueFrom:
                 fieldRef:
@@ -85,15 +86,15 @@ spec:
               value: akkakv-nodes.$(POD_NAMESPACE).svc.cluster.local
             - name: AKKAKV__REMOTE__PUBLIC_HOST
               value: $(AKKAKV__NODE__NAME).$(POD_DOMAIN)
-            # The same on every node, in the same order: the first may found the Akka cluster.
+            # Must be identical on every node, in the same order. Only the first seed can bootstrap the Akka cluster.
             - name: AKKAKV__CLUSTER__SEED_NODES
               value: akkakv-0.$(POD_DOMAIN):4053,akkakv-1.$(POD_DOMAIN):4053,akkakv-2.$(POD_DOMAIN):4053
             - name: AKKAKV__CLUSTER__EXPECT
               value: "3"
-            # A pod that is added comes into the ring by itself. One that is to go leaves it first (docs/containers.md).
+            # New pods join the ring automatically. Before you remove a pod, make it leave the ring (docs/operate/kubernetes.md).
             - name: AKKAKV__CLUSTER__AUTO_COMMIT
               value: "on"
-            # The network policy lets only nodes and chosen clients in; the overlay "tls" switches this off and TLS on.
+            # The network policy admits only nodes and selected clients. The "tls" overlay turns this off and enables TLS.
             - name: AKKAKV__SECURITY__ALLOW_PLAINTEXT
               value: "on"
             - name: AKKAKV__HTTP__ADMIN_TOKEN
@@ -102,7 +103,7 @@ spec:
                   name: akkakv-admin
                   key: token
                   optional: true
-            # The same for the command line in this pod.
+            # The same token, for the CLI in this pod.
             - name: AKKAKV_ADMIN_TOKEN
               valueFrom:
                 secretKeyRef:
@@ -122,7 +123,7 @@ spec:
             httpGet: { path: /health/ready, port: http }
             periodSeconds: 1
             timeoutSeconds: 2
-            # One slow answer is no reason to give a node's load to the others. A pod that stops gets no requests anyway, whatever it answers here.
+            # One slow probe should not shift a node's load to the others. A terminating pod gets no traffic regardless of this probe.
             failureThreshold: 3
           resources:
             requests:

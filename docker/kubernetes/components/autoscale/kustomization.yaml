@@ -1,4 +1,4 @@
-# The number of nodes follows the load, from 3 to 9 (docs/autoscaling.md). Try it with "dry-run" first: the log says what it would do.
+# Scales between 3 and 9 nodes based on load (docs/operate/autoscaling.md). Try "dry-run" first, which only logs decisions.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -5,7 +5,7 @@ metadata:
 spec:
   template:
     spec:
-      # What the role akkakv-autoscaler allows, and nothing else.
+      # The token grants only the permissions of the akkakv-autoscaler role.
       automountServiceAccountToken: true
       containers:
         - name: akkakv

@@ -1,4 +1,4 @@
-# For a cluster of one machine, such as kind or minikube: less of everything, and pods may share the machine.
+# For single-machine clusters such as kind or minikube: lower resource requirements, and pods may share a machine.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# TLS between nodes and on HTTP. The secret akkakv-tls holds tls.crt, tls.key and ca.crt (docs/containers.md).
+# Enables TLS between nodes and for HTTP. The akkakv-tls secret must contain tls.crt, tls.key and ca.crt (docs/operate/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -27,7 +27,7 @@ spec:
               value: /tls/tls.crt
             - name: AKKAKV__HTTP__TLS__KEY_FILE
               value: /tls/tls.key
-            # For the command line in this pod.
+            # For the CLI in this pod.
             - name: AKKAKV_SERVERS
               value: https://localhost:8080
             - name: AKKAKV_CA

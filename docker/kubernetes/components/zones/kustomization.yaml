@@ -1,4 +1,4 @@
-# What the nodes of all zones have in common: see overlays/racks.
+# Settings shared by the nodes in all zones. See overlays/racks.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -8,17 +8,17 @@ spec:
       containers:
         - name: akkakv
           env:
-            # As in the base. A patch puts its variables before all others, and each may refer only to those before it.
+            # Repeated from the base, because a patch's variables come first and a variable can refer only to earlier ones.
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
             - name: POD_DOMAIN
               value: akkakv-nodes.$(POD_NAMESPACE).svc.cluster.local
-            # The first node of each zone; other names of zones go in here too. The last node is there only where the cluster began without zones:
-            # the new nodes join it then.
+            # The first node in each zone; update the list if your zones have other names. The last entry exists only in a cluster that
+            # started without zones, and lets the new nodes join it.
             - name: AKKAKV__CLUSTER__SEED_NODES
               value: akkakv-zone-a-0.$(POD_DOMAIN):4053,akkakv-zone-b-0.$(POD_DOMAIN):4053,akkakv-zone-c-0.$(POD_DOMAIN):4053,akkakv-0.$(POD_DOMAIN):4053
-            # The nodes of all zones together, at the first start.
+            # The initial number of nodes across all zones.
             - name: AKKAKV__CLUSTER__EXPECT
               value: "3"

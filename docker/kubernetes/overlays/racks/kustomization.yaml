@@ -1,5 +1,5 @@
-# The nodes of one zone, here zone-a. A zone is a rack of the ring: replicas of a key lie in different zones. Copy the folder for each zone, and write
-# its name for that of this one in all files ("Zones" in docs/containers.md).
+# The nodes in one zone, here zone-a. Each zone is a rack in the ring, so a key's replicas are placed in different zones. Copy this
+# directory for each zone and replace the zone name in all of its files (docs/operate/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -9,5 +9,5 @@ components:
 patches:
   - path: statefulset.yaml
     target: { kind: StatefulSet }
-    # Each zone has a set of its own, whose name begins the names of its nodes.
+    # Each zone has its own StatefulSet, whose name is the prefix of its node names.
     options: { allowNameChange: true }

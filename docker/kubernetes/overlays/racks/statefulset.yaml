@@ -12,13 +12,13 @@ spec:
         akkakv-zone: zone-a
     spec:
       nodeSelector:
-        # The zone's name at your provider: kubectl get nodes -L topology.kubernetes.io/zone
+        # Your cloud provider's name for the zone: kubectl get nodes -L topology.kubernetes.io/zone
         topology.kubernetes.io/zone: zone-a
       containers:
         - name: akkakv
           env:
             - name: AKKAKV__NODE__RACK
               value: zone-a
-            # Where a region is a data centre with replicas of every key of its own: its name, the same in all of its zones.
+            # To make a region a data center with its own replicas of every key, set the same name in all of its zones.
             - name: AKKAKV__NODE__DATA_CENTER
               value: dc1
