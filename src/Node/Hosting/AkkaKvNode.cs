@@ -7,17 +7,16 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AkkaKv.Node;
 
-/// <summary>A whole node in this process: data directory, actor system and HTTP API. Several nodes may run in one process.</summary>
+/// <summary>A complete in-process node: data directory, actor system and HTTP API. One process can run several nodes.</summary>
 /// <remarks>
-/// When the other nodes have shut the actor system out of their cluster, the node starts a new one and rejoins. Its stores and the HTTP API stay
-/// open meanwhile.
+/// If the node is downed, it restarts its actor system and rejoins the cluster. Its stores and HTTP API stay open in the meantime.
 /// </remarks>
 public sealed class AkkaKvNode : IAsyncDisposable
 {
-    /// <summary>A stop waits at most this long for requests under way, however long their own timeouts are.</summary>
+    /// <summary>How long shutdown waits for in-flight requests, regardless of their own timeouts.</summary>
     private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(5);
 
-    /// <summary>After that, a stop waits this long for clients that send or read slowly. Then it closes their connections.</summary>
+    /// <summary>How much longer shutdown waits for slow clients before it closes their connections.</summary>
     private static readonly TimeSpan ConnectionLimit = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _app;
@@ -45,49 +44,49 @@ public sealed class AkkaKvNode : IAsyncDisposable
     /// <summary>The settings that the node was started with.</summary>
     public NodeSettings Settings { get; }
 
-    /// <summary>The address of the HTTP API, with the port that it really listens on.</summary>
+    /// <summary>The address of the HTTP API, with the port that was actually bound.</summary>
     public Uri HttpAddress { get; }
 
     /// <summary>The address for other nodes and for Akka clients, such as <c>akka.tcp://akkakv@127.0.0.1:4053</c>.</summary>
     public string AkkaAddress { get; }
 
-    /// <summary>
-    /// The node's current actor system, in which <c>/user/kv</c> takes requests. The node replaces it when the other nodes have shut it out.
-    /// </summary>
+    /// <summary>The current actor system, where <c>/user/kv</c> accepts requests. The node replaces it after being downed.</summary>
     public ActorSystem ActorSystem => _systems.Current;
 
     /// <summary>
-    /// Completes when the node has a ring and serves. Faults with <see cref="NodeStartException"/> if the node must stop, for example because its
-    /// data directory belongs to another cluster. Is cancelled if the node is stopped earlier.
+    /// Completes when the node has a ring and is serving requests. Faults with <see cref="NodeStartException"/> if the node must stop, for
+    /// example because its data directory belongs to another cluster. Canceled if the node is stopped first.
     /// </summary>
     public Task WhenServing => _node.Life.WhenServing;
 
-    /// <summary>Completes when the node has stopped. Faults with <see cref="NodeStartException"/> if the node had to stop because of a problem.</summary>
+    /// <summary>Completes when the node has stopped. Faults with <see cref="NodeStartException"/> if the node was forced to stop.</summary>
     public Task WhenStopped { get; }
 
     /// <summary>
-    /// Opens the data directory and starts to listen. The cluster may still be deciding its first ring when this returns: see
+    /// Opens the data directory and starts the listeners. The cluster may still be forming its first ring when this method returns; see
     /// <see cref="WhenServing"/>.
     /// </summary>
-    /// <exception cref="NodeStartException">The node cannot start. The message has the reason and the next step.</exception>
-    /// <exception cref="OperationCanceledException">The start was cancelled, and everything is closed again.</exception>
+    /// <exception cref="NodeStartException">The node cannot start. The message gives the cause and the next step.</exception>
+    /// <exception cref="OperationCanceledException">Startup was canceled. All resources have been released.</exception>
     public static Task<AkkaKvNode> StartAsync(NodeSettings settings, CancellationToken cancellationToken = default) =>
         StartAsync(settings, _ => { }, cancellationToken);
 
-    /// <summary>The same, with services that take the place of the node's own.</summary>
+    /// <summary>Starts a node with some of its services replaced.</summary>
     internal static async Task<AkkaKvNode> StartAsync(
         NodeSettings settings, Action<IServiceCollection> configure, CancellationToken cancellationToken = default)
     {
-        var addresses = await HttpAddresses.OfAsync(settings, host => Dns.GetHostAddressesAsync(host, cancellationToken), HttpAddresses.IsOwn)
+        var addresses = await HttpAddresses
+            .OfAsync(settings, host => Dns.GetHostAddressesAsync(host, cancellationToken), HttpAddresses.IsOwn)
             .ConfigureAwait(false);
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = [], ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
         builder.Logging.ClearProviders().SetMinimumLevel(settings.LogLevel)
             .AddFilter("Microsoft", Max(settings.LogLevel, LogLevel.Warning))
-            // StartAsync throws the reason for a failed start, in one sentence. The host would log it a second time, with a stack trace.
+            // StartAsync already throws a one-sentence reason for a failed start. The host would log it again with a stack trace.
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         if (settings.Telemetry.LogsJson)
-            builder.Logging.AddJsonConsole(console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
+            builder.Logging.AddJsonConsole(
+                console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
         else
             builder.Logging.AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.Configure<Microsoft.Extensions.Logging.Console.ConsoleLoggerOptions>(
@@ -116,11 +115,11 @@ public sealed class AkkaKvNode : IAsyncDisposable
             app.Use(next => http => early.AnswerAsync(http, next));
             app.MapAkkaKv();
             NodeTelemetry.Map(app, settings);
-            // The HTTP server starts before the stores open. After a crash they take a while to read their logs, and health checks must be
-            // answered meanwhile.
+            // Start the HTTP server before opening the stores, so that health checks get a response during log replay after a crash.
             await app.StartAsync(cancellationToken).ConfigureAwait(false);
             node = app.Services.GetRequiredService<NodeParts>();
-            systems = await NodeSystems.StartAsync(node, app.Services.GetRequiredService<ILoggerFactory>(), cancellationToken).ConfigureAwait(false);
+            systems = await NodeSystems.StartAsync(node, app.Services.GetRequiredService<ILoggerFactory>(), cancellationToken)
+                .ConfigureAwait(false);
             early.Open();
             return new AkkaKvNode(settings, app, systems);
         }
@@ -133,7 +132,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the node: it refuses new requests, finishes those under way, and closes its stores. May be called more than once.</summary>
+    /// <summary>Stops the node: rejects new requests, finishes those in flight, and closes the stores. Idempotent.</summary>
     public async Task StopAsync()
     {
         _stopping.TrySetResult();
@@ -158,8 +157,8 @@ public sealed class AkkaKvNode : IAsyncDisposable
     }
 
     /// <summary>
-    /// Reports at <c>/health/ready</c> that the node is stopping, and goes on serving for the drain time, until load balancers have noticed. There is
-    /// no such wait if the node stops because of a problem.
+    /// Reports not ready at <c>/health/ready</c> but keeps serving for the drain time, so that load balancers can react. A node that is
+    /// forced to stop does not wait.
     /// </summary>
     private async Task DrainAsync()
     {
@@ -179,7 +178,8 @@ public sealed class AkkaKvNode : IAsyncDisposable
             {
                 return new NodeStartException(
                     $"The node '{settings.Name}' cannot listen on {settings.RemoteHost}:{settings.RemotePort} (Akka) and " +
-                    $"{settings.HttpHost}:{settings.HttpPort} (HTTP): {cause.Message}. Choose other ports (akkakv.remote.port, akkakv.http.port).", e);
+                    $"{settings.HttpHost}:{settings.HttpPort} (HTTP): {cause.Message}. " +
+                    "Choose other ports (akkakv.remote.port, akkakv.http.port).", e);
             }
         }
 

@@ -3,50 +3,50 @@ using AkkaKv.Hosting;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The usual settings of a node in a host of one's own. A property that is null leaves the default; hocon/akkakv.conf explains them, and has all others.
+/// Common settings for a node hosted in your application. A null property keeps the default. hocon/akkakv.conf documents all settings.
 /// </summary>
 public sealed class AkkaKvNodeOptions
 {
-    /// <summary>The node's name, unique in the cluster and the same after each start.</summary>
+    /// <summary>The node's name. It must be unique in the cluster and stable across restarts.</summary>
     public string? Name { get; set; }
 
-    /// <summary>Where the node keeps its data: "akkakv-data".</summary>
+    /// <summary>The data directory. The default is "akkakv-data".</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>The data centre: "dc1".</summary>
+    /// <summary>The node's data center. The default is "dc1".</summary>
     public string? DataCenter { get; set; }
 
-    /// <summary>The rack: "r1". Replicas are spread over racks.</summary>
+    /// <summary>The node's rack. Replicas are spread across racks. The default is "r1".</summary>
     public string? Rack { get; set; }
 
-    /// <summary>The address on which the node listens for other nodes: 127.0.0.1.</summary>
+    /// <summary>The address on which the node listens for other nodes. The default is 127.0.0.1.</summary>
     public string? Host { get; set; }
 
-    /// <summary>The port on which the node listens for other nodes: 4053; 0 for a free one.</summary>
+    /// <summary>The port on which the node listens for other nodes; 0 picks a free port. The default is 4053.</summary>
     public int? Port { get; set; }
 
-    /// <summary>The name or address by which other nodes reach this one.</summary>
+    /// <summary>The host name or IP address advertised to other nodes.</summary>
     public string? PublicHost { get; set; }
 
-    /// <summary>The nodes that form the cluster, as host:port, in the same order on every node; null or empty for a cluster of its own.</summary>
+    /// <summary>The seed nodes, as host:port, in the same order on every node. If null or empty, the node forms its own cluster.</summary>
     public IReadOnlyList<string>? SeedNodes { get; set; }
 
-    /// <summary>How many nodes must be present before a new cluster begins to serve: 3.</summary>
+    /// <summary>The number of nodes that must join before a new cluster starts serving. The default is 3.</summary>
     public int? ExpectedNodes { get; set; }
 
-    /// <summary>N of a new cluster: 3.</summary>
+    /// <summary>The replication factor (N) of a new cluster. The default is 3.</summary>
     public int? Replicas { get; set; }
 
-    /// <summary>W of a new cluster: 2.</summary>
+    /// <summary>The write quorum (W) of a new cluster. The default is 2.</summary>
     public int? WriteQuorum { get; set; }
 
-    /// <summary>R of a new cluster: 2.</summary>
+    /// <summary>The read quorum (R) of a new cluster. The default is 2.</summary>
     public int? ReadQuorum { get; set; }
 
-    /// <summary>Any other settings as HOCON. They win over the properties.</summary>
+    /// <summary>Additional settings in HOCON. They take precedence over the other properties.</summary>
     public string? Hocon { get; set; }
 
-    /// <summary>The settings. Throws <see cref="SettingsException"/> that names all that are wrong.</summary>
+    /// <exception cref="SettingsException">One or more settings are invalid.</exception>
     internal NodeSettings ToSettings()
     {
         var text = new HoconText()

@@ -6,13 +6,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Replaces one of Akka's serializers that can create objects of any type from bytes of the network. This one refuses every message.
-/// </summary>
+/// <summary>Rejects every message. Replaces an Akka serializer that can instantiate arbitrary types from network input.</summary>
 /// <remarks>
-/// Akka chooses the deserializer by a number in the message alone and ignores the configured bindings. So the only way to disable a
-/// serializer is to register another one under its number, as hocon/akkakv.conf does. AkkaKv sends no message that needs one of these
-/// serializers.
+/// Akka picks the deserializer by the ID in the message and ignores the configured bindings. The only way to disable a serializer is
+/// therefore to register another one under its ID, as hocon/akkakv.conf does. No AkkaKv message needs these serializers.
 /// </remarks>
 internal abstract class DisabledSerializer : Serializer
 {

@@ -5,16 +5,16 @@ using OpenTelemetry.Metrics;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Answers <c>GET /metrics</c> on <c>akkakv.metrics.port</c>, and nothing else. So a firewall can let Prometheus in without letting it near the keys,
-/// which are on the HTTP port.
+/// Serves only <c>GET /metrics</c>, on <c>akkakv.metrics.port</c>. A firewall can then admit Prometheus without exposing the keys on the
+/// HTTP port.
 /// </summary>
 /// <remarks>
-/// The port has the host and the certificate of the HTTP port. If it is taken, the node starts all the same and says so in the log: a node without
-/// metrics serves its clients.
+/// The listener uses the HTTP port's host and certificate. If the port is in use, the node logs a warning and starts anyway, because it can
+/// serve clients without it.
 /// </remarks>
 internal sealed class MetricsPort : IHostedService, IAsyncDisposable
 {
-    /// <summary>A scraper needs one or two.</summary>
+    /// <summary>A scraper needs only one or two connections.</summary>
     private const int ConnectionLimit = 100;
 
     private readonly NodeSettings _settings;
@@ -41,7 +41,7 @@ internal sealed class MetricsPort : IHostedService, IAsyncDisposable
         _app.MapPrometheusScrapingEndpoint(NodeTelemetry.PrometheusPath, meters, null, null).Guard();
     }
 
-    /// <summary>Adds the port to a node's host if the settings name one.</summary>
+    /// <summary>Adds the listener to a node's host if a metrics port is configured.</summary>
     public static void Add(IServiceCollection services, NodeSettings settings, IReadOnlyList<IPAddress> addresses)
     {
         if (!settings.Telemetry.HasPrometheus || settings.Telemetry.PrometheusPort == 0) return;
@@ -58,7 +58,7 @@ internal sealed class MetricsPort : IHostedService, IAsyncDisposable
         catch (Exception e) when (e is IOException or SocketException)
         {
             _log.LogWarning(
-                "There are no metrics on port {Port}: {Reason}. Choose another port (akkakv.metrics.port); the HTTP port has them too",
+                "Cannot serve metrics on port {Port}: {Reason}. Change akkakv.metrics.port, or scrape the HTTP port instead",
                 _settings.Telemetry.PrometheusPort, e.GetBaseException().Message);
         }
     }

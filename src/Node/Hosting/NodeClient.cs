@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The client of a node's own host. Its requests go to the node's router, and need no socket up to there.</summary>
+/// <summary>The client for the application that hosts a node. It sends requests directly to the node's router, without a socket.</summary>
 internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -12,11 +12,11 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     public AkkaKvOptions Options { get; } = new AkkaKvOptions { Timeout = node.Context.Settings.RequestTimeout }.Connected();
 
     /// <inheritdoc/>
-    /// <remarks>Like any client, repeats what may succeed later until the time is up, and a write as the same write.</remarks>
+    /// <remarks>Like the other clients, retries transient failures until the timeout. A retried write keeps its write ID.</remarks>
     public async Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if ((request as MultiRequest)?.Fault() is { } fault) return fault;
+        if ((request as MultiRequest)?.Fault() is { } error) return error;
         if (request is WriteRequest { WriteId: null } unnamed)
             return (await WriteSender.SendAsync(this, unnamed, cancellationToken).ConfigureAwait(false)).Reply;
         var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);

@@ -3,7 +3,7 @@ using Akka.Hosting;
 
 namespace AkkaKv.Node;
 
-/// <summary>One actor system of a node, in a host of its own: it can end while the node's stores and HTTP API stay open.</summary>
+/// <summary>One of a node's actor systems. It has a separate host, so it can stop while the stores and HTTP API stay open.</summary>
 internal sealed class NodeSystem
 {
     private readonly IHost _host;
@@ -31,8 +31,8 @@ internal sealed class NodeSystem
         builder.Services.AddAkka(AkkaKvHosting.SystemName, akka =>
         {
             AkkaKvHosting.Configure(akka, node, seeds);
-            // A system is terminated directly only after it has left the Akka cluster, or after the cluster has shut it out. Akka must not try
-            // to leave again.
+            // The system is terminated directly only after it has left the Akka cluster or been downed, so Akka must not try to leave
+            // again.
             akka.AddHocon("akka.coordinated-shutdown.run-by-actor-system-terminate = off", HoconAddMode.Prepend);
         });
         var host = builder.Build();
@@ -48,13 +48,13 @@ internal sealed class NodeSystem
         }
     }
 
-    /// <summary>Leaves the Akka cluster and ends the system. Does nothing after <see cref="AbandonAsync"/>.</summary>
+    /// <summary>Leaves the Akka cluster and terminates the system. Does nothing after <see cref="AbandonAsync"/>.</summary>
     public async Task StopAsync()
     {
         if (_isAbandoned) return;
         if (TlsFailureGuard.HasAborted(System))
         {
-            await TlsFailureGuard.StopByHandAsync(System).ConfigureAwait(false);
+            await TlsFailureGuard.StopManuallyAsync(System).ConfigureAwait(false);
             _host.Dispose();
             return;
         }
@@ -64,7 +64,7 @@ internal sealed class NodeSystem
         _host.Dispose();
     }
 
-    /// <summary>Ends the system at once, without leaving the Akka cluster, which has shut it out.</summary>
+    /// <summary>Terminates a downed system immediately, without leaving the Akka cluster.</summary>
     public async Task AbandonAsync()
     {
         _isAbandoned = true;
@@ -73,7 +73,9 @@ internal sealed class NodeSystem
     }
 }
 
-/// <summary>Leaves signals to the program that runs the node. The framework's own handler of Ctrl-C would stop the host at the same time.</summary>
+/// <summary>
+/// Leaves signal handling to the program that runs the node. The default Ctrl+C handler would stop the host concurrently.
+/// </summary>
 internal sealed class NoLifetime : IHostLifetime
 {
     /// <inheritdoc/>

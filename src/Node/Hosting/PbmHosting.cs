@@ -1,4 +1,4 @@
-// Compiled only with -p:WithPetabridgeCmd=true: see "Petabridge.Cmd" in docs/operations.md.
+// Compiled only with -p:WithPetabridgeCmd=true.
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
@@ -11,7 +11,7 @@ using Petabridge.Cmd.Host;
 
 namespace AkkaKv.Node;
 
-/// <content>Hosts Petabridge.Cmd in a node, with its command palettes for cluster and sharding, and the node's own palette <c>kv</c>.</content>
+/// <content>Hosts Petabridge.Cmd with its cluster and sharding palettes and the node's <c>kv</c> palette.</content>
 public static partial class AkkaKvHosting
 {
     /// <summary>
@@ -38,30 +38,32 @@ public static partial class AkkaKvHosting
         public static readonly CommandDefinition Get = WithKey("get", "Read a value.").Build();
 
         public static readonly CommandDefinition Put = WithKey("put", "Store a value.")
-            .WithArgument(value => value.WithName("value").WithDescription("Text.").IsMandatory(true).WithSwitch("-v")).Build();
+            .WithArgument(value => value.WithName("value").WithDescription("The value, as text.").IsMandatory(true).WithSwitch("-v"))
+            .Build();
 
         public static readonly CommandDefinition Delete = WithKey("delete", "Remove a value.").Build();
 
-        public static readonly CommandDefinition Explain = WithKey("explain", "Which nodes own a key, and what each replica holds of it.").Build();
+        public static readonly CommandDefinition Explain = WithKey("explain", "Show a key's replicas and the version on each.").Build();
 
-        public static readonly CommandDefinition Ring = Plain("ring", "The members of the ring.");
+        public static readonly CommandDefinition Ring = Plain("ring", "List the ring's members.");
 
-        public static readonly CommandDefinition Hints = Plain("hints", "The hints that this node holds for other nodes.");
+        public static readonly CommandDefinition Hints = Plain("hints", "Show this node's pending hints.");
 
-        public static readonly CommandDefinition Repair = Plain("repair", "How long ago this node compared its partitions with other owners.");
+        public static readonly CommandDefinition Repair = Plain("repair", "Show this node's anti-entropy status.");
 
         public static CommandPalette Commands { get; } = new("kv", [Get, Put, Delete, Explain, Ring, Hints, Repair]);
 
         public override Props HandlerProps { get; } = Props.Create(() => new KvHandlerActor(node));
 
-        private static CommandDefinitionBuilder WithKey(string name, string description) => new CommandDefinitionBuilder().WithName(name).WithDescription(description)
-            .WithArgument(key => key.WithName("key").WithDescription("Text.").IsMandatory(true).WithSwitch("-k"));
+        private static CommandDefinitionBuilder WithKey(string name, string description) => new CommandDefinitionBuilder()
+            .WithName(name).WithDescription(description)
+            .WithArgument(key => key.WithName("key").WithDescription("The key, as text.").IsMandatory(true).WithSwitch("-k"));
 
         private static CommandDefinition Plain(string name, string description) =>
             new CommandDefinitionBuilder().WithName(name).WithDescription(description).Build();
     }
 
-    /// <summary>Answers one pbm client. Each client has an actor of its own.</summary>
+    /// <summary>Handles commands from one pbm client. Each client has its own actor.</summary>
     private sealed class KvHandlerActor : CommandHandlerActor
     {
         private static readonly TimeSpan ReplicaLimit = TimeSpan.FromSeconds(2);
@@ -72,16 +74,18 @@ public static partial class AkkaKvHosting
             : base(KvPalette.Commands)
         {
             _node = node;
-            Process(KvPalette.Get.Name, (_, arguments) => Answer(() => AskAsync(new Get(Bytes(arguments, "key")))));
-            Process(KvPalette.Put.Name, (_, arguments) => Answer(() => AskAsync(new Put(Bytes(arguments, "key"), Bytes(arguments, "value")))));
-            Process(KvPalette.Delete.Name, (_, arguments) => Answer(() => AskAsync(new Delete(Bytes(arguments, "key")))));
-            Process(KvPalette.Explain.Name, (_, arguments) => Answer(() => ExplainAsync(Bytes(arguments, "key"))));
-            Process(KvPalette.Ring.Name, (_, _) => Answer(() => Task.FromResult(Members())));
-            Process(KvPalette.Hints.Name, (_, _) => Answer(() => Task.FromResult(HeldForOthers())));
-            Process(KvPalette.Repair.Name, (_, _) => Answer(() => Task.FromResult(Compared())));
+            Process(KvPalette.Get.Name, (_, arguments) => Respond(() => AskAsync(new Get(Bytes(arguments, "key")))));
+            Process(
+                KvPalette.Put.Name, (_, arguments) => Respond(() => AskAsync(new Put(Bytes(arguments, "key"), Bytes(arguments, "value")))));
+            Process(KvPalette.Delete.Name, (_, arguments) => Respond(() => AskAsync(new Delete(Bytes(arguments, "key")))));
+            Process(KvPalette.Explain.Name, (_, arguments) => Respond(() => ExplainAsync(Bytes(arguments, "key"))));
+            Process(KvPalette.Ring.Name, (_, _) => Respond(() => Task.FromResult(Members())));
+            Process(KvPalette.Hints.Name, (_, _) => Respond(() => Task.FromResult(PendingHints())));
+            Process(KvPalette.Repair.Name, (_, _) => Respond(() => Task.FromResult(RepairStatus())));
         }
 
-        private static ReadOnlyMemory<byte> Bytes(CommandArguments arguments, string name) => UnicodeText.ToUtf8(arguments.ArgumentValues(name).Single(), name);
+        private static ReadOnlyMemory<byte> Bytes(CommandArguments arguments, string name) =>
+            UnicodeText.ToUtf8(arguments.ArgumentValues(name).Single(), name);
 
         private async Task<IEnumerable<string>> AskAsync(ClientRequest request) =>
             await _node.Traffic.Router.AskAsync(request, _node.Context.Settings.RequestTimeout).ConfigureAwait(false) switch
@@ -95,9 +99,11 @@ public static partial class AkkaKvHosting
 
         private async Task<IEnumerable<string>> ExplainAsync(ReadOnlyMemory<byte> key)
         {
-            if (_node is not { Administration.Explainer: { } explainer, Context.Ring: { } ring }) throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
+            if (_node is not { Administration.Explainer: { } explainer, Context.Ring: { } ring })
+                throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
             var explained = await explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
-            return explained.Replicas.Select(replica => $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}");
+            return explained.Replicas.Select(
+                replica => $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}");
         }
 
         private static string Held(Ring ring, ReplicaReply? reply) => reply switch
@@ -105,32 +111,39 @@ public static partial class AkkaKvHosting
             ReplicaRecord { Record.IsEmpty: true } => "nothing",
             ReplicaRecord held => Presenter.VersionOf(ring, RecordCodec.Decode(held.Record)),
             ReplicaRefusal refusal => refusal.Detail,
-            _ => "no answer",
+            _ => "no response",
         };
 
         private IEnumerable<string> Members() => _node.Context.Ring is { } ring
-            ? ring.Members.Select(member => Text(
-                $"{member.Name} | {ring.PartitionsOf(member.ReplicaId)} partitions | {(_node.Peers.IsReachable(member.ReplicaId) ? "up" : "unreachable")}"))
+            ? ring.Members.Select(member => Text($"{member.Name} | {ring.PartitionsOf(member.ReplicaId)} partitions | ")
+                + (_node.Peers.IsReachable(member.ReplicaId) ? "up" : "unreachable"))
             : throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
 
-        private IEnumerable<string> HeldForOthers() => _node.Disk.Hints.Totals is { Count: > 0 } totals
+        private IEnumerable<string> PendingHints() => _node.Disk.Hints.Totals is { Count: > 0 } totals
             ? totals.Select(held => Text(
                 $"{_node.Context.NameOf(held.Target)} | {held.Hints} hints | {held.Bytes} bytes | {held.Ranges} ranges"))
-            : ["nothing is kept for others"];
+            : ["no pending hints"];
 
-        private IEnumerable<string> Compared() =>
-        [
-            Text($"every partition was compared within {_node.Administration.Repairs.OldestSeconds:0} s; {_node.Administration.Repairs.Exchanges} comparisons, {_node.Administration.Repairs.Totals.Differences} differences"),
-        ];
+        private IEnumerable<string> RepairStatus()
+        {
+            var repairs = _node.Administration.Repairs;
+            return
+            [
+                Text($"every partition was compared within {repairs.OldestSeconds:0} s; ")
+                    + Text($"{repairs.Exchanges} comparisons, {repairs.Totals.Differences} differences"),
+            ];
+        }
 
         private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-        /// <summary>Sends the lines of an answer, or an error. Both end with a final response, for which pbm waits.</summary>
-        private void Answer(Func<Task<IEnumerable<string>>> ask)
+        /// <summary>
+        /// Sends the output lines or an error. Either way, the last response is marked final, because pbm waits for that.
+        /// </summary>
+        private void Respond(Func<Task<IEnumerable<string>>> ask)
         {
-            _ = AnswerAsync(Sender);
+            _ = RespondAsync(Sender);
 
-            async Task AnswerAsync(IActorRef client)
+            async Task RespondAsync(IActorRef client)
             {
                 try
                 {

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Node;
 
-// Runs one node until the process is told to stop: `AkkaKv.Node FILE [key=value ...]`. For people, `akkakv node` is the more convenient way.
+// Runs one node until the process is signaled to stop: `AkkaKv.Node FILE [key=value ...]`. For interactive use, prefer `akkakv node`.
 if (args.Length == 0)
 {
     Console.Error.WriteLine("usage: AkkaKv.Node FILE [key=value ...]    (hocon/akkakv.conf describes every key)");
@@ -16,7 +16,8 @@ while (true)
 {
     try
     {
-        await using var node = await AkkaKvNode.StartAsync(NodeSettings.FromFile(args[0], args[1..], NodeSettings.EnvironmentOfThisProcess));
+        var settings = NodeSettings.FromFile(args[0], args[1..], NodeSettings.EnvironmentOfThisProcess);
+        await using var node = await AkkaKvNode.StartAsync(settings);
         Console.WriteLine($"{node.Settings.Name}: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}");
         await Task.WhenAny(node.WhenStopped, Task.Delay(Timeout.Infinite, stopping.Token));
         await node.StopAsync();
@@ -27,9 +28,9 @@ while (true)
     {
         Console.Error.WriteLine(again.Message);
     }
-    catch (NodeStartException away) when (away.IsDismissal)
+    catch (NodeStartException removal) when (removal.IsDismissal)
     {
-        Console.Error.WriteLine(away.Message);
+        Console.Error.WriteLine(removal.Message);
         return 0;
     }
     catch (Exception e) when (e is SettingsException or NodeStartException)

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace AkkaKv.Node;
 
-/// <summary>Installs <see cref="TlsFailureGuard"/> with the extensions of an actor system, before the system connects to any node.</summary>
+/// <summary>Installs <see cref="TlsFailureGuard"/> as an Akka extension, so that it is in place before the first connection.</summary>
 internal sealed class TlsFailureGuardProvider : ExtensionIdProvider<TlsFailureGuardProvider.Guard>
 {
     /// <inheritdoc/>
@@ -13,7 +13,7 @@ internal sealed class TlsFailureGuardProvider : ExtensionIdProvider<TlsFailureGu
         return new Guard();
     }
 
-    /// <summary>Akka asks for an object of each extension. This one has nothing to hold.</summary>
+    /// <summary>Akka requires an instance of each extension. This one has no state.</summary>
     internal sealed class Guard : IExtension;
 }
 
@@ -21,11 +21,11 @@ internal sealed class TlsFailureGuardProvider : ExtensionIdProvider<TlsFailureGu
 /// Keeps an actor system running after a failed TLS handshake with a peer.
 /// </summary>
 /// <remarks>
-/// <para>Akka shuts down the whole actor system when the TLS handshake of an outgoing connection fails (akka.net#7839), so that a wrong certificate of
-/// its own shows at once. But the peer may be at fault as well: its certificate has expired, or another program listens at its address. One such peer
-/// would then stop every node that connects to it.</para>
-/// <para>So the guard aborts the shutdown in its first phase. Akka cannot run the coordinated shutdown of that system again. To stop it later,
-/// <see cref="StopByHandAsync"/> leaves the cluster and terminates the system.</para>
+/// <para>Akka shuts down the actor system when an outgoing TLS handshake fails (akka.net#7839), so that a bad local certificate is noticed
+/// immediately. But the cause can also be the peer: its certificate may have expired, or another program may be listening at its address.
+/// One such peer would stop every node that connects to it.</para>
+/// <para>The guard therefore aborts the shutdown in its first phase. Akka cannot run a system's coordinated shutdown twice, so a later stop
+/// uses <see cref="StopManuallyAsync"/> to leave the cluster and terminate the system.</para>
 /// </remarks>
 internal static class TlsFailureGuard
 {
@@ -41,15 +41,15 @@ internal static class TlsFailureGuard
     {
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "akkakv-tls-failure", () => HasAborted(shutdown)
-            ? Task.FromException<Done>(new OperationCanceledException("A failed TLS handshake is no reason to stop."))
+            ? Task.FromException<Done>(new OperationCanceledException("Ignoring the shutdown triggered by a failed TLS handshake."))
             : Task.FromResult(Done.Instance));
     }
 
-    /// <summary>True if the guard has aborted the shutdown of the system, so that it cannot run again.</summary>
+    /// <summary>True if the guard has aborted the system's coordinated shutdown, which then cannot run again.</summary>
     public static bool HasAborted(ActorSystem system) => HasAborted(CoordinatedShutdown.Get(system));
 
     /// <summary>Leaves the Akka cluster and terminates the system, in place of the coordinated shutdown.</summary>
-    public static async Task StopByHandAsync(ActorSystem system)
+    public static async Task StopManuallyAsync(ActorSystem system)
     {
         try
         {
@@ -57,7 +57,7 @@ internal static class TlsFailureGuard
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
-            // The cluster cannot agree on the leave while other nodes are unreachable. The system ends all the same.
+            // The leave cannot complete while other nodes are unreachable. Terminate anyway.
         }
 
         await system.Terminate().ConfigureAwait(false);

@@ -3,39 +3,37 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A key that gets many requests.</summary>
+/// <summary>A frequently requested key.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="PerSecond">About how many, in the last full ten seconds.</param>
+/// <param name="PerSecond">The estimated request rate in the last complete ten-second window.</param>
 internal readonly record struct HotKey(ReadOnlyMemory<byte> Key, double PerSecond);
 
-/// <summary>
-/// Finds the keys that get the most requests, from one request in <see cref="SampledOneIn"/> and in bounded memory. Any thread.
-/// </summary>
+/// <summary>Finds the most requested keys in bounded memory, sampling one in <see cref="SampledOneIn"/> requests. Thread-safe.</summary>
 /// <remarks>
-/// This is the Space-Saving algorithm (Metwally, Agrawal, El Abbadi, 2005): a new key takes the place of the one with the lowest count and begins with
-/// that count, which is its possible error. So a key with more than its share of the requests always has a place.
+/// Uses the Space-Saving algorithm (Metwally, Agrawal and El Abbadi, 2005). A new key evicts the key with the lowest count and inherits
+/// that count as its error bound. With k counters, any key that gets more than 1/k of the samples is guaranteed to be tracked.
 /// </remarks>
 /// <param name="time">The clock.</param>
 internal sealed class HotKeys(TimeProvider time)
 {
     public const int SampledOneIn = 16;
 
-    private const int Places = 64;
-    private const int MostShown = 10;
+    private const int Capacity = 64;
+    private const int MaximumShown = 10;
 
-    /// <summary>Fewer samples than these, or a smaller share of all, say nothing.</summary>
-    private const int LeastSamples = 10;
-    private const double LeastShare = 0.01;
+    /// <summary>Keys with fewer samples than this, or below the minimum share of all samples, are noise.</summary>
+    private const int MinimumSamples = 10;
+    private const double MinimumShare = 0.01;
 
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<Token, Place> _places = new(Places);
+    private readonly Dictionary<Token, KeyCounter> _counters = new(Capacity);
     private ImmutableArray<HotKey> _latest = [];
     private long _begun = time.GetTimestamp();
     private long _samples;
 
-    /// <summary>The hottest keys of the last full window, the hottest first.</summary>
+    /// <summary>The hottest keys in the last complete window, hottest first.</summary>
     public ImmutableArray<HotKey> Latest
     {
         get
@@ -56,22 +54,22 @@ internal sealed class HotKeys(TimeProvider time)
         {
             EndWindow();
             _samples++;
-            if (_places.TryGetValue(token, out var place))
+            if (_counters.TryGetValue(token, out var counter))
             {
-                place.Count++;
+                counter.Count++;
                 return;
             }
 
             var error = 0L;
-            if (_places.Count == Places)
+            if (_counters.Count == Capacity)
             {
-                var lowest = _places.MinBy(other => other.Value.Count);
+                var lowest = _counters.MinBy(other => other.Value.Count);
                 error = lowest.Value.Count;
-                _places.Remove(lowest.Key);
+                _counters.Remove(lowest.Key);
             }
 
-            // The request's memory goes back to its connection.
-            _places.Add(token, new Place(key.ToArray(), error) { Count = error + 1 });
+            // Copy the key, because the connection reuses the request's buffer.
+            _counters.Add(token, new KeyCounter(key.ToArray(), error) { Count = error + 1 });
         }
     }
 
@@ -79,17 +77,18 @@ internal sealed class HotKeys(TimeProvider time)
     {
         var elapsed = time.GetElapsedTime(_begun);
         if (elapsed < Window) return;
-        var least = Math.Max(LeastSamples, _samples * LeastShare);
+        var threshold = Math.Max(MinimumSamples, _samples * MinimumShare);
         _latest = elapsed >= 2 * Window ? [] :
         [
-            .. _places.Values.Where(place => place.Count - place.Error >= least).OrderByDescending(place => place.Count).Take(MostShown)
-                .Select(place => new HotKey(place.Key, place.Count * SampledOneIn / elapsed.TotalSeconds)),
+            .. _counters.Values.Where(counter => counter.Count - counter.Error >= threshold)
+                .OrderByDescending(counter => counter.Count).Take(MaximumShown)
+                .Select(counter => new HotKey(counter.Key, counter.Count * SampledOneIn / elapsed.TotalSeconds)),
         ];
-        _places.Clear();
+        _counters.Clear();
         (_samples, _begun) = (0, time.GetTimestamp());
     }
 
-    private sealed class Place(byte[] key, long error)
+    private sealed class KeyCounter(byte[] key, long error)
     {
         public byte[] Key => key;
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>The load of a node at one moment.</summary>
 internal readonly record struct LoadPoint(LoadFigures Reads, LoadFigures Writes);
 
-/// <summary>The load of the last minutes, so that a chart has a past when somebody opens it. One thread adds points, any thread reads them.</summary>
+/// <summary>The last few minutes of load, so that a newly opened chart has history. One thread writes; any thread may read.</summary>
 internal sealed class LoadHistory
 {
     /// <summary>The time between two points.</summary>
@@ -16,10 +16,10 @@ internal sealed class LoadHistory
 
     private ImmutableList<LoadPoint> _points = [];
 
-    /// <summary>The points, the oldest first.</summary>
+    /// <summary>The points, oldest first.</summary>
     public ImmutableList<LoadPoint> Points => Volatile.Read(ref _points);
 
-    /// <summary>Adds a point. REQUIRES: <see cref="Interval"/> has passed since the last one.</summary>
+    /// <summary>Adds a point. Points have no timestamps, so the caller must add one every <see cref="Interval"/>.</summary>
     public void Add(LoadPoint point)
     {
         var points = _points.Count < Limit ? _points : _points.RemoveAt(0);

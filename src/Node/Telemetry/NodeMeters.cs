@@ -3,8 +3,7 @@ using System.Diagnostics.Metrics;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The metrics of a node, under the meter <see cref="Name"/>. Each instrument is tagged with the node's name and created when it is first
-/// used.
+/// A node's metrics, under the meter <see cref="Name"/>. Instruments are tagged with the node name and created on first use.
 /// </summary>
 internal sealed class NodeMeters : IDisposable
 {
@@ -18,101 +17,98 @@ internal sealed class NodeMeters : IDisposable
     public Meter Meter => _meter;
 
     /// <summary>True if a meter belongs to another node in this process.</summary>
-    public bool IsOfAnother(Meter meter) => meter.Name == Name && !ReferenceEquals(meter, _meter);
+    public bool BelongsToAnotherNode(Meter meter) => meter.Name == Name && !ReferenceEquals(meter, _meter);
 
-    /// <summary>For parts that run without a node, as in tests.</summary>
+    /// <summary>Meters for components that run without a node, as in tests.</summary>
     public static NodeMeters Unobserved { get; } = new("");
 
     /// <summary>The durations and results of client requests.</summary>
     public RequestMeters Requests => field ??= new RequestMeters(_meter);
 
-    /// <summary>
-    /// How long replicas take to answer a coordinator. Only one request in sixteen is measured, because each client request causes several
-    /// of them.
-    /// </summary>
+    /// <summary>Samples one in 16 replica requests, because each client request causes several.</summary>
     public Histogram<double> ReplicaDuration => field ??= _meter.CreateHistogram(
-        "akkakv.replica.duration", "s", "Time from a coordinator's question to a replica to its answer, of one question in sixteen",
+        "akkakv.replica.duration", "s", "Replica response time as seen by the coordinator, sampled for 1 in 16 requests",
         tags: null, RequestMeters.Times);
 
     public Counter<long> ClockRefusals => field ??= _meter.CreateCounter<long>(
-        "akkakv.clock.refusals", "{request}", "Requests refused because this node's clock is too far off its peers'");
+        "akkakv.clock.refusals", "{request}", "Requests rejected because of clock skew between this node and its peers");
 
     public Counter<long> StampsNotFollowed => field ??= _meter.CreateCounter<long>(
-        "akkakv.clock.stamps_not_followed", "{stamp}", "Hybrid timestamps of peers more than 1 s ahead of this node's clock");
+        "akkakv.clock.stamps_not_followed", "{stamp}", "Peer timestamps that were more than 1 s ahead of this node's clock");
 
     public Counter<long> SiblingWarnings => field ??= _meter.CreateCounter<long>(
-        "akkakv.siblings.warnings", "{write}", "Writes after which the key was near its limit of siblings or of bytes");
+        "akkakv.siblings.warnings", "{write}", "Writes that left a key near its sibling count or size limit");
 
     public Counter<long> SiblingRefusals => field ??= _meter.CreateCounter<long>(
-        "akkakv.siblings.refusals", "{write}", "Writes refused because the key is at its limit of siblings or of bytes");
+        "akkakv.siblings.refusals", "{write}", "Writes rejected because the key is at its sibling count or size limit");
 
     public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
-        "akkakv.requests.refused", "{request}", "Client requests refused because the node had as many as it could answer soon");
+        "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
 
     public Counter<long> ValuesDropped => field ??= _meter.CreateCounter<long>(
-        "akkakv.expiry.values_dropped", "{value}", "Values that compaction dropped after they had expired");
+        "akkakv.expiry.values_dropped", "{value}", "Expired values dropped by compaction");
 
     public Histogram<long> HeartbeatLateness => field ??= _meter.CreateHistogram<long>(
-        "akkakv.heartbeat.lateness", "ms", "Time beyond the interval between two signs of life of a member: sender, network and receiver together");
+        "akkakv.heartbeat.lateness", "ms", "Heartbeat delay beyond the configured interval, including sender, network and receiver");
 
     /// <summary>Tagged with the new verdict.</summary>
     public Counter<long> LivenessChanges => field ??= _meter.CreateCounter<long>(
-        "akkakv.liveness.changes", "{verdict}", "Members that became up, suspected or down, as this node judges");
+        "akkakv.liveness.changes", "{verdict}", "Member transitions to up, suspected or down, as seen by this node");
 
     public Counter<long> Downings => field ??= _meter.CreateCounter<long>(
-        "akkakv.downing.removed", "{node}", "Nodes that this one has removed from the Akka cluster");
+        "akkakv.downing.removed", "{node}", "Nodes that this node downed (removed from the Akka cluster)");
 
     public Counter<long> Rejoins => field ??= _meter.CreateCounter<long>(
-        "akkakv.rejoins", "{rejoin}", "Times that this node was shut out of the Akka cluster and made its actor system anew");
+        "akkakv.rejoins", "{rejoin}", "Actor system restarts after this node was downed or quarantined");
 
     public Counter<long> WritesAgain => field ??= _meter.CreateCounter<long>(
-        "akkakv.writes.reordered", "{write}", "Writes that met an older one at other owners, and were written once more to replace it");
+        "akkakv.writes.reordered", "{write}", "Writes repeated to supersede an older write found on other replicas");
 
     public Counter<long> HintsNotKept => field ??= _meter.CreateCounter<long>(
-        "akkakv.hints.not_kept", "{hint}", "Hints that could not be kept anywhere; anti-entropy finds what their owners lack");
+        "akkakv.hints.not_kept", "{hint}", "Hints that no node could store; anti-entropy repairs the missed writes");
 
     public Counter<long> HintsHandedOver => field ??= _meter.CreateCounter<long>(
-        "akkakv.hints.handed_over", "{record}", "Records that this node held for others and has handed over");
+        "akkakv.hints.handed_over", "{record}", "Records replayed to other nodes by hinted handoff");
 
     public Counter<long> HintRanges => field ??= _meter.CreateCounter<long>(
-        "akkakv.hints.ranges", "{range}", "Times that the hints of a partition became one entry, because there were too many");
+        "akkakv.hints.ranges", "{range}", "Times a partition's hints were collapsed into one entry to stay within the size limit");
 
     /// <summary>Tagged with the outcome.</summary>
     public Counter<long> Exchanges => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.exchanges", "{exchange}", "Comparisons of a partition with another owner, by outcome");
+        "akkakv.repair.exchanges", "{exchange}", "Merkle tree comparisons with another replica, by outcome");
 
     public Counter<long> Differences => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.differences", "{key}", "Keys of which exchanges found different records");
+        "akkakv.repair.differences", "{key}", "Keys that anti-entropy found to differ between replicas");
 
     /// <summary>Tagged with the direction.</summary>
     public Counter<long> RepairedRecords => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.records", "{record}", "Records that exchanges sent or fetched");
+        "akkakv.repair.records", "{record}", "Records sent or fetched by anti-entropy");
 
     /// <summary>Tagged with the direction.</summary>
     public Counter<long> RepairBytes => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.io", "By", "Bytes of messages that exchanges sent or received");
+        "akkakv.repair.io", "By", "Bytes sent or received by anti-entropy");
 
-    /// <summary>Only leaves in blocks that were not marked as doubtful.</summary>
+    /// <summary>Excludes leaves in blocks that were already marked as possibly stale.</summary>
     public Counter<long> LeavesCorrected => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.leaves_corrected", "{leaf}", "Leaves of hash trees that a check found to differ from the rows");
+        "akkakv.repair.leaves_corrected", "{leaf}", "Merkle tree leaves corrected because they did not match the stored rows");
 
     public Counter<long> Purged => field ??= _meter.CreateCounter<long>(
-        "akkakv.purge.removed", "{record}", "Deleted and expired records that purges run by this node have removed from all owners");
+        "akkakv.purge.removed", "{record}", "Tombstones and expired records that this node purged from all replicas");
 
     public Counter<long> VectorRefusals => field ??= _meter.CreateCounter<long>(
-        "akkakv.purge.vector_refusals", "{write}", "Writes that this node refused because the key's vector takes no further entry");
+        "akkakv.purge.vector_refusals", "{write}", "Writes rejected because the key's version vector is full");
 
     public Counter<long> PurgesBlocked => field ??= _meter.CreateCounter<long>(
-        "akkakv.purge.blocked", "{purge}", "Purges that were given up because a member could not be asked or held copies");
+        "akkakv.purge.blocked", "{purge}", "Purges abandoned because a member was unreachable or held stray copies");
 
     public Counter<long> PulledBytes => field ??= _meter.CreateCounter<long>(
-        "akkakv.transfer.pulled", "By", "Bytes of rows that this node has pulled because partitions come to it");
+        "akkakv.transfer.pulled", "By", "Bytes streamed to this node by partition moves");
 
     public Counter<long> PulledPartitions => field ??= _meter.CreateCounter<long>(
-        "akkakv.transfer.partitions", "{partition}", "Partitions that this node has pulled to their end");
+        "akkakv.transfer.partitions", "{partition}", "Partitions fully streamed to this node");
 
     public Counter<long> DroppedPartitions => field ??= _meter.CreateCounter<long>(
-        "akkakv.transfer.dropped", "{partition}", "Partitions of others that this node has handed on and dropped");
+        "akkakv.transfer.dropped", "{partition}", "Partitions that this node handed off to their owners and dropped");
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

@@ -3,9 +3,7 @@ using OpenTelemetry.Resources;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Exports a node's metrics to Prometheus, which scrapes them, and to an OpenTelemetry collector, to which they are pushed by OTLP.
-/// </summary>
+/// <summary>Exports a node's metrics through a Prometheus scrape endpoint and by OTLP to an OpenTelemetry collector.</summary>
 internal static class NodeTelemetry
 {
     /// <summary>The path that Prometheus scrapes.</summary>
@@ -40,7 +38,7 @@ internal static class NodeTelemetry
         services.ConfigureOpenTelemetryMeterProvider((provider, metrics) =>
         {
             var own = provider.GetRequiredService<NodeMeters>();
-            metrics.AddView(instrument => own.IsOfAnother(instrument.Meter) ? MetricStreamConfiguration.Drop : null);
+            metrics.AddView(instrument => own.BelongsToAnotherNode(instrument.Meter) ? MetricStreamConfiguration.Drop : null);
         });
     }
 

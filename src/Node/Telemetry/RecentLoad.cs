@@ -3,20 +3,17 @@ using System.Numerics;
 
 namespace AkkaKv.Node;
 
-/// <summary>The load of the last seconds.</summary>
+/// <summary>Recent request rate and latency.</summary>
 /// <param name="PerSecond">Requests per second.</param>
-/// <param name="P50">The median of their latency.</param>
-/// <param name="P99">The 99th percentile.</param>
-/// <param name="P999">The latency that one request in a thousand exceeds.</param>
+/// <param name="P50">The median latency.</param>
+/// <param name="P99">The 99th percentile latency.</param>
+/// <param name="P999">The 99.9th percentile latency.</param>
 internal readonly record struct LoadFigures(double PerSecond, TimeSpan P50, TimeSpan P99, TimeSpan P999);
 
-/// <summary>
-/// The number and the latency of the reads and writes that a node has coordinated in the last ten seconds, for status pages.
-/// </summary>
+/// <summary>The rate and latency of the reads and writes that a node coordinated in the last ten seconds, for status output.</summary>
 /// <remarks>
-/// Each coordinator has a part of its own and updates a few counters in it, without locks or allocations. A reader adds up all parts, and
-/// may miss a count that is written at the same moment. Each power of two of latencies has four buckets, so a percentile is at most a
-/// quarter too high.
+/// Each coordinator updates its own part, without locks or allocations. A reader sums all parts and may miss a concurrent update. The
+/// histogram has four buckets per power of two, so a percentile is overestimated by at most 25%.
 /// </remarks>
 internal sealed class RecentLoad
 {
@@ -45,9 +42,10 @@ internal sealed class RecentLoad
         var now = Part.SecondOf(_time, _time.GetTimestamp());
         foreach (var part in _parts) part.AddTo(counts, ofWrites, now - LookBackSeconds, now);
         var total = counts.Sum();
-        return total == 0 ? default : new LoadFigures((double)total / LookBackSeconds, Exceeded(total / 2), Exceeded(total / 100), Exceeded(total / 1000));
+        if (total == 0) return default;
+        return new LoadFigures((double)total / LookBackSeconds, Exceeded(total / 2), Exceeded(total / 100), Exceeded(total / 1000));
 
-        // The latency that so many requests exceed.
+        // The latency that the given number of requests exceed.
         TimeSpan Exceeded(long slower)
         {
             var bucket = 0;
@@ -55,14 +53,14 @@ internal sealed class RecentLoad
             {
             }
 
-            return TimeSpan.FromMicroseconds(Part.MostOf(bucket));
+            return TimeSpan.FromMicroseconds(Part.UpperBoundOf(bucket));
         }
     }
 
     /// <summary>The counts of one coordinator. Only one thread may write.</summary>
     internal sealed class Part(TimeProvider time)
     {
-        /// <summary>Four for each power of two, up to 2^28 microseconds (4.5 minutes).</summary>
+        /// <summary>Four buckets per power of two, up to 2^28 microseconds (4.5 minutes).</summary>
         public const int Buckets = 28 * 4;
 
         private const int Slots = 16;
@@ -71,7 +69,7 @@ internal sealed class RecentLoad
         private readonly int[] _reads = new int[Slots * Buckets];
         private readonly int[] _writes = new int[Slots * Buckets];
 
-        /// <summary>Counts a request that has ended.</summary>
+        /// <summary>Records a completed request.</summary>
         public void Add(bool isWrite, long startedAt, long endedAt)
         {
             var second = SecondOf(time, endedAt);
@@ -98,11 +96,11 @@ internal sealed class RecentLoad
             }
         }
 
-        /// <summary>The time in whole seconds of the monotonic clock. It starts at 1, so that an empty slot matches no second.</summary>
+        /// <summary>The monotonic time in seconds. It starts at 1, so that an unused slot never matches.</summary>
         public static long SecondOf(TimeProvider time, long timestamp) => 1 + (timestamp / time.TimestampFrequency);
 
         /// <summary>The upper limit of a bucket, in microseconds.</summary>
-        public static double MostOf(int bucket) => Math.ScaleB(1 + ((bucket % 4) + 1) / 4.0, bucket / 4);
+        public static double UpperBoundOf(int bucket) => Math.ScaleB(1 + ((bucket % 4) + 1) / 4.0, bucket / 4);
 
         private static int BucketOf(double microseconds)
         {

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Measures how long replicas take to answer a coordinator. Only one request in sixteen is measured, because reading the clock for each
-/// would cost more than the result is worth. Each coordinator has its own timer. It does not allocate.
+/// Measures replica response times for one coordinator, without allocating. It samples one in 16 requests, because reading the clock for
+/// every request is too expensive.
 /// </summary>
 /// <param name="durations">The histogram for the durations.</param>
 /// <param name="time">The monotonic clock.</param>
@@ -12,28 +12,28 @@ internal sealed class ReplicaTimer(Histogram<double> durations, TimeProvider tim
 {
     private const int OneIn = 16;
 
-    /// <summary>How many requests can be measured at once. If another request takes the place of one, that one is not recorded.</summary>
-    private const int Places = 1024;
+    /// <summary>The number of samples that can be in flight. If a newer request reuses a slot, the older sample is dropped.</summary>
+    private const int Slots = 1024;
 
     private static readonly KeyValuePair<string, object?> Own = new("replica", "own");
     private static readonly KeyValuePair<string, object?> Peer = new("replica", "peer");
 
-    private readonly (ulong Number, long StartedAt, bool IsOwn)[] _asked = new (ulong, long, bool)[Places];
+    private readonly (ulong Number, long StartedAt, bool IsOwn)[] _samples = new (ulong, long, bool)[Slots];
 
-    /// <summary>Notes that a coordinator sends a request to a replica.</summary>
+    /// <summary>Records that the coordinator sent a request to a replica.</summary>
     public void Begin(ulong number, bool isOwn)
     {
-        if (number % OneIn == 0 && durations.Enabled) _asked[PlaceOf(number)] = (number, time.GetTimestamp(), isOwn);
+        if (number % OneIn == 0 && durations.Enabled) _samples[SlotOf(number)] = (number, time.GetTimestamp(), isOwn);
     }
 
-    /// <summary>Records the replica's answer. A request may get more than one.</summary>
+    /// <summary>Records a replica response. A request may receive more than one.</summary>
     public void End(ulong number)
     {
         if (number % OneIn != 0) return;
-        ref var asked = ref _asked[PlaceOf(number)];
-        if (asked.Number != number) return;
-        durations.Record(time.GetElapsedTime(asked.StartedAt).TotalSeconds, asked.IsOwn ? Own : Peer);
+        ref var sample = ref _samples[SlotOf(number)];
+        if (sample.Number != number) return;
+        durations.Record(time.GetElapsedTime(sample.StartedAt).TotalSeconds, sample.IsOwn ? Own : Peer);
     }
 
-    private static int PlaceOf(ulong number) => (int)(number / OneIn % Places);
+    private static int SlotOf(ulong number) => (int)(number / OneIn % Slots);
 }

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The kind of a client request, as a tag of metrics.</summary>
+/// <summary>The kind of client request, used as a metric tag.</summary>
 internal enum RequestKind
 {
     Get,
@@ -19,13 +19,10 @@ internal enum RequestKind
     Lease,
 }
 
-/// <summary>
-/// Measures how long requests take, from when a coordinator receives one until it answers. This runs for every request, so it does not
-/// allocate.
-/// </summary>
+/// <summary>Measures request latency at the coordinator. It runs for every request, so it does not allocate.</summary>
 internal sealed class RequestMeters
 {
-    /// <summary>The histogram buckets for all latencies that callers experience, in seconds.</summary>
+    /// <summary>The bucket boundaries, in seconds, for all request latency histograms.</summary>
     public static readonly InstrumentAdvice<double> Times = new()
     {
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
@@ -44,9 +41,9 @@ internal sealed class RequestMeters
     public RequestMeters(Meter meter)
     {
         _durations = meter.CreateHistogram(
-            "akkakv.request.duration", "s", "Time from when a coordinator takes a request to its answer", tags: null, Times);
+            "akkakv.request.duration", "s", "Request latency, measured at the coordinator", tags: null, Times);
         _siblings = meter.CreateHistogram(
-            "akkakv.siblings.found", "{version}", "Concurrent versions that a read found, where there was more than one", tags: null,
+            "akkakv.siblings.found", "{version}", "Siblings returned by reads that found more than one version", tags: null,
             new InstrumentAdvice<int> { HistogramBucketBoundaries = [2, 3, 5, 10, 25, 50, 100] });
     }
 
@@ -60,7 +57,7 @@ internal sealed class RequestMeters
         _ => RequestKind.Scan,
     };
 
-    /// <summary>Records a request that was answered.</summary>
+    /// <summary>Records a completed request.</summary>
     public void Record(RequestKind kind, ClientReply reply, TimeSpan duration)
     {
         if (_durations.Enabled) _durations.Record(duration.TotalSeconds, Kinds[(int)kind], OutcomeOf(reply));

@@ -9,16 +9,16 @@ public sealed class FindingsTests
 
     private readonly FakeTimeProvider _time = new(Noon);
 
-    private readonly ClusterView _well = new("n1", new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)))) { FailuresSurvivable = 1, FreeShare = 0.5, Now = Noon };
+    private readonly ClusterView _healthy = new("n1", new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)))) { FailuresSurvivable = 1, FreeShare = 0.5, Now = Noon };
 
     [Fact]
-    public void Cluster_that_is_well_should_have_no_findings() => Assert.Empty(Findings.Of(_well));
+    public void Cluster_that_is_healthy_should_have_no_findings() => Assert.Empty(Findings.Of(_healthy));
 
     [Fact]
     public void Each_finding_should_say_what_is_wrong_and_the_next_step_the_most_urgent_first()
     {
         var hour = Noon - TimeSpan.FromHours(1);
-        var findings = Findings.Of(_well with
+        var findings = Findings.Of(_healthy with
         {
             Waiting = [new WaitingNode(CardOf("n4"), hour)],
             Absent = [new AbsentMember("n2", IsDown: true, hour, ["n1", "n3"]) { Reason = "it is silent" }, new AbsentMember("n3", IsDown: false, hour, ["n1"])],
@@ -33,61 +33,61 @@ public sealed class FindingsTests
             [
                 "n2 is down (reported by n1 and n3): it is silent.",
                 "n1 cannot reach n3, and no other node confirms that it is down.", "n1 is read-only: the disk is full.",
-                "n1 has lost rows in 2 ranges and is restoring them from other replicas.", "The clock of n1 is 2.5 s behind the others'.",
+                "n1 has lost rows in 2 ranges and is restoring them from other replicas.", "The clock on n1 is 2.5 s behind the other nodes.",
                 "Another node failure would make some keys unwritable.", "n1 has undelivered hints for n3: 7 keys.",
                 "n4 is waiting to join the ring.",
             ],
             findings.Select(finding => finding.What));
         Assert.All(findings, finding => Assert.NotEmpty(finding.NextStep));
         Assert.Equal(["akkakv hints", "akkakv cluster join n4"], findings.Select(finding => finding.Command).Where(command => command.Length > 0));
-        Assert.Equal("Start n2, n3 again.", findings.Single(finding => finding.Kind == "no-failure-survivable").NextStep);
+        Assert.Equal("Restart n2, n3.", findings.Single(finding => finding.Kind == "no-failure-survivable").NextStep);
     }
 
     [Fact]
     public void Clock_of_a_peer_and_a_disk_that_is_nearly_full_should_be_findings()
     {
-        var findings = Findings.Of(_well with { ClocksOff = [("n2", 61_000)], FreeShare = 0.031, PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 });
+        var findings = Findings.Of(_healthy with { ClocksOff = [("n2", 61_000)], FreeShare = 0.031, PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 });
 
         Assert.Equal(["no-write-quorum", "disk-space", "clock"], findings.Select(finding => finding.Kind));
-        Assert.Contains(findings, finding => finding.What == "The clock of n2 is 61.0 s ahead of the others'.");
-        Assert.Contains(findings, finding => finding.What == "The disk of n1 is nearly full: 3.1 % free.");
+        Assert.Contains(findings, finding => finding.What == "The clock on n2 is 61.0 s ahead of the other nodes.");
+        Assert.Contains(findings, finding => finding.What == "The disk on n1 is nearly full: 3.1% free.");
     }
 
-    /// <summary>A node names itself, and an operator pastes the command.</summary>
+    /// <summary>A node chooses its own name, and an operator pastes the command into a shell.</summary>
     [Theory]
     [InlineData("n4; reboot", "'n4; reboot'")]
     [InlineData("it's", @"'it'\''s'")]
     [InlineData("--help", "'--help'")]
     public void Name_of_another_node_should_stay_one_word_in_a_command(string name, string word) =>
-        Assert.Equal("akkakv cluster join " + word, Assert.Single(Findings.Of(_well with { Waiting = [new WaitingNode(CardOf(name), Noon)] })).Command);
+        Assert.Equal("akkakv cluster join " + word, Assert.Single(Findings.Of(_healthy with { Waiting = [new WaitingNode(CardOf(name), Noon)] })).Command);
 
     [Fact]
-    public void Moves_should_be_a_finding_once_they_stand_still()
+    public void Stalled_moves_should_be_reported()
     {
-        var moving = _well with { Ring = new Ring(RingChange.Apply(_well.Ring.Document, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))])) };
+        var moving = _healthy with { Ring = new Ring(RingChange.Apply(_healthy.Ring.Document, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))])) };
         var log = new FindingLog(_time);
         Assert.Empty(log.Take(Findings.Of(moving)));
-        _time.Advance(Findings.MovePatience);
+        _time.Advance(Findings.StalledMoveThreshold);
         var progress = moving with { Moves = new MoveStatistics(1, 0, 1024, 0) };
         Assert.Empty(log.Take(Findings.Of(progress)));
-        _time.Advance(Findings.MovePatience);
+        _time.Advance(Findings.StalledMoveThreshold);
 
         var finding = Assert.Single(log.Take(Findings.Of(progress)));
 
-        Assert.Equal(("moves-stand", Noon + Findings.MovePatience), (finding.Kind, finding.Since));
+        Assert.Equal(("moves-stand", Noon + Findings.StalledMoveThreshold), (finding.Kind, finding.Since));
         Assert.Equal("akkakv cluster resume", Assert.Single(log.Take(Findings.Of(progress with { IsPaused = true }))).Command);
     }
 
     [Fact]
-    public void Finding_should_say_since_when_it_holds_without_a_pause()
+    public void Finding_should_report_the_start_of_its_current_occurrence()
     {
         var log = new FindingLog(_time);
-        var off = _well with { ClockLeadMilliseconds = 5000 };
+        var off = _healthy with { ClockLeadMilliseconds = 5000 };
         Assert.Equal(Noon, Assert.Single(log.Take(Findings.Of(off))).Since);
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(Noon, Assert.Single(log.Take(Findings.Of(off with { ClockLeadMilliseconds = 6000 }))).Since);
 
-        Assert.Empty(log.Take(Findings.Of(_well)));
+        Assert.Empty(log.Take(Findings.Of(_healthy)));
         Assert.Equal(Noon + TimeSpan.FromMinutes(1), Assert.Single(log.Take(Findings.Of(off))).Since);
     }
 
@@ -100,14 +100,14 @@ public sealed class FindingsTests
         waiting.Note(new MemberCard("n1", 1, "127.0.0.1", 4053, "dc1", "r1", 1));
         _time.Advance(TimeSpan.FromSeconds(10));
         waiting.Note(card);
-        Assert.Equal(new WaitingNode(card, Noon), Assert.Single(waiting.Outside(_well.Ring)));
+        Assert.Equal(new WaitingNode(card, Noon), Assert.Single(waiting.Outside(_healthy.Ring)));
 
         _time.Advance(TimeSpan.FromSeconds(16));
-        Assert.Empty(waiting.Outside(_well.Ring));
+        Assert.Empty(waiting.Outside(_healthy.Ring));
         waiting.Note(card);
-        Assert.Equal(new WaitingNode(card, Noon + TimeSpan.FromSeconds(26)), Assert.Single(waiting.Outside(_well.Ring)));
+        Assert.Equal(new WaitingNode(card, Noon + TimeSpan.FromSeconds(26)), Assert.Single(waiting.Outside(_healthy.Ring)));
     }
 
-    /// <summary>What a node says that is not in the ring of the tests.</summary>
+    /// <summary>The member card of a node that is not in the test ring.</summary>
     private static MemberCard CardOf(string name) => new(name, 4, "127.0.0.1", 4056, "dc1", "r1", 1);
 }

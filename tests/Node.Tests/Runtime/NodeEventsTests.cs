@@ -31,7 +31,7 @@ public sealed class NodeEventsTests
     }
 
     [Fact]
-    public void Ring_should_tell_who_came_and_went_and_that_partitions_move()
+    public void Ring_change_should_report_joins_leaves_and_moves()
     {
         var before = new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)));
         var ring = new Ring(RingChange.Apply(before.Document, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))]));
@@ -60,7 +60,7 @@ public sealed class NodeEventsTests
     }
 
     [Fact]
-    public void Oldest_events_should_make_room_for_new_ones()
+    public void Oldest_events_should_make_limiter_for_new_ones()
     {
         for (var number = 0; number < 1000; number++) _log.Add("member-up", string.Create(CultureInfo.InvariantCulture, $"n{number} is up"));
 

@@ -2,40 +2,40 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Room for 25,600 bytes of answers that are being read.</summary>
+/// <summary>The limiter has a budget of 25,600 bytes.</summary>
 public sealed class ReadLimiterTests
 {
-    private readonly ReadLimiter _room = new(25_600);
+    private readonly ReadLimiter _limiter = new(25_600);
 
     [Fact]
     public void Small_answers_should_never_wait()
     {
-        for (var read = 0; read < 200; read++) _room.Answered(Answer(0));
+        for (var read = 0; read < 200; read++) _limiter.RecordResponse(Answer(0));
         for (var read = 0; read < 1_000; read++) Assert.True(EnterAsync().IsCompletedSuccessfully);
     }
 
     [Fact]
-    public async Task Large_answers_should_be_read_as_far_as_there_is_room()
+    public async Task Large_answers_should_be_read_as_far_as_there_is_limiter()
     {
-        for (var read = 0; read < 10; read++) _room.Answered(Answer(1_000));
+        for (var read = 0; read < 10; read++) _limiter.RecordResponse(Answer(1_000));
         var reads = Enumerable.Range(0, 100).Select(_ => EnterAsync()).ToList();
         var taken = reads.Count(read => read.IsCompleted);
         Assert.InRange(taken, 25, 27);
-        _room.Leave();
+        _limiter.Leave();
         Assert.True(await reads[taken]);
         Assert.Equal(taken + 1, reads.Count(read => read.IsCompleted));
 
-        for (var read = 1; read < 100; read++) _room.Leave();
+        for (var read = 1; read < 100; read++) _limiter.Leave();
         await Task.WhenAll(reads);
     }
 
     [Fact]
-    public void Nobody_should_take_for_small_what_was_never_seen()
+    public void Limiter_should_not_assume_that_the_first_responses_are_small()
     {
         Assert.Equal(256, Enumerable.Range(0, 1_000).Count(_ => EnterAsync().IsCompleted));
-        _room.Answered(Answer(1_000_000));
-        for (var read = 0; read < 256; read++) _room.Leave();
-        // Those that waited, a few at a time.
+        _limiter.RecordResponse(Answer(1_000_000));
+        for (var read = 0; read < 256; read++) _limiter.Leave();
+        // Waiting reads are admitted a few at a time.
         Assert.False(EnterAsync().IsCompleted);
     }
 
@@ -43,13 +43,13 @@ public sealed class ReadLimiterTests
     public async Task Who_has_waited_for_as_long_as_he_may_should_take_nobodys_place()
     {
         for (var read = 0; read < 256; read++) Assert.True(await EnterAsync());
-        Assert.False(await _room.TryEnterAsync(TimeSpan.FromMilliseconds(1)));
+        Assert.False(await _limiter.TryEnterAsync(TimeSpan.FromMilliseconds(1)));
         var next = EnterAsync();
-        _room.Leave();
+        _limiter.Leave();
         Assert.True(await next);
     }
 
-    private Task<bool> EnterAsync() => _room.TryEnterAsync(Eventually.Limit).AsTask();
+    private Task<bool> EnterAsync() => _limiter.TryEnterAsync(Eventually.Limit).AsTask();
 
     private static Found Answer(int bytes) => new([new VersionedValue(new byte[bytes], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false);
 }

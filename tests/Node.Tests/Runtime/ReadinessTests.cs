@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>When a node that serves says that the next one may be stopped; the test plays n2 and n3.</summary>
+/// <summary>Tests when a serving node reports ready. The test simulates n2 and n3.</summary>
 public sealed class ReadinessTests : IDisposable
 {
     private readonly LoneNode _node = new();
@@ -14,7 +14,7 @@ public sealed class ReadinessTests : IDisposable
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     [Fact]
-    public void Node_should_be_ready_when_it_and_every_other_one_ask_each_other()
+    public void Node_should_be_ready_when_it_and_every_peer_reach_each_other()
     {
         Hear(LoneNode.Second);
         Hear(LoneNode.Third);
@@ -26,13 +26,13 @@ public sealed class ReadinessTests : IDisposable
         Lane(LoneNode.Third, isOpenFromThere: true);
         Assert.Null(Missing);
 
-        // From then on it is no business of the others.
+        // Once ready, the node stays ready even if its peers fail.
         _node.Parts.Peers.States[LoneNode.Second] = _node.Parts.Peers.States[LoneNode.Third] = new PeerState(false, "lost");
         Assert.Null(Missing);
     }
 
     [Fact]
-    public void Node_should_wait_for_those_who_still_doubt_it()
+    public void Node_should_wait_for_peers_that_still_suspect_it()
     {
         Lane(LoneNode.Second, isOpenFromThere: true);
         Lane(LoneNode.Third, isOpenFromThere: true);
@@ -45,12 +45,12 @@ public sealed class ReadinessTests : IDisposable
     }
 
     [Fact]
-    public void Node_should_wait_for_what_was_kept_for_it_but_not_for_ever()
+    public void Node_should_wait_for_hints_up_to_the_catch_up_time()
     {
         Reach(LoneNode.Second);
         Reach(LoneNode.Third);
         _node.Parts.Peers.CatchUp.Opened(LoneNode.Second);
-        Assert.Equal("it is being handed what was written while it was away", Missing);
+        Assert.Equal("it is receiving hints for the writes that it missed", Missing);
         _node.Parts.Peers.CatchUp.Reported(LoneNode.Second, CatchUp.ReportOf([3], 16));
         Assert.NotNull(Missing);
         _node.Time.Advance(TimeSpan.FromSeconds(29));
@@ -62,7 +62,7 @@ public sealed class ReadinessTests : IDisposable
     }
 
     [Fact]
-    public void Node_should_not_wait_for_who_is_down()
+    public void Node_should_not_wait_for_members_that_are_down()
     {
         Reach(LoneNode.Second);
         for (var interval = 0; interval < 16; interval++)
@@ -78,7 +78,7 @@ public sealed class ReadinessTests : IDisposable
     }
 
     [Fact]
-    public void Node_should_give_up_to_reach_others_after_a_while()
+    public void Node_should_stop_waiting_for_unreachable_members_after_a_timeout()
     {
         Reach(LoneNode.Third);
         Assert.NotNull(Missing);

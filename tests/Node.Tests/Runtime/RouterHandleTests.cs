@@ -43,7 +43,7 @@ public sealed class RouterHandleTests : TestKit
     }
 
     [Fact]
-    public async Task Withdrawal_should_wait_for_what_is_under_way()
+    public async Task Withdrawal_should_wait_for_in_flight_requests()
     {
         var router = CreateTestProbe();
         _handle.Use(router);
@@ -56,7 +56,7 @@ public sealed class RouterHandleTests : TestKit
     }
 
     [Fact]
-    public async Task Close_should_answer_what_is_still_under_way_and_refuse_what_comes_later()
+    public async Task Close_should_fail_in_flight_requests_and_reject_new_ones()
     {
         var router = CreateTestProbe();
         _handle.Use(router);
@@ -72,7 +72,7 @@ public sealed class RouterHandleTests : TestKit
     }
 
     [Fact]
-    public async Task Request_should_end_with_its_time_where_no_router_comes_or_none_answers()
+    public async Task Request_should_time_out_if_the_router_is_missing_or_silent()
     {
         Assert.IsType<NotReady>(await _handle.AskAsync(new Get("k"), TimeSpan.FromMilliseconds(50)));
         _handle.Use(Sys.DeadLetters);

@@ -2,14 +2,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What clients do not take has a bound of 800 bytes here, 100 of them for one client.</summary>
+/// <summary>Unread responses are limited to 800 bytes in total and 100 per client.</summary>
 public sealed class UnreadResponsesTests
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
-    private readonly UnreadResponses _untaken;
+    private readonly UnreadResponses _unread;
     private readonly List<string> _cut = [];
 
-    public UnreadResponsesTests() => _untaken = new UnreadResponses(800, _time);
+    public UnreadResponsesTests() => _unread = new UnreadResponses(800, _time);
 
     [Fact]
     public void Client_that_takes_nothing_should_be_cut_off_for_others_but_not_at_once()
@@ -19,7 +19,7 @@ public sealed class UnreadResponsesTests
         _time.Advance(UnreadResponses.Patience);
         Assert.NotNull(Begin("next"));
         Assert.Equal(["0"], _cut);
-        Assert.Equal(800, _untaken.Bytes);
+        Assert.Equal(800, _unread.Bytes);
     }
 
     [Fact]
@@ -45,15 +45,15 @@ public sealed class UnreadResponsesTests
     }
 
     [Fact]
-    public void What_was_taken_should_make_room_and_a_single_answer_always_have_it()
+    public void What_was_taken_should_make_limiter_and_a_single_answer_always_have_it()
     {
         var large = Begin("a", 5_000)!;
         Assert.Null(Begin("b"));
         large.Dispose();
         large.Dispose();
-        Assert.Equal(0, _untaken.Bytes);
+        Assert.Equal(0, _unread.Bytes);
         Assert.NotNull(Begin("b"));
     }
 
-    private UnreadResponses.Answer? Begin(string client, long bytes = 100) => _untaken.TryBegin(client, bytes, _ => _cut.Add(client));
+    private UnreadResponses.PendingResponse? Begin(string client, long bytes = 100) => _unread.TryBegin(client, bytes, _ => _cut.Add(client));
 }

@@ -21,7 +21,7 @@ public sealed class HotKeysTests
     }
 
     [Fact]
-    public void Keys_should_be_forgotten_when_nobody_asks_for_them()
+    public void Keys_should_be_forgotten_when_requests_stop()
     {
         var keys = new HotKeys(_time);
         for (var request = 0; request < 100; request++) Note(keys, "a");

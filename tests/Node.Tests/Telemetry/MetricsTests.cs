@@ -9,7 +9,7 @@ namespace AkkaKv.Node.Tests;
 public sealed partial class MetricsTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Scrape_should_parse_and_move_under_load()
+    public async Task Scrape_should_parse_and_reflect_load()
     {
         var before = await ScrapeAllAsync();
         var context = (await shared.Http.PutAsync("/kv/metrics", "0")).Context;
@@ -38,15 +38,15 @@ public sealed partial class MetricsTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Node_should_tell_of_itself_and_of_no_other_in_its_process()
+    public async Task Node_should_not_export_metrics_of_other_nodes_in_its_process()
     {
-        // Each node of the cluster, all in this process, has one lane to each of the two others.
+        // All three nodes run in this process, and each has a lane to the other two.
         var scrape = await ScrapeAsync();
         Assert.Equal(2, scrape.Samples.Count(sample => sample.Name.StartsWith("akkakv_lane_open", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void Page_should_name_every_instrument_that_there_is_and_no_other()
+    public void Docs_should_list_exactly_the_existing_instruments()
     {
         var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/metrics.md")) + File.ReadAllText(ConfigFile.RepositoryFile("docs/storage.md"));
         var documented = Row().Matches(page).Select(match => match.Groups[1].Value).ToHashSet(StringComparer.Ordinal);
@@ -58,7 +58,7 @@ public sealed partial class MetricsTests(SharedCluster shared)
         };
         listener.Start();
 
-        // Most are made when they are first used.
+        // Most instruments are created on first use.
         using var node = new LoneNode();
         foreach (var property in typeof(NodeMeters).GetProperties(BindingFlags.Public | BindingFlags.Instance)) property.GetValue(node.Parts.Context.Meters);
 
@@ -67,7 +67,7 @@ public sealed partial class MetricsTests(SharedCluster shared)
             var bare = string.Join(", ", there.Except(documented).Order());
             Assert.True(bare.Length == 0, $"docs/metrics.md has no line for {bare}");
             var invented = string.Join(", ", documented.Except(there).Order());
-            Assert.True(invented.Length == 0, $"docs/metrics.md has a line for what there is not: {invented}");
+            Assert.True(invented.Length == 0, $"docs/metrics.md lists metrics that do not exist: {invented}");
         }
     }
 
@@ -89,7 +89,7 @@ public sealed partial class MetricsTests(SharedCluster shared)
         Measure(1_000);
         var before = GC.GetAllocatedBytesForCurrentThread();
         Measure(10_000);
-        // Whatever the runtime does once, as when it compiles a method anew, is no matter: it would be 10,000 times as much.
+        // Tolerate one-time runtime allocations, such as tiered compilation. A per-request allocation would occur 10,000 times.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1_000);
         Assert.Equal(11_000, counted);
 
@@ -103,7 +103,7 @@ public sealed partial class MetricsTests(SharedCluster shared)
         }
     }
 
-    /// <summary>At one of the nodes: which of them coordinates a request is decided by its key.</summary>
+    /// <summary>Checks all nodes, because the key determines which one coordinates a request.</summary>
     private async Task MovesAsync(string name, PrometheusText[] before, params (string, string)[] labels) => await Eventually.HoldsAsync(
         async () => (await ScrapeAllAsync()).Sum(scrape => scrape.Total(name, labels)) > before.Sum(scrape => scrape.Total(name, labels)),
         $"{name} {string.Join(' ', labels)} moves");

@@ -13,7 +13,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class OtlpTests
 {
     [Fact]
-    public async Task Metrics_should_be_sent_to_a_collector_that_takes_otlp()
+    public async Task Metrics_should_be_sent_to_an_otlp_collector()
     {
         var received = new TaskCompletionSource<(string Path, string Body)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var builder = WebApplication.CreateSlimBuilder();
@@ -25,7 +25,7 @@ public sealed class OtlpTests
         {
             using var body = new MemoryStream();
             await http.Request.Body.CopyToAsync(body);
-            // The runtime's come first: the node's are there once its stores are open.
+            // Runtime metrics arrive first. The node's metrics appear once its stores are open.
             var text = Encoding.Latin1.GetString(body.ToArray());
             if (text.Contains("akkakv.requests.active", StringComparison.Ordinal)) received.TrySetResult((http.Request.Path, text));
             http.Response.ContentType = "application/grpc";

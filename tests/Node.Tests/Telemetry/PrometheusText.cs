@@ -6,7 +6,7 @@ namespace AkkaKv.Node.Tests;
 /// <summary>One line of a scrape.</summary>
 internal sealed record Sample(string Name, IReadOnlyDictionary<string, string> Labels, double Value);
 
-/// <summary>The text format of Prometheus (0.0.4), read strictly: what a scraper would stumble over is a <see cref="FormatException"/>.</summary>
+/// <summary>The text format of Prometheus (0.0.4), parsed strictly: anything that a scraper would reject throws <see cref="FormatException"/>.</summary>
 internal sealed partial class PrometheusText
 {
     private static readonly string[] Endings = ["_bucket", "_count", "_sum"];

@@ -7,7 +7,7 @@ public sealed class RecentLoadTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void Figures_should_be_of_the_ten_whole_seconds_before()
+    public void Statistics_should_cover_the_last_ten_complete_seconds()
     {
         var load = new RecentLoad(_time);
         var (first, second) = (load.NewPart(), load.NewPart());
@@ -18,7 +18,7 @@ public sealed class RecentLoadTests
             Took(second, isWrite: true, milliseconds: each == 0 ? 1000 : 10);
         }
 
-        // The second at hand is not over yet.
+        // The current second is not complete yet.
         Assert.Equal(0, load.Figures(ofWrites: true).PerSecond);
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(10, load.Figures(ofWrites: false).PerSecond);
@@ -33,7 +33,7 @@ public sealed class RecentLoadTests
     }
 
     [Fact]
-    public void Part_should_forget_a_second_when_its_place_is_taken_again()
+    public void Part_should_forget_a_second_when_its_slot_is_reused()
     {
         var load = new RecentLoad(_time);
         var part = load.NewPart();
@@ -53,7 +53,7 @@ public sealed class RecentLoadTests
     [InlineData(0.02)]
     [InlineData(1)]
     [InlineData(1e7)]
-    public void Time_should_be_kept_to_a_quarter(double milliseconds)
+    public void Latency_should_be_accurate_to_25_percent(double milliseconds)
     {
         var load = new RecentLoad(_time);
         var part = load.NewPart();

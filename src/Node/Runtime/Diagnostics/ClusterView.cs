@@ -3,30 +3,30 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>What one node sees of the cluster and of itself at one moment: all that <see cref="Findings"/> go by.</summary>
-/// <param name="Name">The name of the node.</param>
-/// <param name="Ring">Its ring.</param>
+/// <summary>A snapshot of one node's view of itself and the cluster. It is the only input to <see cref="Findings"/>.</summary>
+/// <param name="Name">The node's name.</param>
+/// <param name="Ring">The node's current ring.</param>
 internal sealed record ClusterView(string Name, Ring Ring)
 {
-    /// <summary>The nodes outside of the ring.</summary>
+    /// <summary>The nodes waiting to join the ring.</summary>
     public ImmutableArray<WaitingNode> Waiting { get; init; } = [];
 
-    /// <summary>The other members that the node cannot ask for anything.</summary>
+    /// <summary>The members that the node cannot reach.</summary>
     public ImmutableArray<AbsentMember> Absent { get; init; } = [];
 
-    /// <summary>How far the node's clock is ahead of the median of its peers', in milliseconds.</summary>
+    /// <summary>How far the node's clock is ahead of the peer median, in milliseconds.</summary>
     public long ClockLeadMilliseconds { get; init; }
 
-    /// <summary>The peers whose clocks are off while the node's own is right, and how far they are ahead.</summary>
+    /// <summary>The peers with skewed clocks, and how far ahead each one is. Only set while the node's own clock is correct.</summary>
     public ImmutableArray<(string Name, long LeadMilliseconds)> ClocksOff { get; init; } = [];
 
-    /// <summary>Why the node's stores take no writes, as a clause; null while all do.</summary>
+    /// <summary>Why the node is read-only, as a clause; null if all stores accept writes.</summary>
     public string? WhyReadOnly { get; init; }
 
-    /// <summary>The free part of the node's disk; null if the operating system does not tell.</summary>
+    /// <summary>The fraction of the disk that is free; null if the operating system does not report it.</summary>
     public double? FreeShare { get; init; }
 
-    /// <summary>Ranges of the node's rows that are lost and not fetched yet.</summary>
+    /// <summary>The number of lost token ranges that have not been rebuilt yet.</summary>
     public int LostRanges { get; init; }
 
     /// <summary>True if the node serves ordinary keys from a disk that its peers have not verified.</summary>
@@ -35,10 +35,10 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The peers whose disks the node has rejected.</summary>
     public ImmutableArray<OutdatedDisk> OutdatedDisks { get; init; } = [];
 
-    /// <summary>The hints that the node holds for members that it reaches, and when the oldest was made.</summary>
+    /// <summary>The pending hints for each reachable member, and when the oldest was created.</summary>
     public ImmutableArray<(string Name, HintTotals Held, DateTimeOffset Oldest)> Hints { get; init; } = [];
 
-    /// <summary>The time of the look.</summary>
+    /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
     /// <summary>The node's own progress with moves.</summary>
@@ -56,7 +56,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <inheritdoc cref="RingHealth.PartitionsWithoutMajority"/>
     public int PartitionsWithoutMajority { get; init; }
 
-    /// <summary>Looks at the parts of a node; null while it has no ring.</summary>
+    /// <summary>Takes a snapshot; null if the node has no ring yet.</summary>
     public static ClusterView? Of(NodeParts node)
     {
         if (node.Context.Ring is not { } ring) return null;
@@ -64,13 +64,18 @@ internal sealed record ClusterView(string Name, Ring Ring)
         return new ClusterView(context.Settings.Name, ring)
         {
             Waiting = peers.Waiting.Outside(ring),
-            Absent = [.. ring.Members.Where(member => member.ReplicaId != context.Self && !peers.IsReachable(member.ReplicaId)).Select(member => Absence(node, ring, member))],
+            Absent =
+            [
+                .. ring.Members.Where(member => member.ReplicaId != context.Self && !peers.IsReachable(member.ReplicaId))
+                    .Select(member => Absence(node, ring, member)),
+            ],
             ClockLeadMilliseconds = context.Clocks.LeadMilliseconds,
             ClocksOff = [.. context.Clocks.PeersOff().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
             WhyReadOnly = disk.WhyReadOnly,
             FreeShare = DiskSpace.Of(context.Settings.DataDirectory) is (var free, > 0 and var size) ? (double)free / size : null,
             IsDiskUnverified = disk.Identity is { IsConfirmed: true, IsVerified: false },
-            OutdatedDisks = [.. peers.OutdatedDisks.Values.OrderByDescending(outdated => outdated.RejectedAt).DistinctBy(outdated => outdated.Name)],
+            OutdatedDisks =
+                [.. peers.OutdatedDisks.Values.OrderByDescending(outdated => outdated.RejectedAt).DistinctBy(outdated => outdated.Name)],
             LostRanges = disk.Lost.Sum(lost => lost.All.Length),
             Hints =
             [
@@ -107,13 +112,13 @@ internal sealed record ClusterView(string Name, Ring Ring)
 /// <param name="RejectedAt">When it was last rejected.</param>
 internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset RejectedAt);
 
-/// <summary>A member that a node cannot ask for anything.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="IsDown">False if only the node that looks does not reach it.</param>
-/// <param name="Since">Since when; null if that is not known.</param>
-/// <param name="Witnesses">The nodes that do not reach it.</param>
+/// <summary>A member that this node cannot reach.</summary>
+/// <param name="Name">The member's name.</param>
+/// <param name="IsDown">False if the member is only suspected: no other node has confirmed the failure.</param>
+/// <param name="Since">When the member became unreachable; null if unknown.</param>
+/// <param name="Witnesses">The nodes that cannot reach the member.</param>
 internal sealed record AbsentMember(string Name, bool IsDown, DateTimeOffset? Since, ImmutableArray<string> Witnesses)
 {
-    /// <summary>What is wrong with it by the evidence of the node that looks; empty if that is not known.</summary>
+    /// <summary>The failure that this node observed; empty if unknown.</summary>
     public string Reason { get; init; } = "";
 }

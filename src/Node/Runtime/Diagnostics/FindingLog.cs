@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Remembers since when each finding holds. Looked at every few seconds (<see cref="FindingsActor"/>), and whenever an operator asks. Any thread.
+/// Tracks when each finding began. Updated every few seconds by <see cref="FindingsActor"/> and on each status request. Thread-safe.
 /// </summary>
 internal sealed class FindingLog(TimeProvider time)
 {
     private readonly Lock _gate = new();
 
-    /// <summary>The findings of the latest look, by kind and subject, with the time when each began.</summary>
+    /// <summary>The findings from the last update, by kind and subject, with their start times.</summary>
     private Dictionary<(string Kind, string Subject), (string Progress, DateTimeOffset Since)> _begun = [];
 
-    /// <summary>Takes the findings that hold now. Returns those that have lasted long enough, each with its time.</summary>
+    /// <summary>Records the current findings. Returns those that have lasted long enough to report, with their start times.</summary>
     public ImmutableArray<Finding> Take(IEnumerable<Finding> findings)
     {
         var now = time.GetUtcNow();
@@ -23,9 +23,10 @@ internal sealed class FindingLog(TimeProvider time)
             foreach (var finding in findings)
             {
                 var key = (finding.Kind, finding.Subject);
-                var since = finding.Since ?? (_begun.TryGetValue(key, out var before) && before.Progress == finding.Progress ? before.Since : now);
+                var since = finding.Since
+                    ?? (_begun.TryGetValue(key, out var before) && before.Progress == finding.Progress ? before.Since : now);
                 begun[key] = (finding.Progress, since);
-                if (now - since >= finding.Patience) due.Add(finding with { Since = since });
+                if (now - since >= finding.MinimumDuration) due.Add(finding with { Since = since });
             }
 
             _begun = begun;

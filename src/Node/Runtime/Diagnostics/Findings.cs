@@ -4,32 +4,32 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Makes the findings of a node from what it sees, the most urgent first. Pure.</summary>
+/// <summary>Derives findings from a node's view of the cluster, most urgent first. Has no side effects.</summary>
 internal static class Findings
 {
-    /// <summary>Less free space than this share of the disk is a finding. Merges need room for the tables that they write.</summary>
-    public const double LeastFreeShare = 0.05;
+    /// <summary>Free disk space below this fraction is reported, because compaction needs space for the SSTables that it writes.</summary>
+    public const double MinimumFreeShare = 0.05;
 
-    /// <summary>Hints for a member that is there are delivered in seconds. Older ones are a finding.</summary>
-    public static readonly TimeSpan HintPatience = TimeSpan.FromMinutes(10);
+    /// <summary>Hints for a reachable member are normally replayed within seconds. Hints older than this are reported.</summary>
+    public static readonly TimeSpan StalledHintThreshold = TimeSpan.FromMinutes(10);
 
-    /// <summary>Moves without progress for this long are a finding. One large partition may take minutes.</summary>
-    public static readonly TimeSpan MovePatience = TimeSpan.FromMinutes(10);
+    /// <summary>Moves that make no progress for this long are reported. One large partition can take minutes.</summary>
+    public static readonly TimeSpan StalledMoveThreshold = TimeSpan.FromMinutes(10);
 
     /// <summary>How long a rejected disk is reported. The node is often rebuilt before an operator looks.</summary>
     public static readonly TimeSpan OutdatedDiskRetention = TimeSpan.FromHours(1);
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
-        .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document), .. Moves(view), .. Hints(view),
-        .. Waiting(view),
+        .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
+        .. Moves(view), .. Hints(view), .. Waiting(view),
     ];
 
-    /// <summary>Data centres with fewer copies than configured.</summary>
+    /// <summary>Reports data centers that have fewer replicas than configured.</summary>
     public static IEnumerable<Finding> Copies(RingDocument ring) =>
         RingCopies.Findings(ring).Select(finding => new Finding("copies", finding.DataCenter, finding.What, finding.NextStep));
 
-    /// <summary>The finding that strong keys wait for an operator's recovery; null if none do.</summary>
+    /// <summary>Reports strong keys that are unavailable until an operator runs a recovery; null if there are none.</summary>
     public static Finding? RecoveryNeeded(RingDocument ring)
     {
         var partitions = ring.Partitions.Count(partition => StrongOwners.NeedsRecovery(ring, partition));
@@ -50,25 +50,31 @@ internal static class Findings
         else if (view.PartitionsWithoutMajority > 0)
         {
             yield return new Finding(
-                "no-majority", "", Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is reachable."),
-                "Start the members that are down, or restore the network to them. If they are lost permanently, use 'akkakv cluster recover'.");
+                "no-majority", "",
+                Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is reachable."),
+                "Start the members that are down, or restore network connectivity. "
+                + "If they are permanently lost, use 'akkakv cluster recover'.");
         }
 
         if (view.PartitionsWithoutWriteQuorum == 0) yield break;
         yield return new Finding(
-            "no-write-quorum", "", Text($"{view.PartitionsWithoutWriteQuorum} partitions cannot accept writes with the default quorum: too few replicas are reachable."),
-            "Start the members that are down, or restore the network to them.");
+            "no-write-quorum", "",
+            Text($"{view.PartitionsWithoutWriteQuorum} partitions cannot accept writes with the default quorum: ")
+            + "too few replicas are reachable.",
+            "Start the members that are down, or restore network connectivity.");
     }
 
     private static IEnumerable<Finding> Members(ClusterView view) => view.Absent.Select(member => member.IsDown
         ? new Finding(
             "member-down", member.Name, $"{member.Name} is down{By(member.Witnesses)}{Because(member)}.",
-            $"Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace {Quoted(member.Name)} NODE --lost.")
+            "Restart it; other nodes keep hints for it. "
+            + $"If it is permanently lost, replace it: akkakv cluster replace {Quoted(member.Name)} NODE --lost.")
         {
             Since = member.Since,
         }
         : new Finding(
-            "member-suspected", member.Name, $"{view.Name} cannot reach {member.Name}, and no other node confirms that it is down{Because(member)}.",
+            "member-suspected", member.Name,
+            $"{view.Name} cannot reach {member.Name}, and no other node confirms that it is down{Because(member)}.",
             $"Check the network between {view.Name} and {member.Name}.")
         {
             Since = member.Since,
@@ -77,11 +83,14 @@ internal static class Findings
     private static IEnumerable<Finding> Disk(ClusterView view)
     {
         if (view.WhyReadOnly is { } outage)
-            yield return new Finding("disk", view.Name, $"{view.Name} is read-only: {outage}.", "Reads continue, and the other replicas accept writes.");
-        else if (view.FreeShare < LeastFreeShare)
         {
             yield return new Finding(
-                "disk-space", view.Name, Text($"The disk of {view.Name} is nearly full: {100 * view.FreeShare:0.#} % free."),
+                "disk", view.Name, $"{view.Name} is read-only: {outage}.", "Reads continue, and the other replicas accept writes.");
+        }
+        else if (view.FreeShare < MinimumFreeShare)
+        {
+            yield return new Finding(
+                "disk-space", view.Name, Text($"The disk on {view.Name} is nearly full: {100 * view.FreeShare:0.#}% free."),
                 "Free some space, enlarge the disk, or add nodes. A node with a full disk rejects writes.");
         }
 
@@ -90,21 +99,22 @@ internal static class Findings
             yield return new Finding(
                 "disk-unverified", view.Name,
                 $"{view.Name} does not vote on strong keys: too few members have confirmed that its disk is not an old copy.",
-                "Start the members that are down. If they are lost permanently, use 'akkakv cluster recover'.");
+                "Start the members that are down. If they are permanently lost, use 'akkakv cluster recover'.");
         }
 
         foreach (var disk in view.OutdatedDisks.Where(disk => view.Now - disk.RejectedAt < OutdatedDiskRetention))
         {
             yield return new Finding(
                 "disk-outdated", disk.Name, $"{disk.Name} started with an outdated disk and was rejected: {disk.Reason}.",
-                "It is rebuilt from the other owners when a majority of the members is up. If you did not restore a backup, check the disk.");
+                "It is rebuilt from the other replicas once a majority of members is up. If you did not restore a backup, check the disk.");
         }
 
         if (view.LostRanges > 0)
         {
             yield return new Finding(
-                "lost-rows", view.Name, Text($"{view.Name} has lost rows in {view.LostRanges} ranges and is restoring them from other replicas."),
-                "Keep the other nodes running until that is done. A disk that loses rows again should be replaced.");
+                "lost-rows", view.Name,
+                Text($"{view.Name} has lost rows in {view.LostRanges} ranges and is restoring them from other replicas."),
+                "Keep the other nodes running until the rebuild finishes. If this happens again, replace the disk.");
         }
     }
 
@@ -114,18 +124,21 @@ internal static class Findings
             ? [(view.Name, view.ClockLeadMilliseconds)]
             : view.ClocksOff;
         return off.Select(clock => new Finding(
-            "clock", clock.Name, Text($"The clock of {clock.Name} is {Math.Abs(clock.Lead) / 1000.0:0.0} s {(clock.Lead > 0 ? "ahead of" : "behind")} the others'."),
-            $"Synchronize it with NTP. Until then {clock.Name} may refuse requests."));
+            "clock", clock.Name,
+            Text($"The clock on {clock.Name} is {Math.Abs(clock.Lead) / 1000.0:0.0} s ")
+            + $"{(clock.Lead > 0 ? "ahead of" : "behind")} the other nodes.",
+            $"Synchronize it with NTP. Until then, {clock.Name} may reject requests."));
     }
 
     private static IEnumerable<Finding> Failures(ClusterView view)
     {
         if (view.FailuresSurvivable > 0 || view.PartitionsWithoutWriteQuorum > 0) yield break;
         var ring = view.Ring.Document;
-        var most = RingCopies.Wanted(ring).Max(wished => wished.Replicas);
-        var nextStep = !view.Absent.IsEmpty ? $"Start {string.Join(", ", view.Absent.Select(member => member.Name))} again."
-            : !RingCopies.IsComplete(ring) || view.Ring.IsMoving ? "Wait until the partitions have moved."
-            : most < 3 ? "Tolerating a failure requires three replicas. Grow the cluster to three nodes, then raise the replica count (akkakv cluster replicas)."
+        var most = RingCopies.Wanted(ring).Max(wanted => wanted.Replicas);
+        var nextStep = !view.Absent.IsEmpty ? $"Restart {string.Join(", ", view.Absent.Select(member => member.Name))}."
+            : !RingCopies.IsComplete(ring) || view.Ring.IsMoving ? "Wait for the partition moves to finish."
+            : most < 3 ? "Tolerating a failure requires three replicas. "
+                + "Grow the cluster to three nodes, then raise the replica count (akkakv cluster replicas)."
             : "Add nodes.";
         yield return new Finding("no-failure-survivable", "", "Another node failure would make some keys unwritable.", nextStep);
     }
@@ -136,7 +149,10 @@ internal static class Findings
         if (pending + moved == 0) yield break;
         if (view.IsPaused)
         {
-            yield return new Finding("moves-paused", view.Name, $"{view.Name} has paused its partition moves.", "Resume them.") { Command = "akkakv cluster resume" };
+            yield return new Finding("moves-paused", view.Name, $"{view.Name} has paused its partition moves.", "Resume them.")
+            {
+                Command = "akkakv cluster resume",
+            };
             yield break;
         }
 
@@ -145,20 +161,24 @@ internal static class Findings
             "Make sure the source and target nodes are running, and check their logs. To cancel unfinished moves: akkakv cluster cancel.")
         {
             Command = "akkakv cluster moves",
-            Patience = MovePatience,
+            MinimumDuration = StalledMoveThreshold,
             Progress = Text($"{view.Ring.Epoch} {pending} {moved} {view.Moves}"),
         };
     }
 
-    private static IEnumerable<Finding> Hints(ClusterView view) => view.Hints.Where(hint => view.Now - hint.Oldest >= HintPatience).Select(hint => new Finding(
-        "hints-wait", hint.Name, Text($"{view.Name} has undelivered hints for {hint.Name}: {hint.Held.Hints} keys."),
-        hint.Held.WithheldBecause.Length > 0 ? $"{hint.Name} refuses some: {hint.Held.WithheldBecause}." : $"Check the log of {view.Name}.")
-    {
-        Command = "akkakv hints",
-        // A member that was away for long has old hints when it comes back, and gets them in seconds.
-        Patience = HintPatience,
-        Progress = Text($"{hint.Oldest.UtcTicks}"),
-    });
+    private static IEnumerable<Finding> Hints(ClusterView view) => view.Hints
+        .Where(hint => view.Now - hint.Oldest >= StalledHintThreshold)
+        .Select(hint => new Finding(
+            "hints-wait", hint.Name, Text($"{view.Name} has undelivered hints for {hint.Name}: {hint.Held.Hints} keys."),
+            hint.Held.WithheldBecause.Length > 0
+                ? $"{hint.Name} is rejecting some of them: {hint.Held.WithheldBecause}."
+                : $"Check the log on {view.Name}.")
+        {
+            Command = "akkakv hints",
+            // After a long outage, a member's hints are old but are replayed within seconds, so wait before reporting them.
+            MinimumDuration = StalledHintThreshold,
+            Progress = Text($"{hint.Oldest.UtcTicks}"),
+        });
 
     private static IEnumerable<Finding> Waiting(ClusterView view) => view.Waiting.Select(node => new Finding(
         "node-waits", node.Name, $"{node.Name} is waiting to join the ring.", "Stage the join, then commit it.")
@@ -167,14 +187,16 @@ internal static class Findings
         Command = $"akkakv cluster join {Quoted(node.Name)}",
     });
 
-    private static string By(ImmutableArray<string> witnesses) => witnesses.IsEmpty ? "" : $" (reported by {string.Join(" and ", witnesses)})";
+    private static string By(ImmutableArray<string> witnesses) =>
+        witnesses.IsEmpty ? "" : $" (reported by {string.Join(" and ", witnesses)})";
 
     private static string Because(AbsentMember member) => member.Reason.Length == 0 ? "" : $": {member.Reason}";
 
-    /// <summary>A name as a shell takes it. Another node has chosen it, so it must not become a command of its own.</summary>
-    private static string Quoted(string name) => name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-') && name[0] != '-'
-        ? name
-        : $"'{name.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    /// <summary>Quotes a name for the shell. The name comes from another node, so it must not be able to inject a command.</summary>
+    private static string Quoted(string name) =>
+        name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-') && name[0] != '-'
+            ? name
+            : $"'{name.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

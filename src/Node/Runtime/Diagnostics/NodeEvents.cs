@@ -3,24 +3,24 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Something that has happened in the cluster, as a node saw it.</summary>
-/// <param name="At">When.</param>
-/// <param name="Kind">What it is, for programs: a name that never changes.</param>
-/// <param name="Text">What it is, for people.</param>
+/// <summary>A cluster event, as observed by one node.</summary>
+/// <param name="At">When the node observed the event.</param>
+/// <param name="Kind">A stable, machine-readable identifier.</param>
+/// <param name="Text">A human-readable description.</param>
 internal sealed record NodeEvent(DateTimeOffset At, string Kind, string Text);
 
-/// <summary>The latest events that a node has seen since it started, in memory. Any thread.</summary>
+/// <summary>An in-memory list of the most recent events since the node started. Thread-safe.</summary>
 internal sealed class NodeEvents
 {
     private const int Limit = 100;
 
-    /// <summary>What repeats within this time stands once, as it happened last. So an unstable link does not push everything else out.</summary>
-    private static readonly TimeSpan Repetition = TimeSpan.FromMinutes(1);
+    /// <summary>An event replaces an identical one within this window, so that a flapping link does not evict all other events.</summary>
+    private static readonly TimeSpan DuplicateWindow = TimeSpan.FromMinutes(1);
 
     private readonly TimeProvider _time;
     private ImmutableList<NodeEvent> _latest = [];
 
-    /// <param name="node">The name of the node, whose start is the first event: of what was before, the list knows nothing.</param>
+    /// <param name="node">The node's name. The first event is the node's start, which marks where the history begins.</param>
     /// <param name="time">The clock.</param>
     public NodeEvents(string node, TimeProvider time)
     {
@@ -28,7 +28,7 @@ internal sealed class NodeEvents
         Add("node-started", $"{node} started");
     }
 
-    /// <summary>The events, the latest first.</summary>
+    /// <summary>The events, newest first.</summary>
     public ImmutableList<NodeEvent> Latest => Volatile.Read(ref _latest);
 
     public void Add(string kind, string text)
@@ -36,12 +36,12 @@ internal sealed class NodeEvents
         var happened = new NodeEvent(_time.GetUtcNow(), kind, text);
         ImmutableInterlocked.Update(ref _latest, latest =>
         {
-            var others = latest.RemoveAll(known => known.Text == text && happened.At - known.At < Repetition);
+            var others = latest.RemoveAll(known => known.Text == text && happened.At - known.At < DuplicateWindow);
             return (others.Count < Limit ? others : others.RemoveAt(Limit - 1)).Insert(0, happened);
         });
     }
 
-    /// <summary>Adds what a new ring changes.</summary>
+    /// <summary>Adds an event for each difference between two rings.</summary>
     public void Add(Ring before, Ring ring)
     {
         foreach (var member in ring.Members.Where(member => before.MemberOf(member.ReplicaId) is null))

@@ -19,8 +19,9 @@ internal static class NodeGauges
     private static void ShowRequests(Meter meter, NodeParts parts)
     {
         var admission = parts.Traffic.Admission;
-        meter.CreateObservableGauge("akkakv.requests.active", () => admission.Count, "{request}", "Client requests that this node has taken and not answered");
-        meter.CreateObservableGauge("akkakv.requests.limit", () => admission.Limit, "{request}", "Client requests that this node takes at a time now");
+        meter.CreateObservableGauge("akkakv.requests.active", () => admission.Count, "{request}", "Client requests in flight");
+        meter.CreateObservableGauge(
+            "akkakv.requests.limit", () => admission.Limit, "{request}", "Current limit on concurrent client requests");
     }
 
     private static void ShowMembers(Meter meter, NodeParts parts)
@@ -28,56 +29,65 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.liveness.members",
             () => Enum.GetValues<StandingKind>().Select(kind => new Measurement<int>(
-                parts.Peers.Liveness.Standings.Count(standing => standing.Kind == kind), new KeyValuePair<string, object?>("verdict", kind.ToString().ToLowerInvariant()))),
-            "{member}", "Other members of the ring by this node's verdict");
+                parts.Peers.Liveness.Standings.Count(standing => standing.Kind == kind),
+                new KeyValuePair<string, object?>("verdict", kind.ToString().ToLowerInvariant()))),
+            "{member}", "Other ring members by state (up, suspected or down), as seen by this node");
         meter.CreateObservableGauge(
-            "akkakv.clock.lead", () => parts.Context.Clocks.LeadMilliseconds, "ms", "How far this node's clock is ahead of the median of its peers'");
+            "akkakv.clock.lead", () => parts.Context.Clocks.LeadMilliseconds,
+            "ms", "How far this node's clock is ahead of the peer median");
         meter.CreateObservableGauge(
             "akkakv.lane.queued",
             () => parts.Peers.Outboxes.Select(lane => new Measurement<int>(lane.Value.QueuedBytes, Of(parts, "peer", lane.Key))),
-            "By", "Bytes that wait for a member");
+            "By", "Bytes queued for a member");
         meter.CreateObservableGauge(
             "akkakv.lane.open",
             () => parts.Peers.States.Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
-            "1", "1 if the lane to a member is open, else 0");
+            "1", "1 if the lane to a member is open, otherwise 0");
     }
 
     private static void ShowRing(Meter meter, NodeParts parts)
     {
-        meter.CreateObservableGauge("akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0, "1", "Epoch of the ring that this node uses; 0 for none");
         meter.CreateObservableGauge(
-            "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts.Context, parts.Peers), "{partition}",
-            "Partitions of which too few owners can be reached for a write with the default quorum");
+            "akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0, "1", "This node's ring epoch; 0 if it has no ring");
+        meter.CreateObservableGauge(
+            "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts.Context, parts.Peers),
+            "{partition}", "Partitions with too few reachable replicas for the default write quorum");
         meter.CreateObservableGauge(
             "akkakv.ring.failures_survivable", () => RingHealth.FailuresSurvivable(parts.Context, parts.Peers), "{node}",
-            "Nodes that may fail further before some key cannot be read or written with the default quorums");
+            "Additional node failures that the cluster can tolerate with every key available at the default quorums");
         meter.CreateObservableGauge(
             "akkakv.ring.partitions_moving",
             () => new[] { MovePhase.Pending, MovePhase.Moved }.Select(phase => new Measurement<int>(
-                parts.Context.Ring?.PartitionsIn(phase) ?? 0, new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant()))),
-            "{partition}", "Partitions of the ring that change owners");
+                parts.Context.Ring?.PartitionsIn(phase) ?? 0,
+                new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant()))),
+            "{partition}", "Partitions that are moving to new owners");
         meter.CreateObservableGauge(
             "akkakv.transfer.arriving", () => parts.Administration.Moves?.Figures is { } here ? here.Arriving - here.Pulled : 0,
-            "{partition}", "Partitions that come to this node and are not all there yet");
+            "{partition}", "Incoming partitions that have not finished streaming to this node");
         meter.CreateObservableGauge(
-            "akkakv.transfer.to_hand_on", () => parts.Administration.Moves?.Figures.ToHandOn ?? 0, "{partition}", "Partitions of others that this node has yet to hand on");
+            "akkakv.transfer.to_hand_on", () => parts.Administration.Moves?.Figures.ToHandOn ?? 0,
+            "{partition}", "Partitions that this node must still hand off to their owners");
     }
 
     private static void ShowHints(Meter meter, NodeParts parts)
     {
         var hints = parts.Disk.Hints;
-        meter.CreateObservableGauge("akkakv.hints.count", () => hints.Count, "{hint}", "Keys that this node holds hints for");
-        meter.CreateObservableGauge("akkakv.hints.bytes", () => hints.Bytes, "By", "Bytes of hints, and of copies held for others");
+        meter.CreateObservableGauge("akkakv.hints.count", () => hints.Count, "{hint}", "Keys with pending hints on this node");
+        meter.CreateObservableGauge("akkakv.hints.bytes", () => hints.Bytes, "By", "Size of hints and of records held for other nodes");
         meter.CreateObservableGauge(
             "akkakv.hints.waiting", () => hints.Totals.Select(held => new Measurement<int>(held.Hints, Of(parts, "target", held.Target))),
-            "{hint}", "Hints that wait for a member");
+            "{hint}", "Pending hints by target member");
         meter.CreateObservableGauge(
-            "akkakv.hints.oldest", () => hints.Totals.Select(held => new Measurement<double>(held.Age(parts.Context.Time).TotalSeconds, Of(parts, "target", held.Target))),
-            "s", "Age of the oldest hint that waits for a member");
+            "akkakv.hints.oldest",
+            () => hints.Totals.Select(held => new Measurement<double>(
+                held.Age(parts.Context.Time).TotalSeconds, Of(parts, "target", held.Target))),
+            "s", "Age of the oldest pending hint, by target member");
     }
 
     private static void ShowRepair(Meter meter, NodeParts parts) => meter.CreateObservableGauge(
-        "akkakv.repair.oldest_exchange", () => parts.Administration.Repairs.OldestSeconds, "s", "Time since the last whole comparison of the partition that waits longest");
+        "akkakv.repair.oldest_exchange", () => parts.Administration.Repairs.OldestSeconds,
+        "s", "Time since the least recently repaired partition completed an exchange");
 
-    private static KeyValuePair<string, object?> Of(NodeParts parts, string tag, ReplicaId replica) => new(tag, parts.Context.NameOf(replica));
+    private static KeyValuePair<string, object?> Of(NodeParts parts, string tag, ReplicaId replica) =>
+        new(tag, parts.Context.NameOf(replica));
 }

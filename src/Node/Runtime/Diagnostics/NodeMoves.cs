@@ -2,32 +2,32 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A node's progress with the partition moves of the current ring, in figures.</summary>
-/// <param name="Arriving">Partitions that move to this node.</param>
-/// <param name="Pulled">Those of them that the node has pulled completely.</param>
-/// <param name="PulledBytes">Bytes pulled for the arriving partitions.</param>
-/// <param name="ToHandOn">Partitions that the node does not own, and whose rows it has yet to give to the owners.</param>
+/// <summary>A node's progress on the current ring's partition moves.</summary>
+/// <param name="Arriving">The number of partitions moving to this node.</param>
+/// <param name="Pulled">The number of those partitions that have finished streaming.</param>
+/// <param name="PulledBytes">The bytes streamed for the arriving partitions.</param>
+/// <param name="ToHandOn">The number of partitions that the node does not own and must still hand off to their owners.</param>
 internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn);
 
-/// <summary>This node's progress with the partition moves of the current ring. Written by the <c>TransferActor</c>, read by any thread.</summary>
+/// <summary>Tracks this node's progress on partition moves. Written by <c>TransferActor</c>; safe to read from any thread.</summary>
 internal sealed class NodeMoves
 {
     private readonly Lock _gate = new();
     private readonly HashSet<(int Partition, long Epoch)> _pulled = [];
     private volatile bool _isPaused;
-    private MoveStatistics _figures;
+    private MoveStatistics _statistics;
 
-    /// <summary>The latest ring for which the node was found to hold no stray copies; 0 for none.</summary>
+    /// <summary>The latest ring epoch at which the node was found to hold no stray copies; 0 for none.</summary>
     private long _ownOnlyAtEpoch;
 
-    /// <summary>True while an operator has paused this node's moves: it begins no pull and hands on no stray copies.</summary>
+    /// <summary>True while an operator has paused this node's moves. It starts no transfers and hands off no stray copies.</summary>
     public bool IsPaused
     {
         get => _isPaused;
         set => _isPaused = value;
     }
 
-    /// <summary>Replaces the moves for which this node has pulled everything.</summary>
+    /// <summary>Replaces the set of moves that have finished streaming to this node.</summary>
     public void Use(IEnumerable<(int Partition, long Epoch)> pulled)
     {
         lock (_gate)
@@ -41,31 +41,36 @@ internal sealed class NodeMoves
     {
         get
         {
-            lock (_gate) return _figures;
+            lock (_gate) return _statistics;
         }
     }
 
-    /// <summary>Replaces the figures.</summary>
-    /// <param name="figures">The new figures.</param>
+    /// <summary>Replaces the statistics.</summary>
+    /// <param name="statistics">The new statistics.</param>
     /// <param name="ownOnlyAtEpoch">
-    /// The ring by which the node holds no stray copies, which are rows of partitions that it does not own; 0 if it holds some, or has yet to look.
+    /// The ring epoch at which the node holds no stray copies (rows of partitions that it does not own); 0 if it holds some or has not
+    /// checked yet.
     /// </param>
-    public void Note(MoveStatistics figures, long ownOnlyAtEpoch)
+    public void Note(MoveStatistics statistics, long ownOnlyAtEpoch)
     {
-        lock (_gate) (_figures, _ownOnlyAtEpoch) = (figures, ownOnlyAtEpoch);
+        lock (_gate) (_statistics, _ownOnlyAtEpoch) = (statistics, ownOnlyAtEpoch);
     }
 
-    /// <summary>The progress as the node reports it to the member that plans the next steps of the moves.</summary>
+    /// <summary>Builds the progress report for the member that plans the next step of each move.</summary>
     /// <param name="self">This node.</param>
-    /// <param name="takenEpoch">The ring that all its stores have taken. Rows that were its own by an older ring may be stray copies by this one.</param>
+    /// <param name="takenEpoch">
+    /// The ring epoch that all of the node's stores have applied. Rows that it owned at an older epoch may be stray copies at this one.
+    /// </param>
     public MoveReport Report(ReplicaId self, long takenEpoch)
     {
         lock (_gate)
         {
             return new MoveReport(
-                self.Value, takenEpoch, MoveReports.Encode(_pulled), _ownOnlyAtEpoch >= takenEpoch && takenEpoch > 0, _figures.PulledBytes,
+                self.Value, takenEpoch, MoveReports.Encode(_pulled), _ownOnlyAtEpoch >= takenEpoch && takenEpoch > 0,
+                _statistics.PulledBytes,
                 (IsPaused ? "paused; " : "")
-                + FormattableString.Invariant($"{_figures.Pulled} of {_figures.Arriving} partitions pulled, {_figures.ToHandOn} to hand on"));
+                + FormattableString.Invariant(
+                    $"{_statistics.Pulled} of {_statistics.Arriving} partitions received, {_statistics.ToHandOn} to hand off"));
         }
     }
 }

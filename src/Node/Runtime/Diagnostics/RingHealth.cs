@@ -3,12 +3,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Which keys can be read and written while some members are away, judged by the members that one node reaches now.</summary>
+/// <summary>Computes key availability from the members that this node can currently reach.</summary>
 internal static class RingHealth
 {
     /// <summary>
-    /// How many more nodes may fail, whichever they are, before some key cannot be read or written with the default quorums in this node's
-    /// data centre; 0 without a ring.
+    /// The worst-case number of additional node failures that leaves every key readable and writable at the default quorums in this node's
+    /// data center; 0 without a ring.
     /// </summary>
     public static int FailuresSurvivable(NodeContext node, PeerTable peers)
     {
@@ -33,7 +33,7 @@ internal static class RingHealth
         }).Sum(list => list.Partitions);
     }
 
-    /// <summary>How many partitions lack a majority of reachable owners, so that their strong keys are refused; 0 while no key is strong.</summary>
+    /// <summary>How many partitions lack a reachable majority, which makes their strong keys unavailable; 0 if no key is strong.</summary>
     public static int PartitionsWithoutMajority(NodeContext node, PeerTable peers)
     {
         if (node.Ring is not { Conflicts.HasStrong: true } ring) return 0;
@@ -42,7 +42,7 @@ internal static class RingHealth
             .Count(partition => ring.MajorityOf(partition).Unreachable(reachable.Contains) is not null);
     }
 
-    /// <summary>False if this node can neither read nor write any key with the default quorums. Clients should then use another node.</summary>
+    /// <summary>False if this node cannot read or write any key at the default quorums. Clients should then use another node.</summary>
     public static bool CanAnswer(NodeContext node, PeerTable peers)
     {
         if (node.Ring is not { } ring) return false;
@@ -50,16 +50,17 @@ internal static class RingHealth
         return ring.OwnerLists.Any(list =>
         {
             var owners = Near(node, ring, list);
-            var least = Math.Min(ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length), ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length));
-            return Count(reachable, owners) >= least;
+            var writeQuorum = ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length);
+            var readQuorum = ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length);
+            return Count(reachable, owners) >= Math.Min(writeQuorum, readQuorum);
         });
     }
 
-    /// <summary>The owners in this node's data centre; all owners while none is there.</summary>
+    /// <summary>The owners in this node's data center, or all owners if it has none.</summary>
     private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
         ring.In(list.Owners, ring.DataCenterOf(node.Self)) is { IsEmpty: false } here ? here : list.Owners;
 
-    /// <summary>Each member is looked up once: a large ring has tens of thousands of lists of owners.</summary>
+    /// <summary>Checks each member only once, because a large ring has tens of thousands of owner lists.</summary>
     private static HashSet<ReplicaId> Reachable(PeerTable peers, Ring ring) =>
         [.. ring.Members.Select(member => member.ReplicaId).Where(peers.IsReachable)];
 

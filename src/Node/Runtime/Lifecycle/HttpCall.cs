@@ -3,21 +3,21 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>One request of the HTTP API, as the router sees it: the sender that receives the answer.</summary>
+/// <summary>The actor reference that receives the router's reply to one HTTP request.</summary>
 /// <remarks>
-/// The router answers on the event loop's thread, where waking a pool thread costs more than the rest of the answer. So the answers of one turn of the
-/// loop go to the pool together, in a few pieces. The pool thread that takes a piece writes all responses in it.
+/// The router replies on the event loop thread, where waking a pool thread costs more than the reply itself. The replies from one event
+/// loop iteration are therefore queued to the thread pool in batches, and one pool thread writes all responses in a batch.
 /// </remarks>
 /// <param name="path">The router's path, because an actor reference must have one.</param>
-/// <param name="room">Learns the size of the answer to a read; null for writes.</param>
-internal sealed class HttpCall(ActorPath path, ReadLimiter? room) : MinimalActorRef
+/// <param name="reads">Is told the size of a read's reply; null for writes.</param>
+internal sealed class HttpCall(ActorPath path, ReadLimiter? reads) : MinimalActorRef
 {
-    /// <summary>How many responses one thread writes: few enough that several threads share the work on a large machine.</summary>
-    private const int PieceSize = 16;
+    /// <summary>The number of responses per work item. It is small enough to spread the work across threads on a large machine.</summary>
+    private const int BatchSize = 16;
 
-    /// <summary>The calls answered in the current turn of the loop that runs on this thread.</summary>
+    /// <summary>The calls that received a reply in the current iteration of this thread's event loop.</summary>
     [ThreadStatic]
-    private static List<HttpCall>? _answered;
+    private static List<HttpCall>? _replied;
 
     private readonly TaskCompletionSource<ClientReply> _completion = new();
     private ClientReply? _reply;
@@ -26,7 +26,7 @@ internal sealed class HttpCall(ActorPath path, ReadLimiter? room) : MinimalActor
     public override ActorPath Path => path;
 
     /// <inheritdoc/>
-    public override IActorRefProvider Provider => throw new NotSupportedException("A request of the HTTP API belongs to no actor system.");
+    public override IActorRefProvider Provider => throw new NotSupportedException("An HTTP call does not belong to an actor system.");
 
     public Task<ClientReply> Reply => _completion.Task;
 
@@ -35,29 +35,30 @@ internal sealed class HttpCall(ActorPath path, ReadLimiter? room) : MinimalActor
     {
         if (message is not ClientReply reply) return;
         _reply = reply;
-        room?.Answered(reply);
+        reads?.RecordResponse(reply);
         if (EventLoop.Current is not { } loop)
         {
             ThreadPool.UnsafeQueueUserWorkItem(static call => call.Complete(), this, preferLocal: false);
             return;
         }
 
-        if (_answered is null) loop.Post(TurnEnd.Send, static _ => HandOff(), this);
-        (_answered ??= []).Add(this);
+        if (_replied is null) loop.Post(TurnEnd.Send, static _ => HandOff(), this);
+        (_replied ??= []).Add(this);
     }
 
     private static void HandOff()
     {
-        var answered = _answered!;
-        _answered = null;
-        for (var first = 0; first < answered.Count; first += PieceSize)
+        var replied = _replied!;
+        _replied = null;
+        for (var first = 0; first < replied.Count; first += BatchSize)
         {
             ThreadPool.UnsafeQueueUserWorkItem(
-                static piece =>
+                static batch =>
                 {
-                    for (var i = piece.First; i < Math.Min(piece.First + PieceSize, piece.Answered.Count); i++) piece.Answered[i].Complete();
+                    var end = Math.Min(batch.First + BatchSize, batch.Calls.Count);
+                    for (var i = batch.First; i < end; i++) batch.Calls[i].Complete();
                 },
-                (Answered: answered, First: first), preferLocal: false);
+                (Calls: replied, First: first), preferLocal: false);
         }
     }
 

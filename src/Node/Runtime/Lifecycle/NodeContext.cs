@@ -2,12 +2,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>What every part of a node needs: who the node is, its settings, its clocks and meters, and the current ring. Any thread.</summary>
+/// <summary>State shared by all of a node's components: identity, settings, clocks, meters and the current ring. Thread-safe.</summary>
 /// <param name="settings">The node's settings.</param>
 /// <param name="self">The node's replica id.</param>
-/// <param name="clocks">This node's clock beside those of its peers.</param>
+/// <param name="clocks">Compares this node's clock with its peers' clocks.</param>
 /// <param name="meters">Counters and histograms.</param>
-/// <param name="time">The physical clock, and the monotonic one.</param>
+/// <param name="time">The wall clock and the monotonic clock.</param>
 internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWatch clocks, NodeMeters meters, TimeProvider time)
 {
     private volatile Ring? _ring;
@@ -17,7 +17,7 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     /// <summary>This node's replica id.</summary>
     public ReplicaId Self => self;
 
-    /// <summary>The physical clock, and the monotonic one.</summary>
+    /// <summary>The wall clock and the monotonic clock.</summary>
     public TimeProvider Time => time;
 
     /// <summary>Compares this node's clock with those of its peers.</summary>
@@ -29,7 +29,7 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     /// <summary>Counters and histograms.</summary>
     public NodeMeters Meters => meters;
 
-    /// <summary>What has happened in the cluster, for its operators.</summary>
+    /// <summary>Recent cluster events, for operators.</summary>
     public NodeEvents Events { get; } = new(settings.Name, time);
 
     /// <summary>The current ring; null until this node has one. Only <see cref="NodeLife.Use"/> changes it.</summary>
@@ -43,8 +43,8 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     public string NameOf(ReplicaId replica) => _ring?.NameOf(replica) ?? replica.ToString();
 
     /// <summary>
-    /// True if this node owns the partition of a token, by the old list of owners or by the new one. Also true while there is no ring.
-    /// Where this is false, the rows that the node holds are copies for other nodes.
+    /// True if this node is an old or new owner of the token's partition, or if there is no ring yet. Otherwise, any rows that the node has
+    /// for the token are held for other nodes.
     /// </summary>
     public bool IsWriter(Token token) => _ring is not { } ring || ring.WriterIdsOf(ring.PartitionOf(token)).Contains(self);
 

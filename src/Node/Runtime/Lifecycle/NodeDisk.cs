@@ -5,22 +5,20 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// What this node has on disk: the data directory, its stores, the hints and hash trees in them, and what is known to be lost. It outlives the
+/// The node's on-disk state: the data directory, its stores, their hints and Merkle trees, and the ranges known to be lost. It outlives the
 /// node's actor systems.
 /// </summary>
 internal sealed class NodeDisk : IAsyncDisposable
 {
-    /// <summary>
-    /// Compactions begin this long after the stores open. Until then the disk is left to the node's start and to the writes that
-    /// other nodes hand over.
-    /// </summary>
+    /// <summary>Delays compaction after the stores open, to leave disk bandwidth for startup and hinted handoff.</summary>
     private static readonly TimeSpan CompactionDelay = TimeSpan.FromSeconds(10);
 
     private readonly NodeSettings _settings;
     private readonly DiskSpace _space;
     private readonly UnverifiedProgress? _unverified;
 
-    private NodeDisk(NodeSettings settings, DataDirectory directory, ImmutableArray<IStorageEngine> stores, IFileSystem files, TimeProvider time)
+    private NodeDisk(
+        NodeSettings settings, DataDirectory directory, ImmutableArray<IStorageEngine> stores, IFileSystem files, TimeProvider time)
     {
         _settings = settings;
         _space = new DiskSpace(files, settings.DataDirectory);
@@ -39,10 +37,10 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The data directory: replica id, ring, votes and dot epochs.</summary>
     public DataDirectory Directory { get; }
 
-    /// <summary>The stores. Their number is a power of two, and the low bits of a token choose the store of a key.</summary>
+    /// <summary>The stores. Their count is a power of two, and the low bits of a key's token select its store.</summary>
     public ImmutableArray<IStorageEngine> Stores { get; }
 
-    /// <summary>The leaves of each store's hash tree; empty if <c>akkakv.repair.enabled</c> is off.</summary>
+    /// <summary>The leaves of each store's Merkle tree; empty if <c>akkakv.repair.enabled</c> is off.</summary>
     public ImmutableArray<LeafTable> Leaves { get; private init; } = [];
 
     /// <summary>The hints that this node holds for other nodes.</summary>
@@ -51,40 +49,40 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The ring epoch that every store has reached.</summary>
     public RingTaken RingTaken { get; }
 
-    /// <summary>How far this node has pulled the partitions that move to it.</summary>
+    /// <summary>The streaming progress of the partitions that are moving to this node.</summary>
     public TransferLog Transfers { get; }
 
-    /// <summary>The ranges of each store whose rows are lost and have yet to be fetched from other owners.</summary>
+    /// <summary>Each store's lost ranges, which must still be fetched from other replicas.</summary>
     public ImmutableArray<LostRanges> Lost { get; }
 
-    /// <summary>How far the lost rows have been fetched.</summary>
+    /// <summary>The progress of fetching lost rows.</summary>
     public RebuildProgress Rebuild { get; } = new();
 
-    /// <summary>Tells whether the peers have confirmed that this disk is the newest of its replica.</summary>
+    /// <summary>Tracks whether peers have confirmed that this disk is current, not a backup or a copy.</summary>
     public IdentityCheck Identity { get; }
 
-    /// <summary>Refuses the requests that the replica cannot answer correctly: its disk is not confirmed, or the rows are lost.</summary>
+    /// <summary>Rejects requests that the replica cannot serve correctly because its disk is unconfirmed or the rows are lost.</summary>
     public ReplicaGate Gate { get; }
 
-    /// <summary>A random id of this process. Peers recognise by it that two processes run on copies of one disk.</summary>
+    /// <summary>A random ID for this process. Peers use it to detect two processes running on copies of the same disk.</summary>
     public ulong Process { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
-    /// <summary>How far each store is synced. Peers remember it, to notice if this node comes back with an older disk.</summary>
+    /// <summary>Each store's synced sequence number. Peers record it to detect this node returning with an older disk.</summary>
     public ImmutableArray<StoreProgress> Progress => _unverified?.ToReport(SyncedProgress) ?? SyncedProgress;
 
     private ImmutableArray<StoreProgress> SyncedProgress =>
         [.. Stores.Select((store, index) => new StoreProgress(Directory.StoreIds[index], store.SyncedSequence))];
 
-    /// <summary>True while all stores take writes.</summary>
+    /// <summary>True if all stores accept writes.</summary>
     public bool AcceptsWrites => Stores.All(store => store.State.AcceptsCommits);
 
     /// <summary>
-    /// The free space with which a node that ran out of space takes writes again: twice the size of all memtables. With less, the disk would soon be
-    /// full again.
+    /// The free space required to resume writes after the disk was full: twice the total memtable size. With less, the disk would soon fill
+    /// up again.
     /// </summary>
     public long NeededBytes => 2L * _settings.MemtableBytes * Stores.Length;
 
-    /// <summary>Why this node takes no writes, and what ends that, as a clause; null while all stores take writes.</summary>
+    /// <summary>Why this node is read-only and how to fix it, as a clause; null if all stores accept writes.</summary>
     public string? WhyReadOnly => Stores.FirstOrDefault(store => !store.State.AcceptsCommits) is { } store
         ? StoreOutage.Describe(store.State, _settings.DataDirectory, NeededBytes)
         : null;
@@ -92,11 +90,11 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>Opens the stores of a data directory.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="directory">The directory, which this object closes.</param>
-    /// <param name="ring">The ring that the directory holds; null for none.</param>
+    /// <param name="ring">The ring stored in the directory; null for none.</param>
     /// <param name="expiry">Drops expired rows during compactions.</param>
     /// <param name="files">The file system.</param>
     /// <param name="time">The clock.</param>
-    /// <exception cref="StorageException">A store cannot be opened. Those that were opened before it are closed again.</exception>
+    /// <exception cref="StorageException">A store cannot be opened. Stores that were already open have been closed.</exception>
     public static NodeDisk Open(
         NodeSettings settings, DataDirectory directory, RingDocument? ring, ICompactionFilter expiry, IFileSystem files, TimeProvider time)
     {
@@ -116,12 +114,13 @@ internal sealed class NodeDisk : IAsyncDisposable
         {
             for (var index = 0; index < directory.Stores; index++)
             {
-                var place = index;
+                var storeIndex = index;
                 stores.Add(OpenStore(directory, index, ring, () =>
                 {
-                    // OpenStore may call this twice, the second time for a new, empty store, which needs a leaf table of its own.
-                    if (leaves.Length > 0) leaves[place] = new LeafTable(files, directory.StorePath(place), new LeafShape(settings.Repair.LeafBits));
-                    return LsmStore.Open(directory.StorePath(place), options with { NoteKeeper = leaves.ElementAtOrDefault(place) }, files, time);
+                    // OpenStore may call this a second time for a new, empty store, which needs its own leaf table.
+                    var path = directory.StorePath(storeIndex);
+                    if (leaves.Length > 0) leaves[storeIndex] = new LeafTable(files, path, new LeafShape(settings.Repair.LeafBits));
+                    return LsmStore.Open(path, options with { NoteKeeper = leaves.ElementAtOrDefault(storeIndex) }, files, time);
                 }));
             }
 
@@ -134,12 +133,12 @@ internal sealed class NodeDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>True if a file of <see cref="NeededBytes"/> can be written and synced. Writes such a file to find out.</summary>
+    /// <summary>Tests for free space by writing and syncing a file of <see cref="NeededBytes"/>.</summary>
     public bool HasSpaceAgain() => _space.HasCapacityFor(NeededBytes);
 
     /// <summary>
-    /// Makes durable what the actors of an ended actor system had given to the stores, and raises the dot epochs, so that the dots of writes that they
-    /// lost are not given again.
+    /// Flushes the writes submitted by a terminated actor system, then raises the dot epochs so that the dots of any writes it lost are
+    /// never reused.
     /// </summary>
     public async Task RestartAsync()
     {
@@ -147,19 +146,21 @@ internal sealed class NodeDisk : IAsyncDisposable
         {
             try
             {
-                // The flush is queued behind every commit under way, so it completes after them.
+                // The flush is queued behind all in-flight commits, so it completes after them.
                 await store.FlushAsync().ConfigureAwait(false);
             }
             catch (StorageException)
             {
-                // The store has stopped taking writes. The next writer gets the same exception and handles it.
+                // The store no longer accepts writes. The next writer gets the same exception and handles it.
             }
         }
 
         Directory.Epochs.RaiseAll();
     }
 
-    /// <summary>Closes the stores. Marks the stop as clean if every store still took writes, so that everything accepted is durable.</summary>
+    /// <summary>
+    /// Closes the stores. Records a clean shutdown if all were still writable, which means that every accepted write is durable.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         var isClean = true;
@@ -174,8 +175,8 @@ internal sealed class NodeDisk : IAsyncDisposable
     }
 
     /// <summary>
-    /// Opens a store. If a file of the store is damaged and other nodes hold copies of its rows, a new, empty store takes its place, and the rows
-    /// are fetched from the other owners. Without copies the damaged store stays as it is, for an operator to restore.
+    /// Opens a store. If it is corrupt and other replicas exist, it is replaced with an empty store and rebuilt from them. Without other
+    /// replicas, the corrupt store is left untouched for an operator to restore.
     /// </summary>
     private static LsmStore OpenStore(DataDirectory directory, int index, RingDocument? ring, Func<LsmStore> open)
     {
@@ -183,9 +184,9 @@ internal sealed class NodeDisk : IAsyncDisposable
         {
             return open();
         }
-        catch (CorruptionException damage) when (ring is not null && RingCopies.AreSeveral(ring))
+        catch (CorruptionException corruption) when (ring is not null && RingCopies.AreSeveral(ring))
         {
-            directory.RecreateStore(index, damage.Message);
+            directory.RecreateStore(index, corruption.Message);
             directory.Epochs.Raise(index, TokenRange.All);
             return open();
         }

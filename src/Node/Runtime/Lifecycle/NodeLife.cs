@@ -2,28 +2,26 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The phases of a node's life, in order.</summary>
+/// <summary>A node's lifecycle phases, in order.</summary>
 internal enum NodePhase
 {
-    /// <summary>The node does not listen for other nodes yet.</summary>
+    /// <summary>The node is not yet listening for other nodes.</summary>
     Starting,
 
-    /// <summary>The node waits for the cluster's first ring, or to be let into one.</summary>
+    /// <summary>The node is waiting for the first ring to form, or to be admitted to an existing ring.</summary>
     Forming,
 
-    /// <summary>The node has a ring. Its peers have yet to confirm that its disk is the newest of its replica (<see cref="IdentityCheck"/>).</summary>
+    /// <summary>The node has a ring, but peers have not yet confirmed that its disk is current (<see cref="IdentityCheck"/>).</summary>
     Confirming,
 
-    /// <summary>The node answers requests.</summary>
+    /// <summary>The node is serving requests.</summary>
     Serving,
 
-    /// <summary>The node takes no new requests and finishes those under way.</summary>
+    /// <summary>The node rejects new requests and finishes those in flight.</summary>
     Stopping,
 }
 
-/// <summary>
-/// The course of a node's life: from its start over its first ring to the moment when it serves, is shut out, must stop, or is told to. Any thread.
-/// </summary>
+/// <summary>Tracks a node's lifecycle: startup, first ring, serving, downing, and forced or requested shutdown. Thread-safe.</summary>
 internal sealed class NodeLife
 {
     private readonly NodeContext _context;
@@ -35,13 +33,13 @@ internal sealed class NodeLife
     private volatile string _waitingFor = "its actor system to start";
     private volatile bool _isStopping;
     private volatile bool _isDraining;
-    private volatile TaskCompletionSource<NodeDowned> _shutOut = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource<NodeDowned> _downed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public NodeLife(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
         _readiness = new Readiness(context, peers);
-        // The seed differs between nodes, so nodes that were shut out together do not rejoin at the same moment.
+        // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         Pace = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
 
@@ -52,7 +50,7 @@ internal sealed class NodeLife
         : !_disk.Identity.IsConfirmed ? NodePhase.Confirming
         : NodePhase.Serving;
 
-    /// <summary>What a node without a ring waits for, in words.</summary>
+    /// <summary>Describes what a node without a ring is waiting for.</summary>
     public string WaitingFor
     {
         get => _waitingFor;
@@ -63,52 +61,47 @@ internal sealed class NodeLife
     public int PublicPort { get; set; }
 
     /// <summary>
-    /// Completes when the node has a ring and a confirmed disk. Faults if the node must stop (<see cref="Refuse"/>), and is cancelled if it
-    /// stops earlier.
+    /// Completes when the node has a ring and a confirmed disk. Faults if the node must stop (<see cref="Refuse"/>), and is canceled if the
+    /// node stops first.
     /// </summary>
     public Task WhenServing => _serving.Task;
 
     /// <summary>Completes with the reason when the node must stop.</summary>
     public Task<NodeStartException> WhenRefused => _refused.Task;
 
-    /// <summary>
-    /// Completes when the other nodes have removed or quarantined the current actor system, and it is this node's turn to rejoin with
-    /// a new one.
-    /// </summary>
-    public Task<NodeDowned> WhenShutOut => _shutOut.Task;
+    /// <summary>Completes when the current actor system has been downed or quarantined, and it is this node's turn to rejoin.</summary>
+    public Task<NodeDowned> WhenShutOut => _downed.Task;
 
-    /// <summary>How long this node waits before it rejoins an Akka cluster that has shut it out.</summary>
+    /// <summary>The backoff before this node rejoins after being downed.</summary>
     public RejoinBackoff Pace { get; }
 
-
-    /// <summary>
-    /// True once the node was told to stop. It still serves, but <c>/health/ready</c> tells load balancers to send it nothing more.
-    /// </summary>
+    /// <summary>True once shutdown has been requested. The node still serves, but <c>/health/ready</c> reports not ready.</summary>
     public bool IsDraining => _isDraining;
 
     /// <summary>
-    /// What the node still waits for before it is ready, in words; null once the next node may be stopped. Call it often: the node is ready from the
-    /// first null on, whatever happens to other members later (<see cref="Readiness"/>).
+    /// Describes why the node is not ready; null once it is safe to stop the next node. Poll it regularly: readiness latches at the first
+    /// null, regardless of what happens to other members later (<see cref="Readiness"/>).
     /// </summary>
     public string? MissingToBeReady() => _readiness.Missing(Phase);
 
-    /// <summary>The name, address and place with which this node introduces itself to others.</summary>
+    /// <summary>The name, address and location that this node advertises.</summary>
     public MemberCard Card()
     {
         var settings = _context.Settings;
-        return new(settings.Name, _context.Self.Value, settings.PublicHost, PublicPort, settings.DataCenter, settings.Rack, settings.Weight);
+        return new(
+            settings.Name, _context.Self.Value, settings.PublicHost, PublicPort, settings.DataCenter, settings.Rack, settings.Weight);
     }
 
-    /// <summary>Switches to a decided ring. REQUIRES: the ring is on disk.</summary>
+    /// <summary>Switches to a committed ring. The caller must have written the ring to disk first.</summary>
     public void Use(Ring ring)
     {
-        // The ring is set behind clocks and peers: whoever sees it may ask them for its members.
+        // Update the clocks and peers before publishing the ring, because a thread that sees the ring may look up its members in them.
         var before = _context.Ring;
         List<ReplicaId> others = [.. ring.Members.Select(member => member.ReplicaId).Where(member => member != _context.Self)];
         _context.Clocks.Use([.. others, _context.Self]);
         _peers.Use(before, ring);
-        // A higher generation means that the cluster was restored from a backup. Dots that this replica gave after that backup may
-        // survive in clients' contexts only. The next dot epoch keeps it from giving them to other writes.
+        // A higher generation means that the cluster was restored from a backup. Dots assigned since that backup may survive only in client
+        // contexts. A new dot epoch prevents reusing them for other writes.
         if (before is not null && ring.Document.Generation > before.Document.Generation) _disk.Directory.Epochs.RaiseAll();
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
         _context.Ring = ring;
@@ -117,58 +110,63 @@ internal sealed class NodeLife
         ServeIfConfirmed();
     }
 
-    /// <summary>Lets the identity check look at the clock, and completes <see cref="WhenServing"/> if the disk is confirmed.</summary>
+    /// <summary>Re-evaluates the identity check's timeouts, and completes <see cref="WhenServing"/> if the disk is confirmed.</summary>
     public void LookAtIdentity()
     {
         _disk.Identity.Look();
         ServeIfConfirmed();
     }
 
-    /// <summary>Makes the node stop.</summary>
-    /// <param name="reason">For the log and the operator, as a sentence.</param>
-    /// <param name="canStartAgain">True if starting the node again at once solves the problem.</param>
-    /// <param name="isDismissal">True if the node has left the cluster, which is no failure.</param>
+    /// <summary>Forces the node to stop.</summary>
+    /// <param name="reason">The message for the operator, as a sentence.</param>
+    /// <param name="canStartAgain">True if an immediate restart resolves the problem.</param>
+    /// <param name="isDismissal">True if the node has left the cluster, which is not a failure.</param>
     public void Refuse(string reason, bool canStartAgain = false, bool isDismissal = false)
     {
         var refusal = new NodeStartException(reason) { CanStartAgain = canStartAgain, IsDismissal = isDismissal };
         _serving.TrySetException(refusal);
-        // Marks the exception as observed: there may be nobody who awaits the task.
+        // Mark the exception as observed, because the task may never be awaited.
         _ = _serving.Task.Exception;
         _refused.TrySetResult(refusal);
     }
 
     /// <summary>
-    /// Stops serving the data directory for good: a peer knows a newer disk of this replica, or the replica is no member any more. The next
-    /// start moves the directory's content aside and begins as a new replica.
+    /// Permanently stops serving the data directory, because a peer has seen a newer disk for this replica or the replica is no longer a
+    /// member. On the next start, the node moves the directory's contents aside and starts as a new replica.
     /// </summary>
     /// <param name="why">The reason, as a clause.</param>
-    /// <param name="startsAgain">False if the node was removed from the cluster while it served. Then it stays stopped until an operator starts it.</param>
+    /// <param name="startsAgain">False if the node was removed while serving. It then stays stopped until an operator starts it.</param>
     public void Retire(string why, bool startsAgain = true)
     {
         var path = _context.Settings.DataDirectory;
         try
         {
             _disk.Directory.Retire(why);
-            Refuse($"The data directory {path} is no longer served, because {why}. The next start moves its content into a subdirectory, and begins as a new replica.", startsAgain, isDismissal: !startsAgain);
+            Refuse(
+                $"The data directory {path} is no longer served because {why}. "
+                + "On the next start, the node moves its contents into a subdirectory and starts as a new replica.",
+                startsAgain, isDismissal: !startsAgain);
         }
         catch (IOException e)
         {
-            Refuse($"The data directory {path} must not be served any more, because {why}. The node cannot mark it so: {e.Message}. Move the directory away before the next start.");
+            Refuse(
+                $"The data directory {path} must no longer be served because {why}. The node failed to mark it as retired: {e.Message}. "
+                + "Move the directory elsewhere before you restart the node.");
         }
     }
 
-    /// <summary>The other nodes have shut out the current actor system.</summary>
-    public void ReportDowned(NodeDowned shutOut) => _shutOut.TrySetResult(shutOut);
+    /// <summary>Signals that the current actor system has been downed or quarantined.</summary>
+    public void ReportDowned(NodeDowned downed) => _downed.TrySetResult(downed);
 
     /// <summary>
-    /// Prepares for a new actor system. REQUIRES: the old one has ended. Once this completes, every write that the old actors had handed to a
-    /// store is on disk.
+    /// Prepares for a new actor system after the old one has terminated. On completion, every write that the old actors submitted to a
+    /// store is durable.
     /// </summary>
     public async Task RestartAsync()
     {
         await _disk.RestartAsync().ConfigureAwait(false);
         _peers.Restart();
-        _shutOut = new TaskCompletionSource<NodeDowned>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _downed = new TaskCompletionSource<NodeDowned>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     /// <inheritdoc cref="IsDraining"/>
@@ -177,7 +175,7 @@ internal sealed class NodeLife
     /// <summary>Enters <see cref="NodePhase.Stopping"/>.</summary>
     public void BeginStop() => _isStopping = true;
 
-    /// <summary>The node is closed. Nobody needs to wait any longer until it serves.</summary>
+    /// <summary>Cancels <see cref="WhenServing"/>, if it is still pending, when the node is closed.</summary>
     public void End() => _serving.TrySetCanceled();
 
     private void ServeIfConfirmed()

@@ -4,8 +4,8 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The parts of a node that belong to the process and outlive its actor systems. This type opens and closes them in the right order; each actor gets
-/// only those that it uses.
+/// The node components that live as long as the process and outlive actor system restarts. This type opens and closes them in the right
+/// order. Each actor receives only the components that it uses.
 /// </summary>
 internal sealed class NodeParts : IAsyncDisposable, IDisposable
 {
@@ -22,22 +22,22 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         NodeGauges.Show(this);
     }
 
-    /// <summary>Who the node is, its settings, clocks, meters and ring.</summary>
+    /// <summary>The node's identity, settings, clocks, meters and ring.</summary>
     public NodeContext Context { get; }
 
     /// <summary>The data directory and its stores.</summary>
     public NodeDisk Disk { get; }
 
-    /// <summary>The other nodes, and which of them can be asked.</summary>
+    /// <summary>The other nodes and their reachability.</summary>
     public PeerTable Peers { get; }
 
-    /// <summary>The requests of clients: threads, limits, load.</summary>
+    /// <summary>The threads, limits and load statistics for client requests.</summary>
     public Traffic Traffic { get; }
 
-    /// <summary>The phases from the start to the stop.</summary>
+    /// <summary>The node's lifecycle.</summary>
     public NodeLife Life { get; }
 
-    /// <summary>What operators see and control.</summary>
+    /// <summary>The state and controls behind the admin API.</summary>
     public Administration Administration { get; }
 
     /// <summary>Opens the data directory and its stores.</summary>
@@ -55,9 +55,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(context.Clocks, meters), files, time);
             var node = new NodeParts(context, disk, new PeerMemories(files, settings.DataDirectory, time));
             RequireDescriptors(node.Traffic.Descriptors);
-            // A damaged vote must stop the start, and not an actor later.
+            // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();
-            if (ring is not null) node.Life.Use(KeptRing(ring, directory, settings));
+            if (ring is not null) node.Life.Use(StoredRing(ring, directory, settings));
             return node;
         }
         catch (Exception e) when (e is IOException or StorageException or InvalidDataException or NodeStartException)
@@ -70,7 +70,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Closes the parts. REQUIRES: the last actor system has ended.</summary>
+    /// <summary>Closes the components. Call it only after the last actor system has terminated.</summary>
     public async ValueTask DisposeAsync()
     {
         Life.End();
@@ -80,25 +80,26 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Context.Meters.Dispose();
     }
 
-    /// <summary>The same for a host that is disposed synchronously.</summary>
+    /// <summary>Closes the components for a host that is disposed synchronously.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private static void RequireDescriptors(Descriptors descriptors)
     {
         if (descriptors.Left >= Descriptors.Least) return;
         throw new NodeStartException(
-            $"The process may open {descriptors.Limit} files and connections (ulimit -n), and has {descriptors.Left} left when its stores are open; " +
-            $"a node needs {Descriptors.Least} more at least, and one for each client. Raise the limit.");
+            $"The open file limit (ulimit -n) is {descriptors.Limit}, which leaves {descriptors.Left} file descriptors after opening " +
+            $"the stores. A node needs at least {Descriptors.Least}, plus one per client. Raise the limit.");
     }
 
-    private static Ring KeptRing(RingDocument document, DataDirectory directory, NodeSettings settings)
+    private static Ring StoredRing(RingDocument document, DataDirectory directory, NodeSettings settings)
     {
         var ring = new Ring(document);
         if (document.ClusterId != directory.ClusterId || ring.MemberOf(directory.ReplicaId) is null)
         {
             throw new NodeStartException(
-                $"The files in {settings.DataDirectory} do not belong together: its ring is one of cluster {document.ClusterId} without " +
-                $"replica {directory.ReplicaId} of cluster {directory.ClusterId}. Restore the directory as a whole, or start on an empty one.");
+                $"The files in {settings.DataDirectory} do not belong together: the directory is replica {directory.ReplicaId} of " +
+                $"cluster {directory.ClusterId}, but its ring (cluster {document.ClusterId}) does not contain that replica. " +
+                "Restore the whole directory, or start with an empty one.");
         }
 
         return ring;

@@ -2,7 +2,7 @@ using Akka.Actor.Setup;
 
 namespace AkkaKv.Node;
 
-/// <summary>Gives access to the node to objects that Akka creates itself, such as the downing provider.</summary>
+/// <summary>Exposes the node to objects that Akka instantiates, such as the downing provider.</summary>
 internal sealed class NodeSetup(NodeParts parts) : Setup
 {
     public NodeParts Node { get; } = parts;

@@ -5,18 +5,18 @@ namespace AkkaKv.Node;
 
 /// <summary>The state of the lane to one other member, as this node sees it.</summary>
 /// <param name="IsOpen">True while this node can send on the lane.</param>
-/// <param name="Detail">Why the lane is not open, in words.</param>
+/// <param name="Detail">Describes why the lane is not open.</param>
 /// <param name="IsOpenFromThere">True once a frame has arrived since the member opened its direction of the lane.</param>
 internal sealed record PeerState(bool IsOpen, string Detail, bool IsOpenFromThere = false)
 {
-    /// <summary>The epoch of the ring that the member uses, as it last said on the lane; 0 while unknown.</summary>
+    /// <summary>The ring epoch that the member last reported on the lane; 0 if unknown.</summary>
     public long RingEpoch { get; init; }
 }
 
-/// <summary>What this node knows of the other nodes, and which replicas it can ask now. Any thread reads it; each property names its writer.</summary>
+/// <summary>This node's view of its peers and their reachability. Safe to read from any thread; each property names its writer.</summary>
 /// <param name="context">This node.</param>
-/// <param name="disk">This node's disk. While that is not confirmed, this node's own replica cannot be asked either.</param>
-/// <param name="memories">How far the stores of each peer were synced when it last said so, on disk.</param>
+/// <param name="disk">This node's disk. The local replica counts as unreachable until the disk is confirmed.</param>
+/// <param name="memories">Each peer's last reported sync progress, persisted on disk.</param>
 internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories memories)
 {
     private readonly ConcurrentDictionary<int, (ReplicaId Replica, long Milliseconds)[]> _slow = new();
@@ -24,65 +24,64 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
 
-    /// <summary>The messages that wait to be sent to each member. Written by the lane to that member.</summary>
+    /// <summary>The messages queued for each member. Written by the lane to that member.</summary>
     public ConcurrentDictionary<ReplicaId, LaneOutbox> Outboxes { get; } = new();
 
-    /// <summary>The nodes that wait outside of the ring. Written by the ring keeper and by the actor that changes the ring.</summary>
+    /// <summary>The nodes waiting to join the ring. Written by the ring keeper and by the actor that changes the ring.</summary>
     public WaitingNodes Waiting { get; } = new(context.Time);
 
-    /// <summary>The present addresses of the members, which may be newer than those in the ring.</summary>
+    /// <summary>The members' current addresses, which may be newer than those in the ring.</summary>
     public MemberAddresses Addresses { get; } = new(context.Self);
 
     /// <summary>The failure detector: which members are up, suspected or down.</summary>
     public Liveness Liveness { get; } = new(context.Self, disk.Directory.Starts, context.Settings.Liveness);
 
-    /// <summary>The nodes to which the links are cut for a trial.</summary>
+    /// <summary>The links that fault injection has cut.</summary>
     public CutLinks CutLinks { get; } = new();
 
-    /// <summary>How late the other members' signs of life arrive.</summary>
+    /// <summary>Heartbeat delay statistics for the other members.</summary>
     public HeartbeatDelays Lateness { get; } = new();
 
-    /// <summary>The features that the release of each member supports.</summary>
+    /// <summary>The features that each member's release supports.</summary>
     public NodeFeatures Features { get; } = new(context.Self, memories);
 
-    /// <summary>How far the stores of each peer were synced when it last said so, on disk.</summary>
+    /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
     public PeerMemories Memories => memories;
 
-    /// <summary>Tells for which keys this node may lack writes that other nodes took.</summary>
+    /// <summary>Tracks the keys for which this node may have missed writes.</summary>
     public CatchUp CatchUp { get; } = new(disk.Directory.IsRestart);
 
-    /// <summary>The replicas that at least one coordinator of this node finds slow, with the longest median time of a read.</summary>
+    /// <summary>The replicas that any local coordinator considers slow, each with the highest median read latency reported.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _slow.Values.SelectMany(slow => slow)
         .GroupBy(slow => slow.Replica).Select(slow => (slow.Key, slow.Max(one => one.Milliseconds)));
 
-    /// <summary>The members, present or former, whose disks this node has rejected as outdated.</summary>
+    /// <summary>The current or former members whose disks this node has rejected as outdated.</summary>
     public ConcurrentDictionary<ReplicaId, OutdatedDisk> OutdatedDisks { get; } = new();
 
     /// <summary>How many members of the ring are reachable now, this node included; 0 without a ring.</summary>
     public int ConnectedMembers => context.Ring?.Members.Count(member => IsReachable(member.ReplicaId)) ?? 0;
 
     /// <summary>
-    /// True if requests can be sent to a replica now. A peer needs an open lane and must be neither suspected nor down. This node needs a
-    /// confirmed disk and stores that take writes.
+    /// True if requests can be sent to a replica. A peer must have an open lane and be neither suspected nor down. The local replica must
+    /// have a confirmed disk and writable stores.
     /// </summary>
     public bool IsReachable(ReplicaId replica) => replica == context.Self
         ? disk.Identity.IsConfirmed && disk.AcceptsWrites
         : States.TryGetValue(replica, out var peer) && peer.IsOpen && Liveness.IsRoutable(replica);
 
     /// <summary>
-    /// True if reads can be sent to a replica. Unlike <see cref="IsReachable"/> this holds for this node also when its stores take no
-    /// writes: their rows can still be read.
+    /// True if reads can be sent to a replica. Unlike <see cref="IsReachable"/>, this includes a read-only local replica.
     /// </summary>
     public bool IsReadable(ReplicaId replica) => replica == context.Self ? disk.Identity.IsConfirmed : IsReachable(replica);
 
-    /// <summary>Replaces the replicas that one coordinator finds slow.</summary>
+    /// <summary>Replaces the set of replicas that one coordinator considers slow.</summary>
     /// <param name="sender">The coordinator's number (<see cref="SenderMark"/>).</param>
-    /// <param name="slow">The replicas, each with its median time of a read.</param>
+    /// <param name="slow">The replicas, each with its median read latency.</param>
     public void NoteSlow(int sender, IEnumerable<(ReplicaId Replica, long Milliseconds)> slow) => _slow[sender] = [.. slow];
 
-    /// <summary>Follows a change of the ring.</summary>
-    /// <param name="before">The ring until now; null for none.</param>
-    /// <param name="ring">The new one.</param>
+    /// <summary>Applies a ring change.</summary>
+    /// <param name="before">The previous ring; null for none.</param>
+    /// <param name="ring">The new ring.</param>
     public void Use(Ring? before, Ring ring)
     {
         List<ReplicaId> members = [.. ring.Members.Select(member => member.ReplicaId)];
@@ -93,7 +92,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
         Features.Use(ring.Document);
     }
 
-    /// <summary>Forgets what an ended actor system had heard.</summary>
+    /// <summary>Discards the peer state gathered by a terminated actor system.</summary>
     public void Restart()
     {
         CatchUp.Restart();

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The way from the HTTP API to the router of the current actor system. While a new actor system replaces the old one, requests wait for the new
-/// router. Any thread.
+/// Forwards HTTP requests to the current actor system's router. While the actor system restarts, requests wait for the new router.
+/// Thread-safe.
 /// </summary>
 internal sealed class RouterHandle
 {
@@ -15,50 +15,53 @@ internal sealed class RouterHandle
     private volatile bool _isClosed;
     private int _inFlight;
 
-    /// <param name="grace">Added to a request's own timeout before the request is given up. A running router always answers earlier.</param>
-    /// <param name="reads">Limits the reads that are under way for HTTP clients.</param>
+    /// <param name="grace">Added to a request's timeout before it is abandoned. A running router always replies sooner.</param>
+    /// <param name="reads">Limits concurrent reads from HTTP clients.</param>
     public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, _reads) = (grace, reads);
 
     /// <summary>The expected size of the response to a read.</summary>
     public long ExpectedReadBytes => _reads.Estimate;
 
-    /// <summary>The time during which one router takes the requests.</summary>
+    /// <summary>The period during which one router receives the requests.</summary>
     private sealed class Tenure
     {
         public TaskCompletionSource<IActorRef> Router { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>Cancelled when the router no longer answers.</summary>
+        /// <summary>Canceled when the router will no longer reply.</summary>
         public CancellationTokenSource End { get; } = new();
     }
 
-    /// <summary>Gives requests to this router from now on, those that have waited for one included.</summary>
+    /// <summary>Sends new and waiting requests to this router.</summary>
     public void Use(IActorRef router) => _tenure.Router.TrySetResult(router);
 
     /// <summary>
-    /// Takes the requests away from the router, which is about to stop. New requests wait for the next router. Those under way have some more time to
-    /// be answered; after that reads wait for the next router too, and writes end with a timeout.
+    /// Detaches the router, which is about to stop. New requests wait for the next router. In-flight requests get a grace period; after it,
+    /// reads also wait for the next router, and writes fail with a timeout.
     /// </summary>
-    public async Task WithdrawAsync(TimeSpan patience)
+    public async Task WithdrawAsync(TimeSpan gracePeriod)
     {
         var last = Interlocked.Exchange(ref _tenure, new Tenure());
         last.Router.TrySetCanceled();
-        var until = Environment.TickCount64 + (long)patience.TotalMilliseconds;
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (Volatile.Read(ref _inFlight) > 0 && Environment.TickCount64 < until) await looks.WaitForNextTickAsync().ConfigureAwait(false);
+        var until = Environment.TickCount64 + (long)gracePeriod.TotalMilliseconds;
+        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        while (Volatile.Read(ref _inFlight) > 0 && Environment.TickCount64 < until)
+            await poll.WaitForNextTickAsync().ConfigureAwait(false);
         await last.End.CancelAsync().ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Ends all requests because the node stops. Those under way have some more time, however long their own timeouts are, and then get an answer. New
-    /// ones are refused.
+    /// Rejects new requests because the node is stopping. In-flight requests get a grace period, regardless of their own timeouts, and then
+    /// fail.
     /// </summary>
-    public Task CloseAsync(TimeSpan patience)
+    public Task CloseAsync(TimeSpan gracePeriod)
     {
         _isClosed = true;
-        return WithdrawAsync(patience);
+        return WithdrawAsync(gracePeriod);
     }
 
-    /// <summary>Sends a request to the router. A read that one router leaves unanswered is sent to the next one.</summary>
+    /// <summary>
+    /// Sends a request to the router. If the router stops before it replies to a read, the read is retried on the next one.
+    /// </summary>
     public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout)
     {
         if (IsWrite(request)) return await AskAsync(request, timeout, null).ConfigureAwait(false);
@@ -74,8 +77,8 @@ internal sealed class RouterHandle
     }
 
     /// <summary>
-    /// True for requests that must not be repeated or reported as not done when the router leaves them unanswered: nobody knows whether such a write
-    /// took effect. The client gets a timeout.
+    /// True for requests whose outcome is unknown if the router does not reply. They must not be retried or reported as not applied, so the
+    /// client gets a timeout.
     /// </summary>
     private static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
 
@@ -97,7 +100,7 @@ internal sealed class RouterHandle
             }
             catch (TimeoutException)
             {
-                return new NotReady("its actor system is being restarted");
+                return new NotReady("its actor system is restarting");
             }
 
             Interlocked.Increment(ref _inFlight);
@@ -113,7 +116,7 @@ internal sealed class RouterHandle
             }
             catch (TimeoutException)
             {
-                return IsWrite(request) ? new RequestTimeout(0, 0) : new NotReady("its router did not answer");
+                return IsWrite(request) ? new RequestTimeout(0, 0) : new NotReady("its router did not respond");
             }
             finally
             {

@@ -3,35 +3,35 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Limits how many reads for HTTP clients run at the same time, so that their answers fit into memory. The size of an answer is known only once it
-/// is there, so the limit follows the size of recent answers. While values are small, no read waits. While they are large, as many reads run as have
-/// room, and the others wait for their turn. Any thread.
+/// Limits concurrent reads from HTTP clients so that their responses fit in memory. A response's size is not known in advance, so the limit
+/// adapts to the size of recent responses. With small values, no read waits. With large values, reads beyond the capacity are queued.
+/// Thread-safe.
 /// </summary>
 internal sealed class ReadLimiter
 {
-    /// <summary>This many reads may always run, however large their answers are.</summary>
-    private const int Least = 8;
+    /// <summary>The number of concurrent reads that is always allowed, regardless of response size.</summary>
+    private const int MinimumReads = 8;
 
-    /// <summary>This many reads may run before the first answers show how large they are.</summary>
-    private const int First = 256;
+    /// <summary>The number of concurrent reads allowed before any response size is known.</summary>
+    private const int InitialReads = 256;
 
     private readonly long _limit;
     private readonly Lock _gate = new();
     private readonly Queue<TaskCompletionSource> _waiting = new();
     private int _reading;
 
-    /// <summary>The estimated bytes of an answer. It rises at once with a large answer, and falls slowly with small ones.</summary>
+    /// <summary>The estimated response size in bytes. It rises quickly on a large response and decays slowly on small ones.</summary>
     private long _estimate;
 
-    /// <param name="limit">Bytes that all answers together may take, as far as that can be estimated.</param>
-    public ReadLimiter(long limit) => (_limit, _estimate) = (limit, limit / First);
+    /// <param name="limit">The budget, in bytes, for the estimated total size of all responses.</param>
+    public ReadLimiter(long limit) => (_limit, _estimate) = (limit, limit / InitialReads);
 
     /// <summary>The expected size of the next response, in bytes.</summary>
     public long Estimate => Volatile.Read(ref _estimate);
 
-    private bool HasCapacity => _reading < Least || _reading * _estimate < _limit;
+    private bool HasCapacity => _reading < MinimumReads || _reading * _estimate < _limit;
 
-    /// <summary>Waits for room for one read; false if there was none in time. The queue is bounded by the number of HTTP clients.</summary>
+    /// <summary>Waits for capacity for one read; false on timeout. The queue is bounded by the number of HTTP clients.</summary>
     public ValueTask<bool> TryEnterAsync(TimeSpan timeout)
     {
         lock (_gate)
@@ -42,20 +42,20 @@ internal sealed class ReadLimiter
                 return ValueTask.FromResult(true);
             }
 
-            var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Enqueue(turn);
-            return new ValueTask<bool>(WaitAsync(turn, timeout));
+            var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiting.Enqueue(waiter);
+            return new ValueTask<bool>(WaitAsync(waiter, timeout));
         }
     }
 
-    /// <summary>Corrects the estimate by the size of an answer.</summary>
-    public void Answered(ClientReply answer)
+    /// <summary>Updates the estimate with a response's size.</summary>
+    public void RecordResponse(ClientReply response)
     {
-        var bytes = BytesOf(answer);
+        var bytes = BytesOf(response);
         lock (_gate) _estimate += bytes > _estimate ? (bytes - _estimate + 1) / 2 : (bytes - _estimate) / 16;
     }
 
-    /// <summary>Ends a read, and lets waiting ones begin.</summary>
+    /// <summary>Ends a read and admits waiting ones.</summary>
     public void Leave()
     {
         lock (_gate)
@@ -68,24 +68,24 @@ internal sealed class ReadLimiter
         }
     }
 
-    private static async Task<bool> WaitAsync(TaskCompletionSource turn, TimeSpan timeout)
+    private static async Task<bool> WaitAsync(TaskCompletionSource waiter, TimeSpan timeout)
     {
         try
         {
-            await turn.Task.WaitAsync(timeout).ConfigureAwait(false);
+            await waiter.Task.WaitAsync(timeout).ConfigureAwait(false);
             return true;
         }
         catch (TimeoutException)
         {
-            // The turn may have come at the same moment. Then the read has its room and goes on.
-            return !turn.TrySetCanceled();
+            // The read may have been admitted just as it timed out. It then holds a slot and must proceed.
+            return !waiter.TrySetCanceled();
         }
     }
 
-    private static long BytesOf(ClientReply answer)
+    private static long BytesOf(ClientReply response)
     {
         var bytes = 0L;
-        switch (answer)
+        switch (response)
         {
             case Found found:
                 foreach (var version in found.Versions) bytes += version.Value.Length;

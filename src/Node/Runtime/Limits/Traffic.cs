@@ -4,10 +4,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The requests of clients: the threads that serve them, the limits on them, and their load. It outlives the node's actor systems.</summary>
+/// <summary>The threads, limits and load statistics for client requests. Outlives the node's actor systems.</summary>
 internal sealed class Traffic : IDisposable
 {
-    /// <summary>Far more marks than an actor uses between two starts of the process, so each start begins with new ones.</summary>
+    /// <summary>Far more marks than an actor uses in one run of the process, so each run starts with fresh ones.</summary>
     private const int MarksPerStart = 16;
 
     private readonly ConcurrentDictionary<int, byte> _generations = new();
@@ -16,12 +16,13 @@ internal sealed class Traffic : IDisposable
 
     /// <summary>Creates the limits from the settings. The event loops start when they are first used.</summary>
     /// <param name="context">This node.</param>
-    /// <param name="disk">This node's stores; there is no more than one event loop for each.</param>
+    /// <param name="disk">This node's stores. There is at most one event loop per store.</param>
     public Traffic(NodeContext context, NodeDisk disk)
     {
         var (settings, time) = (context.Settings, context.Time);
         _starts = disk.Directory.Starts;
-        _loops = new(() => [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
+        _loops = new(() =>
+            [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
         Unread = new UnreadResponses(settings.UntakenBytes, time);
         Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(settings.UntakenBytes / 4));
@@ -35,33 +36,33 @@ internal sealed class Traffic : IDisposable
     /// <summary>The file descriptors that the process has left.</summary>
     public Descriptors Descriptors { get; } = Descriptors.OfThisProcess();
 
-    /// <summary>Limits the client requests that are under way.</summary>
+    /// <summary>Limits in-flight client requests.</summary>
     public Admission Admission { get; }
 
-    /// <summary>The answers that clients have yet to read.</summary>
+    /// <summary>The responses that clients have not read yet.</summary>
     public UnreadResponses Unread { get; }
 
-    /// <summary>The way from the HTTP API to the router of the current actor system.</summary>
+    /// <summary>Forwards HTTP requests to the current actor system's router.</summary>
     public RouterHandle Router { get; }
 
-    /// <summary>Rate and latency of the requests that this node coordinated in the last seconds.</summary>
+    /// <summary>The rate and latency of the requests that this node coordinated in the last ten seconds.</summary>
     public RecentLoad Load { get; }
 
-    /// <summary>The keys that got the most of these requests.</summary>
+    /// <summary>The most frequently requested keys.</summary>
     public HotKeys HotKeys { get; }
 
-    /// <summary>Rate and latency over the last minutes.</summary>
+    /// <summary>The rate and latency over the last few minutes.</summary>
     public LoadHistory History { get; } = new();
 
     /// <summary>
-    /// A new mark for the request numbers of an actor. It differs from the marks of the actor's predecessors, in this process and in earlier ones, so
-    /// late answers to a predecessor are recognised.
+    /// Returns a new mark for an actor's request numbers. It differs from the marks of the actor's previous incarnations, in this process
+    /// and earlier ones, so late responses to them can be recognized.
     /// </summary>
     /// <param name="sender">The actor's index in <c>RequestPath.Senders</c>.</param>
     public ulong NewMark(int sender) =>
         SenderMark.Of(sender, _generations.AddOrUpdate(sender, (byte)(_starts * MarksPerStart), (_, last) => (byte)(last + 1)));
 
-    /// <summary>Ends the event loops. REQUIRES: the actors that run on them have stopped.</summary>
+    /// <summary>Stops the event loops. Call it only after the actors that run on them have stopped.</summary>
     public void Dispose()
     {
         if (!_loops.IsValueCreated) return;

@@ -1,16 +1,17 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The answers that clients have yet to read from their connections. Their bytes are bounded, for one client and for all together: clients that
-/// send requests and never read the answers would fill the memory otherwise. Past a bound, the client that has read nothing for the longest time is
-/// disconnected. Any thread.
+/// Bounds the size of responses that clients have not read yet, both per client and in total. Otherwise, clients that send requests but
+/// never read would exhaust memory. At a limit, the client that has been stalled the longest is disconnected. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A client is disconnected only if it has read nothing for <see cref="Patience"/>. If there is no such client, the new answer is refused as
-/// overload instead: in a burst of answers, clients that do read must repeat a request but keep their connections. Client lanes have bounds of their
-/// own, and their bytes count in the total here.
+/// A client is disconnected only if it has read nothing for <see cref="Patience"/>. If there is no such client, the new response is
+/// rejected as overload instead, so during a burst, healthy clients retry but keep their connections. Client lanes have their own limits,
+/// but their bytes count toward the total here.
 /// </remarks>
-/// <param name="limit">Bytes for all clients. A single answer is accepted whatever its size.</param>
+/// <param name="limit">The total limit in bytes. A single response is accepted regardless of its size.</param>
 /// <param name="time">Monotonic time.</param>
 internal sealed class UnreadResponses(long limit, TimeProvider time)
 {
@@ -19,24 +20,24 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
 
     private readonly Lock _gate = new();
 
-    /// <summary>Ordered by the time at which the client last read a part of the answer, the longest ago first.</summary>
-    private readonly LinkedList<Answer> _waiting = [];
+    /// <summary>Ordered by when the client last read part of the response, oldest first.</summary>
+    private readonly LinkedList<PendingResponse> _waiting = [];
 
     private long _bytes;
 
-    /// <summary>Bytes for one client.</summary>
+    /// <summary>The per-client limit in bytes.</summary>
     public long ClientLimit => limit / 8;
 
-    /// <summary>Bytes that wait now for all clients, those on client lanes included.</summary>
+    /// <summary>The unread bytes of all clients, including those on client lanes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>An answer on its way to a client. Dispose it when the client has read it, or is gone.</summary>
-    public sealed class Answer : IDisposable
+    /// <summary>A response being sent to a client. Dispose it when the client has read it or has disconnected.</summary>
+    public sealed class PendingResponse : IDisposable
     {
         private readonly UnreadResponses _all;
         private readonly Action<string> _cutOff;
 
-        internal Answer(UnreadResponses all, string client, long bytes, Action<string> cutOff) =>
+        internal PendingResponse(UnreadResponses all, string client, long bytes, Action<string> cutOff) =>
             (_all, Client, Bytes, _cutOff, MovedAt) = (all, client, bytes, cutOff, all.Now);
 
         internal string Client { get; }
@@ -45,7 +46,7 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
 
         internal long MovedAt { get; private set; }
 
-        /// <summary>Notes that the client has read a part of the answer.</summary>
+        /// <summary>Records that the client has read part of the response.</summary>
         public void Moved()
         {
             lock (_all._gate)
@@ -66,42 +67,45 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
 
     private long Now => Monotonic.Milliseconds(time);
 
-    /// <summary>Adds a change of the bytes that wait on a client's lane; negative when the client has read some.</summary>
+    /// <summary>Adjusts the total for bytes queued on a client lane; negative when the client has read some.</summary>
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
-    /// <summary>Makes room for an answer that is about to be sent, if need be by disconnecting slow clients.</summary>
-    /// <param name="client">The id of the client's connection.</param>
-    /// <param name="bytes">The size of the answer.</param>
-    /// <param name="cutOff">Closes this client's connection. Its argument is the reason, for the log.</param>
-    /// <returns>Null if there is no room, and no client that may be disconnected.</returns>
-    public Answer? TryBegin(string client, long bytes, Action<string> cutOff)
+    /// <summary>Reserves capacity for a response, disconnecting stalled clients if necessary.</summary>
+    /// <param name="client">The client's connection ID.</param>
+    /// <param name="bytes">The response size.</param>
+    /// <param name="cutOff">Closes this client's connection. The argument is the reason to log.</param>
+    /// <returns>Null if there is no capacity and no client can be disconnected.</returns>
+    public PendingResponse? TryBegin(string client, long bytes, Action<string> cutOff)
     {
-        var (answer, slow) = (new Answer(this, client, bytes, cutOff), new List<(Answer Answer, string Why)>());
+        var response = new PendingResponse(this, client, bytes, cutOff);
+        var slow = new List<(PendingResponse Response, string Why)>();
         bool fits;
         lock (_gate)
         {
             while (!(fits = Fits(client, bytes, out var isClientFull)) && Slowest(isClientFull ? client : null) is { } slowest)
             {
                 var ofSlowest = _waiting.Where(waiting => waiting.Client == slowest).ToList();
-                var why = $"{ofSlowest.Sum(waiting => waiting.Bytes)} bytes waited for it, {Bytes} for all clients, and it has read nothing for {Patience.TotalSeconds:0} s";
+                var why = $"it has read nothing for {Patience.TotalSeconds:0} s and has "
+                    + $"{ofSlowest.Sum(waiting => waiting.Bytes)} unread bytes ({Bytes} across all clients)";
                 ofSlowest.ForEach(Forget);
                 slow.AddRange(ofSlowest.Select(waiting => (waiting, why)));
             }
 
             if (fits)
             {
-                _waiting.AddLast(answer);
+                _waiting.AddLast(response);
                 Add(bytes);
             }
         }
 
         foreach (var (cut, why) in slow) cut.CutOff(why);
-        return fits ? answer : null;
+        return fits ? response : null;
     }
 
-    /// <summary>True if an answer exceeds neither bound. REQUIRES, like the methods below: the lock is held.</summary>
+    /// <summary>True if a response fits within both limits.</summary>
     private bool Fits(string client, long bytes, out bool isClientFull)
     {
+        Invariant.Assert(_gate.IsHeldByCurrentThread);
         isClientFull = false;
         if (Bytes + bytes > limit) return Bytes == 0;
         var ofClient = _waiting.Where(waiting => waiting.Client == client).Sum(waiting => waiting.Bytes);
@@ -109,16 +113,18 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
         return !isClientFull;
     }
 
-    /// <summary>The client that has read nothing for the longest time, if that is at least <see cref="Patience"/>.</summary>
+    /// <summary>The client that has been stalled the longest, if it has read nothing for at least <see cref="Patience"/>.</summary>
     /// <param name="client">The only client to consider; null for all.</param>
     private string? Slowest(string? client)
     {
+        Invariant.Assert(_gate.IsHeldByCurrentThread);
         var since = Now - (long)Patience.TotalMilliseconds;
         return _waiting.FirstOrDefault(waiting => waiting.MovedAt <= since && (client is null || waiting.Client == client))?.Client;
     }
 
-    private void Forget(Answer answer)
+    private void Forget(PendingResponse response)
     {
-        if (_waiting.Remove(answer)) Add(-answer.Bytes);
+        Invariant.Assert(_gate.IsHeldByCurrentThread);
+        if (_waiting.Remove(response)) Add(-response.Bytes);
     }
 }
