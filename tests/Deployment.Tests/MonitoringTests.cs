@@ -12,7 +12,7 @@ public sealed class MonitoringTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     /// <summary>The pages that list all instruments.</summary>
-    private static readonly string[] Pages = ["docs/metrics.md", "docs/storage.md"];
+    private static readonly string[] Pages = ["docs/reference/metrics.md", "docs/reference/storage.md"];
 
     private static readonly string Folder = Path.Combine(Files.Root, "docker", "monitoring");
 

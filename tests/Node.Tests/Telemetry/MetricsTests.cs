@@ -48,7 +48,8 @@ public sealed partial class MetricsTests(SharedCluster shared)
     [Fact]
     public void Docs_should_list_exactly_the_existing_instruments()
     {
-        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/metrics.md")) + File.ReadAllText(ConfigFile.RepositoryFile("docs/storage.md"));
+        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/metrics.md"))
+            + File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/storage.md"));
         var documented = Row().Matches(page).Select(match => match.Groups[1].Value).ToHashSet(StringComparer.Ordinal);
         var there = new HashSet<string>(StringComparer.Ordinal);
         using var listener = new MeterListener();
@@ -65,9 +66,9 @@ public sealed partial class MetricsTests(SharedCluster shared)
         lock (there)
         {
             var bare = string.Join(", ", there.Except(documented).Order());
-            Assert.True(bare.Length == 0, $"docs/metrics.md has no line for {bare}");
+            Assert.True(bare.Length == 0, $"docs/reference/metrics.md has no line for {bare}");
             var invented = string.Join(", ", documented.Except(there).Order());
-            Assert.True(invented.Length == 0, $"docs/metrics.md lists metrics that do not exist: {invented}");
+            Assert.True(invented.Length == 0, $"docs/reference/metrics.md lists metrics that do not exist: {invented}");
         }
     }
 
