@@ -1,20 +1,20 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Makes a store of its own in another directory, with the rows of one moment, while commits and reads go on.</summary>
+/// <summary>Creates a point-in-time copy of the store in another directory without blocking commits or reads.</summary>
 /// <remarks>
-/// A view and its sequence are a snapshot (<see cref="ReadView"/>). Its tables are linked under their names, which the view keeps in place
-/// until then. Its memtables are written as tables up to the sequence, as a recovery would do; so no log is copied, and none has to be cut
-/// at the moment. CURRENT comes last: a copy that was not finished has none, and neither opens nor passes for sound.
+/// A view and its sequence number form a snapshot (<see cref="ReadView"/>). The view pins its tables while they are hard-linked into the
+/// target. Its memtables are written as tables up to the sequence number, as in recovery, so no log has to be copied or truncated. CURRENT
+/// is written last: an incomplete copy has none, so it can neither be opened nor pass verification.
 /// </remarks>
 internal sealed class Checkpoint(StoreDirectory source, StorageOptions options, VersionSet versions)
 {
-    /// <returns>The sequence of the last row in the copy.</returns>
+    /// <returns>The sequence number of the last row in the copy.</returns>
     public ulong Write(string target)
     {
         var files = source.Files;
         files.CreateDirectory(target);
         if (files.ListFiles(target).Count > 0)
-            throw new IOException($"{target} holds files; a checkpoint needs an empty directory.");
+            throw new IOException($"{target} is not empty. A checkpoint requires an empty directory.");
 
         var lease = versions.Lease(out var snapshot);
         try
@@ -46,7 +46,7 @@ internal sealed class Checkpoint(StoreDirectory source, StorageOptions options, 
             tables.Add((level, table.Info));
         }
 
-        // The open memtable may take rows meanwhile: what is not newer than the snapshot was all there before.
+        // The active memtable may still receive rows, but it already contains every row up to the snapshot.
         foreach (var memtable in view.Immutable.Reverse().Append(view.Open))
         {
             var number = source.NewFileNumber();
@@ -75,7 +75,7 @@ internal sealed class Checkpoint(StoreDirectory source, StorageOptions options, 
         }
         catch (IOException)
         {
-            // Without CURRENT it is no store, and the caller hears of the failure itself.
+            // Without CURRENT the leftovers are not a store, and the caller receives the original error.
         }
     }
 }

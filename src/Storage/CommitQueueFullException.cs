@@ -1,26 +1,26 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// More waits for the commit log than <see cref="StorageOptions.CommitQueueLimitBytes"/> allows. Nothing of what was asked for was done, and
-/// the store is well: wait for commits that are under way, then try again.
+/// The commit queue has reached <see cref="StorageOptions.CommitQueueLimitBytes"/>. The request had no effect and the store is healthy.
+/// Wait for in-flight commits to complete, then retry.
 /// </summary>
 public sealed class CommitQueueFullException : StorageException
 {
-    /// <summary>Names the bound.</summary>
-    /// <param name="queuedBytes">Bytes that wait.</param>
-    /// <param name="limitBytes">Bytes that may wait.</param>
+    /// <summary>Creates the exception for a queue of the given size and limit.</summary>
+    /// <param name="queuedBytes">The size of the queued requests, in bytes.</param>
+    /// <param name="limitBytes">The queue's limit, in bytes.</param>
     public CommitQueueFullException(long queuedBytes, long limitBytes)
         : base(
-            $"{queuedBytes} of at most {limitBytes} bytes wait for the commit log; nothing was written. "
-            + $"Await commits that are under way and try again, or raise {nameof(StorageOptions.CommitQueueLimitBytes)}.")
+            $"The commit queue is full ({queuedBytes} of {limitBytes} bytes), so nothing was written. "
+            + $"Wait for in-flight commits and retry, or increase {nameof(StorageOptions.CommitQueueLimitBytes)}.")
     {
         QueuedBytes = queuedBytes;
         LimitBytes = limitBytes;
     }
 
-    /// <summary>Bytes that waited when the request came.</summary>
+    /// <summary>The size of the queued requests when this request arrived, in bytes.</summary>
     public long QueuedBytes { get; }
 
-    /// <summary>Bytes that may wait.</summary>
+    /// <summary>The queue's limit, in bytes.</summary>
     public long LimitBytes { get; }
 }

@@ -1,10 +1,10 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Merging has failed; commits and reads go on. The cause is the inner exception.</summary>
+/// <summary>A compaction failed. Commits and reads continue. The inner exception is the cause.</summary>
 public sealed class CompactionFailedException : StorageException
 {
-    /// <summary>Wraps a damaged table, an error of the disk or of the filter.</summary>
-    public CompactionFailedException(Exception cause) : base($"Merging has failed: {cause.Message}", cause)
+    /// <summary>Wraps a corruption, I/O or compaction filter error.</summary>
+    public CompactionFailedException(Exception cause) : base($"Compaction failed: {cause.Message}", cause)
     {
     }
 }

@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Bytes on disk are not the bytes that were written. The place is named; nothing read from it was used.</summary>
+/// <summary>The data on disk differs from what was written. None of the corrupt data was used.</summary>
 public sealed class CorruptionException : StorageException
 {
-    /// <summary>Names damage.</summary>
-    /// <param name="file">Path of the damaged file.</param>
-    /// <param name="offset">Where in the file the damaged block or record begins, in bytes.</param>
-    /// <param name="what">What is wrong there, as a phrase.</param>
+    /// <summary>Creates the exception for a location in a file.</summary>
+    /// <param name="file">The path of the corrupt file.</param>
+    /// <param name="offset">The byte offset of the corrupt block or record.</param>
+    /// <param name="what">A phrase that describes the problem.</param>
     public CorruptionException(string file, long offset, string what) : base($"{file}, offset {offset}: {what}")
     {
         File = file;
@@ -14,16 +14,16 @@ public sealed class CorruptionException : StorageException
         What = what;
     }
 
-    /// <summary>Path of the damaged file.</summary>
+    /// <summary>The path of the corrupt file.</summary>
     public string File { get; }
 
-    /// <summary>Where in the file the damaged block or record begins, in bytes.</summary>
+    /// <summary>The byte offset of the corrupt block or record.</summary>
     public long Offset { get; }
 
-    /// <summary>What is wrong there, as a phrase.</summary>
+    /// <summary>A phrase that describes the problem.</summary>
     public string What { get; }
 
-    /// <summary>Which keys a damaged table or data block may have held; null for any other file.</summary>
+    /// <summary>The key range that a corrupt table or data block may have contained. Null for other files.</summary>
     public DamagedRange? Range { get; private set; }
 
     internal CorruptionException WithRange(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)

@@ -10,7 +10,7 @@ internal enum FileKind
 }
 
 /// <summary>
-/// The names in a store's directory. Logs, tables and manifests draw their numbers from one counter, so no two share one.
+/// The file names in a store's directory. Logs, tables and manifests share one counter, so file numbers are unique.
 /// </summary>
 internal static class FileNames
 {

@@ -1,47 +1,48 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Keeps what the notes of batches say beyond the life of the commit log: sums over all rows, say, that nobody wants to build from the rows
-/// at every start.
+/// Maintains state derived from batch notes (<see cref="WriteBatch.Note"/>) and persists it beyond the lifetime of the commit log. Use it
+/// for aggregates over all rows that would be too expensive to rebuild at every start.
 /// </summary>
 /// <remarks>
-/// <para>A note is on disk exactly if its batch is. The keeper is told all of them in the order of their sequences, from the log when a store
-/// is opened and then as they become durable; before the log may go it is asked to keep. So what it kept last, and the notes that
-/// it is told at the next opening, are together what the rows are, unless <see cref="Begin"/> says that something is missing between.</para>
-/// <para>One store at a time. <see cref="Take"/> and drops come from the store's log thread, <see cref="Keep"/> from its flush thread at the
-/// same time; while the store is opened all come from the opening thread.</para>
+/// <para>A note is on disk if and only if its batch is. The keeper receives all notes in sequence order: from the log during recovery, and
+/// afterward as batches become durable. It is asked to persist its state before a log is discarded. The last persisted state plus the notes
+/// replayed during recovery therefore match the rows, unless <see cref="Begin"/> reports a gap.</para>
+/// <para>A keeper serves one store at a time. The log thread calls <see cref="Take"/>, <see cref="Dropping"/> and <see cref="Dropped"/>,
+/// and the flush thread calls <see cref="Keep"/> concurrently. During recovery, all calls come from the thread that opens the store.</para>
 /// </remarks>
 public interface INoteKeeper
 {
     /// <summary>
-    /// The store is being opened; or, said again while it is, a log was replayed that was written without a keeper.
+    /// Called when recovery starts, and again after replaying any log that was written without a note keeper.
     /// </summary>
     /// <param name="goneSequence">
-    /// Notes of batches up to this one will not be told. What was kept before serves only if it covers them.
+    /// Notes up to this sequence number will not be delivered. Previously persisted state is valid only if it covers them.
     /// </param>
     void Begin(ulong goneSequence);
 
     /// <summary>
-    /// A batch is durable, and readable next. (With <see cref="StorageOptions.SyncInterval"/> it is durable later, and a power loss may take it
-    /// back after it was kept: the next opening then ends below what was kept.) Must not fail: that would stop the store.
+    /// Called after a batch is durable and before it becomes visible. Must not throw; an exception makes the store read-only. With
+    /// <see cref="StorageOptions.SyncInterval"/> the batch becomes durable later, so after a power loss the persisted state may be ahead of
+    /// the recovered store.
     /// </summary>
-    /// <param name="lastSequence">The sequence of the batch's last row.</param>
-    /// <param name="note">Empty if the batch has none.</param>
+    /// <param name="lastSequence">The sequence number of the batch's last row.</param>
+    /// <param name="note">The note, or empty if the batch has none.</param>
     void Take(ulong lastSequence, ReadOnlySpan<byte> note);
 
     /// <summary>
-    /// The log of batches that were taken may go as soon as this returns: what they said is to be durable by then. Whoever cannot keep it
-    /// finds out at the next <see cref="Begin"/>; must not fail.
+    /// Persists the state of all notes received so far. Their log may be discarded as soon as this method returns. Must not throw; a keeper
+    /// that fails to persist detects the gap in the next <see cref="Begin"/>.
     /// </summary>
     void Keep();
 
     /// <summary>
-    /// All rows of [<paramref name="from"/>, <paramref name="until"/>) that were committed before are about to go, without a note; whether they
-    /// did, nobody knows if the process ends now. An empty <paramref name="until"/> is no bound.
+    /// Called before all committed rows in [<paramref name="from"/>, <paramref name="until"/>) are dropped, which produces no note. If the
+    /// process exits now, the drop may or may not take effect. An empty <paramref name="until"/> means no upper bound.
     /// </summary>
-    /// <exception cref="IOException">That cannot be made durable; the store stops writing.</exception>
+    /// <exception cref="IOException">The keeper cannot durably record the pending drop. The store becomes read-only.</exception>
     void Dropping(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
-    /// <summary>The rows of which <see cref="Dropping"/> told are gone. Must not fail.</summary>
+    /// <summary>Called after the drop announced by <see cref="Dropping"/> has taken effect. Must not throw.</summary>
     void Dropped();
 }

@@ -1,149 +1,148 @@
 namespace AkkaKv.Storage;
 
-/// <summary>
-/// An ordered store of rows, bytes to bytes, that keeps what it has acknowledged through any crash.
-/// </summary>
+/// <summary>An ordered store of byte keys and values whose acknowledged writes survive crashes.</summary>
 /// <remarks>
-/// <para>Writers: any thread; batches take effect in the order of their sequence numbers, each wholly or not at all. Many batches
-/// committed at once share one sync (group commit).</para>
-/// <para>Readers: any thread, never blocked by writers. A row is readable once its batch is durable, not before.</para>
-/// <para>Failures: a row or block whose checksum fails raises <see cref="CorruptionException"/> for every read that needs it and
-/// never falls through to an older row. A failed append or sync, or a full disk, puts the store into
-/// <see cref="StorageState.ReadOnly"/>: every later commit fails with <see cref="StorageReadOnlyException"/>, reads go on.</para>
-/// <para>Bounds: what waits for the commit log is bounded in bytes; beyond <see cref="StorageOptions.CommitQueueLimitBytes"/> commits,
-/// drops and flushes are refused with <see cref="CommitQueueFullException"/>, before anything was done.</para>
+/// <para>Writes are thread-safe. Batches are atomic and take effect in sequence number order. Concurrent batches share one sync (group
+/// commit).</para>
+/// <para>Reads are thread-safe and never blocked by writes. A row becomes visible only once its batch is durable, unless
+/// <see cref="StorageOptions.SyncInterval"/> is set.</para>
+/// <para>A checksum mismatch raises <see cref="CorruptionException"/> for every read that needs the data; a read never falls back to an
+/// older row. A failed append or sync, or a full disk, puts the store into <see cref="StorageState.ReadOnly"/>. Later commits then fail
+/// with <see cref="StorageReadOnlyException"/>, and reads continue.</para>
+/// <para>The commit queue is bounded by <see cref="StorageOptions.CommitQueueLimitBytes"/>. When it is full, commits, range drops and
+/// flushes are rejected with <see cref="CommitQueueFullException"/> and have no effect.</para>
 /// </remarks>
 public interface IStorageEngine : IAsyncDisposable
 {
     /// <summary>Whether commits are accepted, and if not, why not.</summary>
     StorageState State { get; }
 
-    /// <summary>What opening found and did: files replayed, rows recovered, bytes of a torn tail that were cut.</summary>
+    /// <summary>The result of recovery: the logs replayed, the rows recovered and any torn tails discarded.</summary>
     RecoveryReport Recovery { get; }
 
-    /// <summary>The highest sequence number that is durable; 0 before the first write ever.</summary>
+    /// <summary>The highest durable sequence number, or 0 if nothing has ever been written.</summary>
     ulong SyncedSequence { get; }
 
     /// <summary>
-    /// Appends the batch to the commit log and completes when it is durable and readable. The result is the sequence number of its
-    /// last row. The batch must not be changed until then.
+    /// Appends the batch to the commit log and completes when it is durable and visible. Returns the sequence number of its last row. Do
+    /// not modify the batch until the task completes.
     /// </summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped taking writes; nothing of the batch is acknowledged.</exception>
-    /// <exception cref="CommitQueueFullException">Too much waits already; nothing was written, and a later try may succeed.</exception>
+    /// <exception cref="StorageReadOnlyException">The store is read-only. The batch is not acknowledged.</exception>
+    /// <exception cref="CommitQueueFullException">The commit queue is full. Nothing was written, and a retry may succeed.</exception>
     Task<ulong> CommitAsync(WriteBatch batch);
 
     /// <summary>
-    /// The same without a task: <paramref name="completed"/> is called once, with null when the batch is durable and readable, or with
-    /// the failure that <see cref="CommitAsync"/> would have.
+    /// Commits a batch without allocating a task. <paramref name="completed"/> is called once: with null when the batch is durable and
+    /// visible, or with the exception that <see cref="CommitAsync"/> would report.
     /// </summary>
-    /// <param name="batch">As for <see cref="CommitAsync"/>.</param>
+    /// <param name="batch">The batch. Do not modify it until the callback runs.</param>
     /// <param name="completed">
-    /// Called on the thread that writes the log, or on the caller's if the commit is refused at once. It holds up all other commits, so it
-    /// only hands on what it was told; what it throws is lost.
+    /// Called on the log thread, or on the calling thread if the commit is rejected immediately. It blocks all other commits, so it should
+    /// only pass the result on. Exceptions that it throws are ignored.
     /// </param>
     void Commit(WriteBatch batch, Action<Exception?> completed);
 
-    /// <summary>Looks a row up wherever it is; may read the disk on the calling thread.</summary>
-    /// <returns>The value, or null if there is no row.</returns>
-    /// <exception cref="CorruptionException">A block that may hold the row is damaged.</exception>
+    /// <summary>Looks up a key. May read from disk on the calling thread.</summary>
+    /// <returns>The value, or null if the key does not exist.</returns>
+    /// <exception cref="CorruptionException">A block that may contain the key is corrupt.</exception>
     ReadOnlyMemory<byte>? Get(ReadOnlySpan<byte> key);
 
     /// <summary>
-    /// Looks many rows up as of one moment; cheaper than one by one, because keys that lie close together share what is read. May read the
-    /// disk on the calling thread.
+    /// Looks up multiple keys in one snapshot. Cheaper than separate lookups, because nearby keys share block reads. May read from disk on
+    /// the calling thread.
     /// </summary>
-    /// <param name="keys">In any order; a key may occur more than once.</param>
-    /// <returns>The values in the order of the keys, null where there is no row.</returns>
-    /// <exception cref="CorruptionException">A block that may hold one of the rows is damaged.</exception>
+    /// <param name="keys">The keys, in any order. Duplicates are allowed.</param>
+    /// <returns>The values in the same order as the keys, with null for each key that does not exist.</returns>
+    /// <exception cref="CorruptionException">A block that may contain one of the keys is corrupt.</exception>
     IReadOnlyList<ReadOnlyMemory<byte>?> Get(IReadOnlyList<ReadOnlyMemory<byte>> keys);
 
     /// <summary>
-    /// Looks a row up without touching the disk: <see cref="MemoryLookup.Found"/> with its value, <see cref="MemoryLookup.Absent"/>
-    /// if memory alone proves that there is none, or <see cref="MemoryLookup.OnDisk"/> if only <see cref="Get(ReadOnlySpan{byte})"/> can tell. Blocks in the
-    /// cache are memory.
+    /// Looks up a key in the memtables, filters and block cache, without disk I/O. Returns <see cref="MemoryLookup.Found"/> with the value,
+    /// <see cref="MemoryLookup.Absent"/> if the key definitely does not exist, or <see cref="MemoryLookup.OnDisk"/> if
+    /// <see cref="Get(ReadOnlySpan{byte})"/> is required.
     /// </summary>
     MemoryLookup TryGetFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 
     /// <summary>
-    /// The same for many rows as of one moment; cheaper than one by one, because the searches wait for memory together. All values found
-    /// are copied, so it is for the caller to bound how many keys it asks for at once.
+    /// Looks up multiple keys in one snapshot without disk I/O. Cheaper than separate lookups, because the searches overlap their CPU cache
+    /// misses. Every value found is copied, so the caller should limit the number of keys.
     /// </summary>
-    /// <param name="keys">In any order; a key may occur more than once.</param>
-    /// <param name="rows">Where the rows go, in the order of the keys; at least as many.</param>
+    /// <param name="keys">The keys, in any order. Duplicates are allowed.</param>
+    /// <param name="rows">Receives the results in the same order. Must be at least as long as <paramref name="keys"/>.</param>
     void TryGetFromMemory(ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<MemoryRow> rows);
 
     /// <summary>
-    /// The rows of [<paramref name="from"/>, <paramref name="until"/>) as they were at the time of the call, keys ascending or descending; an
-    /// empty <paramref name="until"/> means no upper bound. Reads the disk on the thread that enumerates.
+    /// Returns the rows in [<paramref name="from"/>, <paramref name="until"/>) as of this call, in ascending or descending key order. An
+    /// empty <paramref name="until"/> means no upper bound. Reads from disk on the enumerating thread.
     /// </summary>
     IEnumerable<StorageRow> Scan(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward);
 
-    /// <summary>Holds this moment, for as many reads as are wanted, until it is disposed.</summary>
+    /// <summary>Takes a point-in-time snapshot that serves any number of reads until it is disposed.</summary>
     ISnapshot TakeSnapshot();
 
     /// <summary>
-    /// Moves everything that is in memory into tables; completes when the commit log before this call is not needed any more.
+    /// Flushes all memtables to tables. Completes when the commit log written before this call is no longer needed.
     /// </summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
-    /// <exception cref="CommitQueueFullException">Too much waits already; nothing was done.</exception>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
+    /// <exception cref="CommitQueueFullException">The commit queue is full. Nothing was flushed.</exception>
     Task FlushAsync();
 
     /// <summary>
-    /// Removes all rows of [<paramref name="from"/>, <paramref name="until"/>) that were committed before this call; an empty
-    /// <paramref name="until"/> means no upper bound. Completes when it is durable, at a cost that depends on the number of tables and not
-    /// of rows: tables within the range go at once, damaged ones too, others are rewritten in the background. Scans that have begun
-    /// still show the rows; rows committed later stay.
+    /// Deletes all rows in [<paramref name="from"/>, <paramref name="until"/>) that were committed before this call. An empty
+    /// <paramref name="until"/> means no upper bound. Completes when the drop is durable. The cost depends on the number of tables, not
+    /// rows: tables entirely within the range, including corrupt ones, are removed immediately, and overlapping tables are rewritten in the
+    /// background. Scans in progress still see the rows, and rows committed later are unaffected.
     /// </summary>
     /// <exception cref="StorageReadOnlyException">
-    /// The store has stopped writing; the rows may be gone after the next opening or not.
+    /// The store is read-only. The drop may or may not have taken effect when the store is reopened.
     /// </exception>
-    /// <exception cref="CommitQueueFullException">Too much waits already; nothing was dropped.</exception>
+    /// <exception cref="CommitQueueFullException">The commit queue is full. Nothing was dropped.</exception>
     Task DropRangeAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
     /// <summary>
-    /// The same, but rows that are newer than a sequence stay. So a damaged range is mended without losing what can still be read of it: take
-    /// <see cref="SyncedSequence"/>, write the rows of <see cref="ReadableKeys"/> again, and drop up to that sequence; the damaged part is not
-    /// needed from then on, and its table is rewritten without it.
+    /// Deletes the rows in a range up to a sequence number, and keeps newer rows. Use it to repair a corrupt range without losing its
+    /// readable rows: record <see cref="SyncedSequence"/>, rewrite the rows of <see cref="ReadableKeys"/>, and drop the range up to the
+    /// recorded number. The corrupt part is then no longer needed, and its table is rewritten without it.
     /// </summary>
-    /// <param name="from">The first key.</param>
-    /// <param name="until">The first key that stays; empty for no bound.</param>
-    /// <param name="upToSequence">The newest row that goes.</param>
-    /// <exception cref="StorageReadOnlyException">As above.</exception>
-    /// <exception cref="CommitQueueFullException">As above.</exception>
+    /// <param name="from">The inclusive lower bound.</param>
+    /// <param name="until">The exclusive upper bound, or empty for none.</param>
+    /// <param name="upToSequence">The highest sequence number to delete.</param>
+    /// <exception cref="StorageReadOnlyException">The store is read-only. The drop may or may not have taken effect.</exception>
+    /// <exception cref="CommitQueueFullException">The commit queue is full. Nothing was dropped.</exception>
     Task DropRangeAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ulong upToSequence);
 
     /// <summary>
-    /// The keys of [<paramref name="from"/>, <paramref name="until"/>) that hold a row and can be read although others there cannot: no
-    /// damaged block may hold a newer row of theirs. Ascending, as of the time of the call; reads the disk on the thread that enumerates.
+    /// Returns the existing keys in [<paramref name="from"/>, <paramref name="until"/>) that are readable despite corruption, meaning that
+    /// no corrupt block can contain a newer row for them. The keys are in ascending order and come from one snapshot. Reads from disk on
+    /// the enumerating thread.
     /// </summary>
     IEnumerable<ReadOnlyMemory<byte>> ReadableKeys(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
     /// <summary>
-    /// Makes a store of its own in another directory, with all rows that were readable at one moment of this call. Commits and reads go on
-    /// meanwhile. Costs about the rows that are in memory: the tables are shared by hard links until one side drops them.
+    /// Creates an independent point-in-time copy of the store in another directory, without blocking commits or reads. Only the memtables
+    /// are written; tables are shared through hard links until either store deletes them.
     /// </summary>
-    /// <param name="directory">Must not exist or hold no files; on the same file system as the store.</param>
-    /// <returns>The sequence of the last row in the copy.</returns>
-    /// <exception cref="IOException">The directory holds files, or the disk refused; what was made so far is removed if possible.</exception>
-    /// <exception cref="CorruptionException">A table is damaged or missing: the copy would be, too.</exception>
+    /// <param name="directory">A new or empty directory on the same file system as the store.</param>
+    /// <returns>The sequence number of the last row in the copy.</returns>
+    /// <exception cref="IOException">The directory is not empty, or I/O failed. A partial copy is removed if possible.</exception>
+    /// <exception cref="CorruptionException">A table is corrupt or missing, so the copy would be incomplete.</exception>
     Task<ulong> CheckpointAsync(string directory);
 
     /// <summary>
-    /// About how many bytes of tables the rows of [<paramref name="from"/>, <paramref name="until"/>) take; an empty
-    /// <paramref name="until"/> means no upper bound. To a block per table, touches no disk; rows that only memory and log hold count once
-    /// they are flushed.
+    /// Estimates the on-disk size in bytes of the rows in [<paramref name="from"/>, <paramref name="until"/>), without disk I/O. An empty
+    /// <paramref name="until"/> means no upper bound. The estimate has block granularity in each table and excludes unflushed rows.
     /// </summary>
     long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until);
 
     /// <summary>
-    /// The keys that cannot be read, in live tables: of tables that were damaged at the opening, and of blocks that reads and merges have found
-    /// damaged since. Who has not read a block does not know of its damage. A range goes when it is dropped
-    /// (<see cref="DropRangeAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte})"/>). At most 64 ranges a table; of a table with more damaged blocks the
-    /// whole range is told.
+    /// Returns the key ranges that are known to be unreadable: tables that could not be opened, and blocks that reads or compactions have
+    /// since found corrupt. Corruption in a block that has not been read is not reported. A range is reported until it is dropped
+    /// (<see cref="DropRangeAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte})"/>). If a table has more than 64 corrupt blocks, its whole
+    /// key range is reported instead.
     /// </summary>
     IReadOnlyList<DamagedRange> DamagedRanges();
 
-    /// <summary>Counts, times and sizes; also of a closed store. Costs a look at every table's entry in memory.</summary>
+    /// <summary>Counters, durations and sizes, available even after closing. The cost is proportional to the table count.</summary>
     StorageStatistics Statistics { get; }
 }

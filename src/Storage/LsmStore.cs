@@ -1,35 +1,35 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A log-structured merge tree (O'Neil and others, 1996) in one directory: commit log, memtable, tables, manifest.
+/// A log-structured merge-tree (O'Neil et al., 1996) in one directory: a commit log, memtables, SSTables and a manifest.
 /// </summary>
 /// <remarks>
-/// <para><b>The parts.</b> This type opens and closes the store, starts its threads, and hands each call to the part whose job it is. Every
-/// part says at its head what it does, in which order, and why so.</para>
+/// <para><b>Components.</b> This type opens and closes the store, starts its threads and delegates each call to a component. Each
+/// component's header comment explains its design.</para>
 /// <code>
-/// CommitQueue           takes commits and other requests from any thread       callers' threads
-/// CommitPipeline        makes commit groups durable, then readable             log thread
-///   CommitLog           appends and syncs; LogRecycler keeps its files' space
-///   WriteThrottle       slows or stalls commits if what follows is behind
-/// Flusher               turns immutable memtables into tables of level 0       flush thread
-/// CompactionScheduler   merges tables from level to level                      compaction thread
-/// VersionSet            the manifest, and the current view of all rows         the threads above
-/// StoreReader           reads in the current view                              callers' threads, without a lock
+/// CommitQueue           accepts commits and other requests                     calling threads
+/// CommitPipeline        makes commit groups durable, then visible              log thread
+///   CommitLog           appends and syncs; LogRecycler reuses its files
+///   WriteThrottle       slows or stalls commits if background work is behind
+/// Flusher               writes immutable memtables to level 0 tables           flush thread
+/// CompactionScheduler   compacts tables into lower levels                      compaction thread
+/// VersionSet            owns the manifest and the current view                 the threads above
+/// StoreReader           reads from the current view                            calling threads, lock-free
 /// </code>
-/// <para><b>Invariants</b> that hold between the parts:</para>
+/// <para><b>Invariants</b> across components:</para>
 /// <list type="number">
 /// <item>A row is visible only after its log record is durable (with <see cref="StorageOptions.SyncInterval"/>: after its append).</item>
-/// <item>Sequences have no gaps: not in a log, not from one log to the next, not from the tables to the first log. A missing piece
-/// shows.</item>
-/// <item>A log is deleted or written over only after the manifest says, durably, that tables hold its rows.</item>
-/// <item>A file number is never used twice, so what an older file left in the space of a log is not valid there.</item>
-/// <item>After a failure to write, nothing is written any more. What a failed sync has left in the system's cache can be read but
-/// may not be on the disk, so opening does not continue old files: it writes what it recovered anew (<see cref="StoreOpener"/>).</item>
+/// <item>Sequence numbers have no gaps within a log, between logs, or between the tables and the first log, so missing data is
+/// detectable.</item>
+/// <item>A log is deleted or overwritten only after the manifest durably records that its rows are in tables.</item>
+/// <item>A file number is never reused, so stale records in a recycled log are invalid.</item>
+/// <item>Nothing is written after a write failure. Data that a failed sync leaves in the page cache is readable but may not be on disk, so
+/// recovery rewrites the recovered data to new files instead of appending to old ones (<see cref="StoreOpener"/>).</item>
 /// </list>
 /// </remarks>
 public sealed class LsmStore : IStorageEngine
 {
-    /// <summary>How long merging rests after the disk refused one, unless <see cref="CompactAsync"/> asks sooner.</summary>
+    /// <summary>How long compaction pauses after an I/O error, unless <see cref="CompactAsync"/> is called sooner.</summary>
     public static readonly TimeSpan CompactionRetry = TimeSpan.FromSeconds(30);
 
     private readonly StoreDirectory _directory;
@@ -43,13 +43,13 @@ public sealed class LsmStore : IStorageEngine
     private readonly Flusher _flusher;
     private readonly CompactionScheduler _compactions;
 
-    /// <summary>Null, as are the others, in a store that opened read-only.</summary>
+    /// <summary>All three threads are null if the store opened read-only.</summary>
     private readonly Thread? _logThread;
 
     private readonly Thread? _flushThread;
     private readonly Thread? _compactionThread;
 
-    /// <summary>1 from the first call of <see cref="DisposeAsync"/> on.</summary>
+    /// <summary>Set to 1 by the first call to <see cref="DisposeAsync"/>.</summary>
     private int _disposed;
 
     internal LsmStore(StoreOpener.Result opened)
@@ -99,7 +99,7 @@ public sealed class LsmStore : IStorageEngine
     {
         get
         {
-            // A stall and the tables that it is for are told together.
+            // Hold the gate, so that a reported stall is consistent with the table counts that caused it.
             lock (_health.Gate)
             {
                 return new StorageStatistics
@@ -119,20 +119,19 @@ public sealed class LsmStore : IStorageEngine
     internal VersionSet Versions { get; }
 
     /// <summary>
-    /// Opens the store in a directory, or founds one there if the directory holds none. Returns when everything that was ever acknowledged
-    /// is readable again.
+    /// Opens the store in a directory, or creates one if there is none. Returns once recovery has made every acknowledged write readable.
     /// </summary>
     /// <remarks>
-    /// If the disk refuses the writes of an opening (it may be full), a store that existed before opens as
+    /// If the writes during recovery fail, for example because the disk is full, an existing store opens as
     /// <see cref="StorageState.ReadOnly"/> with all its rows.
     /// </remarks>
-    /// <param name="directory">The store's own directory; created if missing.</param>
-    /// <param name="options">May differ from those of earlier openings.</param>
-    /// <param name="fileSystem">The disk.</param>
-    /// <param name="time">The clock for durations in reports; the system's by default.</param>
-    /// <exception cref="CorruptionException">The manifest or a commit log is damaged; nothing was changed on disk.</exception>
-    /// <exception cref="UnsupportedFormatException">A newer release wrote the store; nothing was changed on disk.</exception>
-    /// <exception cref="IOException">The disk refused, or another process has the store open.</exception>
+    /// <param name="directory">A directory dedicated to the store. Created if it does not exist.</param>
+    /// <param name="options">The options, which may differ each time the store is opened.</param>
+    /// <param name="fileSystem">The file system.</param>
+    /// <param name="time">The clock for durations, rate limits and the sync interval. Defaults to the system clock.</param>
+    /// <exception cref="CorruptionException">The manifest or a commit log is corrupt. Nothing was changed on disk.</exception>
+    /// <exception cref="UnsupportedFormatException">A newer release wrote the store. Nothing was changed on disk.</exception>
+    /// <exception cref="IOException">An I/O error occurred, or another process has the store open.</exception>
     public static LsmStore Open(string directory, StorageOptions options, IFileSystem fileSystem, TimeProvider? time = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
@@ -145,7 +144,7 @@ public sealed class LsmStore : IStorageEngine
     /// <inheritdoc/>
     public Task<ulong> CommitAsync(WriteBatch batch)
     {
-        ThrowIfUnfit(batch);
+        ValidateBatch(batch);
         var commit = new Commit(batch);
         _queue.Enqueue(commit);
         return commit.Task;
@@ -154,7 +153,7 @@ public sealed class LsmStore : IStorageEngine
     /// <inheritdoc/>
     public void Commit(WriteBatch batch, Action<Exception?> completed)
     {
-        ThrowIfUnfit(batch);
+        ValidateBatch(batch);
         ArgumentNullException.ThrowIfNull(completed);
         _queue.Enqueue(new Commit(batch, completed));
     }
@@ -179,12 +178,12 @@ public sealed class LsmStore : IStorageEngine
     }
 
     /// <summary>
-    /// Flushes, then merges all tables into the last level; completes when that is done. Afterwards the store is as small as it gets. Costs
-    /// reading and writing all that is not in the last level, and what it overlaps there.
+    /// Flushes, then compacts all tables into the last level, which minimizes the store's size. Reads and rewrites every table above the
+    /// last level and the last-level tables that they overlap.
     /// </summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
-    /// <exception cref="CompactionFailedException">A table is damaged, or the disk refused: commits and reads go on.</exception>
-    /// <exception cref="CommitQueueFullException">Too much waits for the log already; nothing was done.</exception>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
+    /// <exception cref="CompactionFailedException">A table is corrupt, or an I/O error occurred. Commits and reads continue.</exception>
+    /// <exception cref="CommitQueueFullException">The commit queue is full. Nothing was compacted.</exception>
     public async Task CompactAsync()
     {
         await FlushAsync().ConfigureAwait(false);
@@ -209,12 +208,12 @@ public sealed class LsmStore : IStorageEngine
     public void TryGetFromMemory(ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<MemoryRow> rows)
     {
         if (rows.Length < keys.Length)
-            throw new ArgumentException($"There is no room for {keys.Length} rows, only for {rows.Length}.", nameof(rows));
+            throw new ArgumentException($"The result span has length {rows.Length}, but there are {keys.Length} keys.", nameof(rows));
         _reader.TryGetFromMemory(keys, rows);
     }
 
     /// <inheritdoc/>
-    /// <remarks>The result can be enumerated once. It keeps memory and files of its moment until the enumeration ends.</remarks>
+    /// <remarks>The result can be enumerated once. It pins memtables and table files until the enumeration ends.</remarks>
     public IEnumerable<StorageRow> Scan(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward) =>
         new RowScan(_reader.TakeSnapshot(), from, until, direction);
@@ -240,8 +239,8 @@ public sealed class LsmStore : IStorageEngine
     }
 
     /// <summary>
-    /// Serves the commits that are queued, syncs, and releases files and lock. Rows in memory stay in their log and are read from it by the
-    /// next opening. Scans that are under way go on.
+    /// Completes the queued commits, syncs the log, and releases the files and the directory lock. Memtables are not flushed; their rows
+    /// are replayed from the log when the store is reopened. Scans in progress continue.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -253,7 +252,7 @@ public sealed class LsmStore : IStorageEngine
     {
         StorageMeter.Remove(this);
 
-        // Compactions first: the last commits must not stall for them.
+        // Stop compactions first, so that the remaining commits do not stall waiting for them.
         _queue.Close();
         _compactions.Stop();
         _logThread?.Join();
@@ -269,15 +268,15 @@ public sealed class LsmStore : IStorageEngine
         _directory.Dispose();
     }
 
-    private void ThrowIfUnfit(WriteBatch batch)
+    private void ValidateBatch(WriteBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
         if (batch.Count == 0)
-            throw new ArgumentException("A batch without rows cannot be committed.", nameof(batch));
+            throw new ArgumentException("An empty batch cannot be committed.", nameof(batch));
         if (!batch.Note.IsEmpty && _options.NoteKeeper is null)
-            throw new ArgumentException("This store has no keeper of notes.", nameof(batch));
+            throw new ArgumentException("The batch has a note, but StorageOptions.NoteKeeper is not set.", nameof(batch));
         if (batch.Note.Length > WriteBatch.NoteLimitBytes)
-            throw new ArgumentException($"A note has at most {WriteBatch.NoteLimitBytes} bytes, not {batch.Note.Length}.", nameof(batch));
+            throw new ArgumentException($"The note is {batch.Note.Length} bytes; the limit is {WriteBatch.NoteLimitBytes}.", nameof(batch));
     }
 
     private Thread StartThread(ThreadStart body, string role)

@@ -1,19 +1,19 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What memory alone knows about a row.</summary>
+/// <summary>The outcome of a lookup that performs no disk I/O.</summary>
 public enum MemoryLookup
 {
-    /// <summary>A block that is not in memory may hold the row: only <see cref="IStorageEngine.Get(ReadOnlySpan{byte})"/> can tell.</summary>
+    /// <summary>An uncached block may contain the key. Call <see cref="IStorageEngine.Get(ReadOnlySpan{byte})"/>.</summary>
     OnDisk,
 
     /// <summary>The row and its value are in memory.</summary>
     Found,
 
-    /// <summary>There is no such row: it was deleted, or no table's key range and filter admit it.</summary>
+    /// <summary>The key does not exist: it was deleted, or every table's key range or filter excludes it.</summary>
     Absent,
 }
 
-/// <summary>What memory alone knows about one of several rows.</summary>
-/// <param name="Lookup">Whether the row is there.</param>
-/// <param name="Value">Its value if it was found.</param>
+/// <summary>The result for one key of a multi-key lookup that performs no disk I/O.</summary>
+/// <param name="Lookup">The outcome.</param>
+/// <param name="Value">The value, if the key was found.</param>
 public readonly record struct MemoryRow(MemoryLookup Lookup, ReadOnlyMemory<byte> Value);

@@ -2,39 +2,39 @@ using System.Globalization;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What opening a store found and did.</summary>
+/// <summary>The result of opening and recovering a store.</summary>
 public sealed record RecoveryReport
 {
-    /// <summary>True if the directory held no store before.</summary>
+    /// <summary>True if the directory did not contain a store.</summary>
     public bool IsNewStore { get; init; }
 
     /// <summary>
-    /// True if the store was new or its last owner closed it in order. False after a crash, a power loss or a stop in read-only state:
-    /// batches that were never acknowledged may then be present, or not, each as a whole.
+    /// True if the store is new or was closed cleanly. False after a crash, a power loss or a shutdown in the read-only state. Each
+    /// unacknowledged batch may then be either fully present or absent.
     /// </summary>
     public bool WasClosedCleanly { get; init; }
 
     /// <summary>Commit logs that were read.</summary>
     public int LogsReplayed { get; init; }
 
-    /// <summary>Batches found in them.</summary>
+    /// <summary>The batches found in the replayed logs.</summary>
     public long BatchesReplayed { get; init; }
 
-    /// <summary>Rows (puts and deletes) found in them.</summary>
+    /// <summary>The rows (puts and deletes) found in the replayed logs.</summary>
     public long RowsReplayed { get; init; }
 
     /// <summary>
-    /// Ends of files that were cut because no record there was intact and durable. They held nothing acknowledged. A log whose space was used
-    /// before has one whenever it was not closed in order, even if no append was interrupted.
+    /// File tails that were discarded because they contained no valid, durable record. They held no acknowledged writes. A recycled log has
+    /// such a tail after any unclean shutdown, even if no append was interrupted.
     /// </summary>
     public IReadOnlyList<CutTail> CutTails { get; init; } = [];
 
     /// <summary>
-    /// Tables that cannot be read as a whole. They stay in place: every read within their key range fails with what is told here.
+    /// Tables that could not be opened. They remain in place, and every read in their key range fails with the error listed here.
     /// </summary>
     public IReadOnlyList<CorruptionException> DamagedTables { get; init; } = [];
 
-    /// <summary>Files of an interrupted flush or of an older state that nothing needs and that were deleted.</summary>
+    /// <summary>The number of obsolete files deleted, including those left by an interrupted flush.</summary>
     public int FilesDeleted { get; init; }
 
     /// <summary>The highest sequence number that was recovered.</summary>
@@ -43,7 +43,7 @@ public sealed record RecoveryReport
     /// <summary>How long opening took.</summary>
     public TimeSpan Elapsed { get; init; }
 
-    /// <summary>The report as a sentence for a log.</summary>
+    /// <summary>Formats the report for a log message.</summary>
     public override string ToString()
     {
         if (IsNewStore)
@@ -51,12 +51,12 @@ public sealed record RecoveryReport
 
         var parts = new List<string>
         {
-            WasClosedCleanly ? "closed in order" : "not closed in order",
+            WasClosedCleanly ? "clean shutdown" : "unclean shutdown",
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"replayed {BatchesReplayed} batches with {RowsReplayed} rows from {LogsReplayed} logs, up to row {LastSequence}"),
+                $"replayed {BatchesReplayed} batches with {RowsReplayed} rows from {LogsReplayed} logs, up to sequence {LastSequence}"),
         };
-        parts.AddRange(CutTails.Select(cut => $"cut {cut.Bytes} bytes that were never acknowledged at {cut.Offset} of {cut.File}"));
+        parts.AddRange(CutTails.Select(cut => $"discarded {cut.Bytes} unacknowledged bytes at offset {cut.Offset} of {cut.File}"));
         parts.AddRange(DamagedTables.Select(damage => $"a table cannot be read: {damage.Message}"));
         return string.Join("; ", parts);
     }

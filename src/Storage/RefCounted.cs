@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Something that readers use without a lock while its owner may already have replaced it. The creator holds the first reference; the
-/// last release frees what lies outside the garbage collector: native memory and open files.
+/// An object that readers use without a lock, even after its owner has replaced it. The creator holds the first reference. The last release
+/// frees unmanaged resources: native memory and open files.
 /// </summary>
 /// <remarks>
-/// <see cref="TryAcquire"/> refuses once the count has reached zero, so a reader may race with the last release: the object itself
-/// is still there (the collector sees the reader's reference), it only says no, and the reader looks up the successor.
+/// <see cref="TryAcquire"/> fails once the count has reached zero, so a reader can safely race with the last release. The garbage collector
+/// keeps the object itself alive, and the reader retries with the replacement.
 /// </remarks>
 internal abstract class RefCounted
 {
@@ -26,7 +26,7 @@ internal abstract class RefCounted
         return false;
     }
 
-    /// <summary>REQUIRES: the caller knows of a reference that outlives this call.</summary>
+    /// <summary>Throws if the count is zero, so use it only while another reference is known to be held.</summary>
     public void Acquire() => ObjectDisposedException.ThrowIf(!TryAcquire(), this);
 
     public void Release()
@@ -35,6 +35,6 @@ internal abstract class RefCounted
             OnUnused();
     }
 
-    /// <summary>Called once, on whichever thread released last (a finalizer's too), so it must not throw.</summary>
+    /// <summary>Called once, on the thread that releases last, possibly the finalizer thread. Must not throw.</summary>
     protected abstract void OnUnused();
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What a row says about its key. The numbers are on disk: never change one.</summary>
+/// <summary>Whether a row is a value or a tombstone. These values are stored on disk and must never change.</summary>
 internal enum RowKind : byte
 {
     Put = 1,

@@ -1,11 +1,11 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The order in which a scan gives the rows of its range.</summary>
+/// <summary>The order in which a scan returns rows.</summary>
 public enum ScanDirection
 {
-    /// <summary>Keys ascending.</summary>
+    /// <summary>Ascending key order.</summary>
     Forward,
 
-    /// <summary>Keys descending.</summary>
+    /// <summary>Descending key order.</summary>
     Backward,
 }

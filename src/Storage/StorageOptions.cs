@@ -1,147 +1,150 @@
 namespace AkkaKv.Storage;
 
-/// <summary>How a store trades memory, disk and latency. Every combination reads every store ever written.</summary>
+/// <summary>Tunes a store's memory use, disk use and latency. Any combination of options can read any existing store.</summary>
 public sealed record StorageOptions
 {
     /// <summary>
-    /// Size in bytes at which the memtable becomes immutable and is flushed to a table, 4 KiB to 1 GiB. It also bounds a commit log, and so the time of
-    /// a recovery. Default 64 MiB.
+    /// The size at which the memtable becomes immutable and is flushed, from 4 KiB to 1 GiB. It also bounds the size of a commit log, and
+    /// therefore recovery time. Default 64 MiB.
     /// </summary>
     public long MemtableLimitBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// Bytes of disk that a commit log takes when it is begun, 0 to 1280 MiB, so that syncs need not make it longer; one log of at most this size is
-    /// kept when its rows are in tables, and written over as the next one. An orderly close gives both back. 0 does neither: logs grow as
-    /// they are written. Default null: <see cref="MemtableLimitBytes"/> and a quarter.
+    /// The disk space preallocated for each commit log so that syncs need not extend the file, from 0 to 1280 MiB. One obsolete log of at
+    /// most this size is kept and recycled as the next log. A clean shutdown releases both. 0 disables preallocation and recycling. The
+    /// default, null, means 1.25 times <see cref="MemtableLimitBytes"/>.
     /// </summary>
     public long? CommitLogSpaceBytes { get; init; }
 
     /// <summary>
-    /// Immutable memtables that may wait for their flush, at least 1. At the limit commits are slowed, beyond it they wait. Default 2.
+    /// The number of immutable memtables that may wait to be flushed, at least 1. Commits are slowed at the limit and stall beyond it.
+    /// Default 2.
     /// </summary>
     public int ImmutableMemtableLimit { get; init; } = 2;
 
     /// <summary>
-    /// Bytes per second that are taken while writers are slowed: when <see cref="ImmutableMemtableLimit"/> is reached or level 0 has
-    /// <see cref="SlowdownTables"/>. At least 1. Default 16 MiB.
+    /// The write rate during a slowdown, which starts when <see cref="ImmutableMemtableLimit"/> is reached or level 0 has
+    /// <see cref="SlowdownTables"/> tables. At least 1. Default 16 MiB per second.
     /// </summary>
     public long SlowedWriteBytesPerSecond { get; init; } = 16L << 20;
 
     /// <summary>
-    /// Tables in level 0 from which on it is merged into the levels below, at least 1; <see cref="int.MaxValue"/> leaves merging to
-    /// <see cref="LsmStore.CompactAsync"/>. Fewer make reads cheaper and merging dearer. Default 4.
+    /// The level 0 table count that triggers a compaction, at least 1. Lower values make reads cheaper and compaction more expensive.
+    /// <see cref="int.MaxValue"/> disables automatic compaction, leaving only <see cref="LsmStore.CompactAsync"/>. Default 4.
     /// </summary>
     public int LevelZeroTables { get; init; } = 4;
 
-    /// <summary>Tables in level 0 from which on writers are slowed while merging can help, at least 1. Default 12.</summary>
+    /// <summary>
+    /// The level 0 table count at which writes are slowed, provided that compaction can make progress. At least 1. Default 12.
+    /// </summary>
     public int SlowdownTables { get; init; } = 12;
 
     /// <summary>
-    /// Tables in level 0 from which on writers wait for merging, as long as merging can help; at least <see cref="SlowdownTables"/>.
+    /// The level 0 table count at which writes stall, provided that compaction can make progress. At least <see cref="SlowdownTables"/>.
     /// Default 20.
     /// </summary>
     public int StopTables { get; init; } = 20;
 
     /// <summary>
-    /// Bytes below which no level but the last gets a limit of its own, at least 1 KiB; about what level 0 holds when it is merged. Default
-    /// 256 MiB.
+    /// The minimum size limit of an intermediate level, at least 1 KiB. Levels whose limit would be smaller stay empty. Set it to about the
+    /// size of level 0 when it is compacted. Default 256 MiB.
     /// </summary>
     public long LevelBaseBytes { get; init; } = 256L << 20;
 
-    /// <summary>How many times larger a level may be than the one above, 2 to 100. Default 10.</summary>
+    /// <summary>The size ratio between adjacent levels, from 2 to 100. Default 10.</summary>
     public int LevelMultiplier { get; init; } = 10;
 
-    /// <summary>Bytes after which a merge begins its next table, 1 KiB to 1 GiB. Default 64 MiB.</summary>
+    /// <summary>The target size of a compaction's output tables, from 1 KiB to 1 GiB. Default 64 MiB.</summary>
     public long TableTargetBytes { get; init; } = 64L << 20;
 
-    /// <summary>Bytes of rows that merging reads per second, at least 0; 0 is no limit, the default.</summary>
+    /// <summary>The rate limit for compaction, in row bytes read per second. The default, 0, means no limit.</summary>
     public long CompactionBytesPerSecond { get; init; }
 
     /// <summary>
-    /// After an opening, merging begins so much later, unless <see cref="LsmStore.CompactAsync"/> asks sooner: who waits for the store to open has the
-    /// disk first. Zero, the default, to an hour.
+    /// How long automatic compaction waits after the store opens, so that startup work has the disk first. It does not delay
+    /// <see cref="LsmStore.CompactAsync"/>. From zero (the default) to one hour.
     /// </summary>
     public TimeSpan CompactionDelay { get; init; }
 
-    /// <summary>May shrink values while tables are merged. Default none.</summary>
+    /// <summary>A filter that can shrink values during compaction. Default none.</summary>
     public ICompactionFilter? CompactionFilter { get; init; }
 
     /// <summary>
-    /// Is told the notes of batches. Once a store was opened with one, a release before notes does not open it again. Default none.
+    /// Receives batch notes. Once a store has been opened with a note keeper, releases without note support cannot open it. Default none.
     /// </summary>
     public INoteKeeper? NoteKeeper { get; init; }
 
-    /// <summary>Bytes of edits after which the manifest is written anew, at least 1. Default 4 MiB.</summary>
+    /// <summary>The size of the appended edits at which the manifest is rewritten, at least 1 byte. Default 4 MiB.</summary>
     public long ManifestEditLimitBytes { get; init; } = 4L << 20;
 
     /// <summary>
-    /// Bytes of batches that share one append and one sync, 1 to 256 MiB; a larger batch goes alone. Commits beyond it wait for the next
-    /// group. Default 4 MiB.
+    /// The maximum size of the batches that share one append and sync, from 1 byte to 256 MiB. A larger batch is written alone, and further
+    /// commits wait for the next group. Default 4 MiB.
     /// </summary>
     public long CommitGroupLimitBytes { get; init; } = 4L << 20;
 
     /// <summary>
-    /// Bytes of batches, and of what holds them, that may wait for the commit log besides the group that is being written; at least 1. What
-    /// comes when they are reached is refused with <see cref="CommitQueueFullException"/>; an empty queue takes a batch of any size. Default
-    /// 64 MiB.
+    /// The maximum size of the queued batches and their overhead, excluding the group being written. At least 1 byte. Further requests are
+    /// rejected with <see cref="CommitQueueFullException"/>, but an empty queue accepts a batch of any size. Default 64 MiB.
     /// </summary>
     public long CommitQueueLimitBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// Zero, the default: a commit is acknowledged when it is durable. More than zero, up to a minute: a commit is acknowledged and readable
-    /// once the system has it, and durable within this time. <b>A process that dies loses nothing. A machine that loses its power loses the
-    /// acknowledged commits of up to this long (and of the time that a slow disk takes to sync), the newest first and without gaps</b>;
-    /// <see cref="IStorageEngine.SyncedSequence"/> says how far it could not. A sync that fails is known only after the
-    /// acknowledgement: the store becomes read-only then.
+    /// With zero, the default, a commit is acknowledged once it is durable. With a positive interval of up to one minute, a commit is
+    /// acknowledged and visible once it reaches the OS, and is synced within the interval. <b>A process crash loses nothing. A power loss
+    /// can lose the most recent acknowledged commits, up to the interval plus the duration of a sync</b>, but never leaves gaps. Commits up
+    /// to <see cref="IStorageEngine.SyncedSequence"/> are safe. A sync failure is detected only after the acknowledgment, and makes the
+    /// store read-only.
     /// </summary>
     public TimeSpan SyncInterval { get; init; }
 
-    /// <summary>Bytes of rows after which a table's data block is closed, 64 B to 16 MiB. Default 4 KiB.</summary>
+    /// <summary>The uncompressed size at which a data block is completed, from 64 B to 16 MiB. Default 4 KiB.</summary>
     public int BlockBytes { get; init; } = 4 << 10;
 
     /// <summary>
-    /// Rows from one whole key to the next in a data block; between them only what differs is stored. At least 1. Default 16.
+    /// The number of rows between restart points (full keys) in a data block. Other keys are prefix-compressed. At least 1. Default 16.
     /// </summary>
     public int RestartInterval { get; init; } = 16;
 
     /// <summary>
-    /// Bits of Bloom filter per row, 0 (no filter) to 64. 10 answer about 99% of the lookups of missing rows. Default 10.
+    /// Bloom filter bits per row, from 0 (no filter) to 64. The default, 10, filters out about 99% of lookups for missing keys.
     /// </summary>
     public int BloomBitsPerKey { get; init; } = 10;
 
-    /// <summary>How data and index blocks are stored; one that would not shrink by an eighth is stored as it is. Default LZ4.</summary>
+    /// <summary>
+    /// The compression of data and index blocks. A block that would shrink by less than an eighth is stored uncompressed. Default LZ4.
+    /// </summary>
     public BlockCompression Compression { get; init; } = BlockCompression.Lz4;
 
     /// <summary>
-    /// How a merge stores the blocks of its outputs if no table is left in any level below them; null, the default, as all others. Most of a
-    /// store's bytes are there, and they are rewritten the least, so <see cref="BlockCompression.Zstd"/> saves the most space there for the
-    /// work it is. What a flush writes is never meant, and tables that are there already stay as they are until they are merged.
+    /// The compression of compaction outputs in the bottommost level. The default, null, means <see cref="Compression"/>. That level holds
+    /// most of the data and is rewritten least often, so <see cref="BlockCompression.Zstd"/> is most cost-effective there. It never applies
+    /// to flushes, and existing tables keep their compression until they are compacted.
     /// </summary>
     public BlockCompression? LastLevelCompression { get; init; }
 
-    /// <summary>Effort of <see cref="BlockCompression.Zstd"/> when it writes, 1 to 19; reading costs the same after any. Default 3.</summary>
+    /// <summary>The <see cref="BlockCompression.Zstd"/> compression level, from 1 to 19. It does not affect read cost. Default 3.</summary>
     public int ZstdLevel { get; init; } = ZstdBlocks.DefaultLevel;
 
     /// <summary>
-    /// Bytes of data blocks that are kept in memory, decompressed; 0 keeps none. Indexes and filters of open tables come on top, see
-    /// <see cref="CacheStatistics.PinnedBytes"/>. Default 64 MiB.
+    /// The capacity of the cache of decompressed data blocks, or 0 to disable it. The indexes and filters of open tables use additional
+    /// memory; see <see cref="CacheStatistics.PinnedBytes"/>. Default 64 MiB.
     /// </summary>
     public long BlockCacheBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// What metrics call the store, so that several of a process can be told apart. Default null: the last name of its directory's path.
+    /// The store's name in metrics, which distinguishes stores in the same process. The default, null, means the directory's name.
     /// </summary>
     public string? MetricsLabel { get; init; }
 
-    /// <summary>The version in which logs are written: the one that other releases read, unless there may be notes.</summary>
+    /// <summary>The log format to write: the older, more widely readable version unless notes are possible.</summary>
     internal uint LogVersion => NoteKeeper is null ? LogFormat.Version : LogFormat.NotedVersion;
 
     internal long LogSpaceBytes => CommitLogSpaceBytes ?? MemtableLimitBytes + MemtableLimitBytes / 4;
 
-    /// <summary>What metrics call the store in a directory.</summary>
     internal string LabelOf(string directory) => MetricsLabel ?? Path.GetFileName(Path.TrimEndingDirectorySeparator(directory));
 
-    /// <summary>How the blocks of a merge into a level are stored.</summary>
+    /// <summary>The compression for a compaction into the given level.</summary>
     internal BlockCompression CompressionOf(StoreVersion levels, int outputLevel) =>
         LastLevelCompression is { } last && levels.IsLast(outputLevel) ? last : Compression;
 

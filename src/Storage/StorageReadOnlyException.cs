@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The store has stopped taking writes, because an append, a sync or the space on the disk failed. The commit is not acknowledged; as
-/// after a crash, opening the directory again may find it or not, but never a part of it.
+/// The store is read-only because an append or sync failed or the disk is full. The commit is not acknowledged. As after a crash, it may be
+/// either fully present or absent when the store is reopened.
 /// </summary>
 public sealed class StorageReadOnlyException : StorageException
 {
-    /// <summary>Wraps what the disk refused.</summary>
+    /// <summary>Wraps the error that made the store read-only.</summary>
     public StorageReadOnlyException(Exception cause) : base($"The store has become read-only: {cause.Message}", cause)
     {
     }

@@ -18,8 +18,8 @@ public sealed record StorageState
     /// <summary>The store was disposed; nothing is served.</summary>
     public static StorageState Closed { get; } = new("closed", acceptsCommits: false, cause: null);
 
-    /// <summary>Reads are served, commits are refused until the directory is opened again.</summary>
-    /// <param name="cause">What the disk refused.</param>
+    /// <summary>Reads are served, but commits are rejected until the store is reopened.</summary>
+    /// <param name="cause">The error that made the store read-only.</param>
     public static StorageState ReadOnly(Exception cause) => new("read-only", acceptsCommits: false, cause);
 
     /// <summary>"writable", "read-only" or "closed": for status pages and logs.</summary>
@@ -28,7 +28,7 @@ public sealed record StorageState
     /// <summary>True only for <see cref="Writable"/>.</summary>
     public bool AcceptsCommits { get; }
 
-    /// <summary>What made the store read-only; null in every other state.</summary>
+    /// <summary>The error that made the store read-only, or null in other states.</summary>
     public Exception? Cause { get; }
 
     /// <inheritdoc/>

@@ -1,15 +1,15 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The directory of an open store: its files by kind and number. Any thread.</summary>
+/// <summary>An open store's directory, whose files are addressed by kind and number. Thread-safe.</summary>
 /// <param name="location">The directory's path.</param>
-/// <param name="files">The disk.</param>
-/// <param name="cache">Takes the blocks of the tables that are opened.</param>
-/// <param name="nextFileNumber">Above the number of every file that was ever there.</param>
-/// <param name="processLock">Keeps other processes out until this object is disposed.</param>
+/// <param name="files">The file system.</param>
+/// <param name="cache">The block cache for the tables opened here.</param>
+/// <param name="nextFileNumber">Greater than the number of every file that the directory has ever contained.</param>
+/// <param name="processLock">Excludes other processes until this object is disposed.</param>
 internal sealed class StoreDirectory(
     string location, IFileSystem files, BlockCache cache, ulong nextFileNumber, IDisposable processLock) : IDisposable
 {
-    /// <summary>Drawn from by any thread, without a lock.</summary>
+    /// <summary>Incremented atomically by any thread.</summary>
     private ulong _nextFileNumber = nextFileNumber;
 
     public string Location => location;
@@ -18,7 +18,7 @@ internal sealed class StoreDirectory(
 
     public BlockCache Cache => cache;
 
-    /// <summary>What an edit of the manifest says, so that no later opening gives a number a second time.</summary>
+    /// <summary>Recorded in manifest edits, so that numbers are not reused after a restart.</summary>
     public ulong NextFileNumber => Volatile.Read(ref _nextFileNumber);
 
     public ulong NewFileNumber() => Interlocked.Increment(ref _nextFileNumber) - 1;
@@ -30,7 +30,7 @@ internal sealed class StoreDirectory(
     /// <summary>Makes the names of new files durable.</summary>
     public void SyncNames() => files.SyncDirectory(location);
 
-    /// <summary>Deletes files that nothing needs; see <see cref="FileSystemExtensions.DeleteUnneeded"/>.</summary>
+    /// <summary>Deletes obsolete files. See <see cref="FileSystemExtensions.DeleteUnneeded"/>.</summary>
     public void Delete(FileKind kind, params IEnumerable<ulong> numbers) =>
         files.DeleteUnneeded(location, [.. numbers.Select(number => FileNames.Of(kind, number))]);
 

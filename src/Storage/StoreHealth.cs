@@ -1,13 +1,12 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Whether a store still writes, and the lock at which its threads wait for each other.</summary>
+/// <summary>Tracks whether the store is writable, and owns the gate: the monitor on which the store's threads wait.</summary>
 /// <remarks>
-/// <para><b>One way.</b> A failed write leaves the state of the disk unknown. So any part that meets one calls
-/// <see cref="BecomeReadOnly"/>: from then on the store writes nothing until the directory is opened again, and callers that wait for a
-/// write are told.</para>
-/// <para><b>One gate.</b> The parts share one lock, pulsed at every change that a thread may wait for. A stalled writer waits for a flush,
-/// a compaction or a failure, whichever comes first; with a lock for each part it would have to wait at three. The gate is seldom taken: by
-/// reads never, by commits once a group. No file is read or written under it.</para>
+/// <para><b>Read-only is permanent.</b> A failed write leaves the state of the disk unknown, so the component that encounters it calls
+/// <see cref="BecomeReadOnly"/>. The store then writes nothing until it is reopened, and pending writes fail.</para>
+/// <para><b>One gate.</b> All components share one lock, which is pulsed on every change that a thread may be waiting for. A stalled writer
+/// waits for a flush, a compaction or a failure, whichever comes first; with separate locks it would have to wait on three. Contention is
+/// low: reads never take the gate, and commits take it once per group. No file I/O happens under it.</para>
 /// </remarks>
 internal sealed class StoreHealth(StorageState state)
 {
@@ -15,7 +14,7 @@ internal sealed class StoreHealth(StorageState state)
     private volatile StorageState _state = state;
 
     /// <summary>
-    /// Raised outside the gate by the thread that met a failure; the handlers fail the requests that can no longer be served.
+    /// Raised outside the gate by the thread that encountered a failure. The handlers fail all pending requests.
     /// </summary>
     public event Action<Exception>? WritingEnded;
 
@@ -45,7 +44,7 @@ internal sealed class StoreHealth(StorageState state)
             throw new StorageReadOnlyException(cause);
     }
 
-    /// <summary>REQUIRES: the store's threads have ended.</summary>
+    /// <summary>Call only after the store's threads have exited.</summary>
     public void Close()
     {
         lock (Gate)

@@ -3,14 +3,13 @@ using System.Collections.Immutable;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Opens a directory, in this order: lock it, read the manifest, replay the logs, open the tables, write what was replayed into tables,
-/// write a new manifest and switch to it, create a new log, delete what is left over.
+/// Opens and recovers a store. The read phase locks the directory, reads the manifest, replays the logs and opens the tables. The write
+/// phase flushes the replayed rows, switches to a new manifest, creates a new log and deletes obsolete files.
 /// </summary>
 /// <remarks>
-/// The first half only reads, so a crash there changes nothing, and damage leaves everything as it was found. The second half continues
-/// nothing old: no log, no manifest. That makes torn ends go away by themselves, and it makes durable what the last owner had
-/// written but not synced: after a failed sync the system may show bytes that are not on the disk. Until CURRENT names the new manifest a
-/// crash leaves the old state, and the same opening happens again.
+/// A crash or corruption in the read phase leaves the store unchanged. The write phase never appends to an existing log or manifest. That
+/// discards torn tails, and makes durable whatever the previous process wrote but did not sync: after a failed sync, the OS may return data
+/// that is not on disk. A crash before CURRENT names the new manifest leaves the old state, and recovery repeats.
 /// </remarks>
 internal sealed class StoreOpener
 {
@@ -35,7 +34,7 @@ internal sealed class StoreOpener
     private long _rows;
     private int _deleted;
 
-    /// <summary>What a store begins with. Log and manifest are null if it is read-only.</summary>
+    /// <summary>A store's initial state. The log and manifest are null if it is read-only.</summary>
     internal sealed record Result(
         StoreDirectory Directory,
         StorageOptions Options,
@@ -75,7 +74,7 @@ internal sealed class StoreOpener
         }
         finally
         {
-            // A view has taken its own references, if it came to that.
+            // The view, if one was created, holds its own references.
             _tables.ForEach(entry => entry.Table.Release());
             _written.ForEach(entry => entry.Table.Release());
             _replayed.ForEach(memtable => memtable.Release());
@@ -89,7 +88,7 @@ internal sealed class StoreOpener
         if (_manifestNumber is { } number)
             _state = LoadManifest(number, found);
         else if (found.Any(file => file.Kind != FileKind.Manifest))
-            throw new CorruptionException(PathOf(FileNames.Current), 0, "the file is missing beside logs or tables");
+            throw new CorruptionException(PathOf(FileNames.Current), 0, "the file is missing, but the directory contains logs or tables");
 
         _lastSequence = _state.LastSequence;
         _nextFileNumber = found.Select(file => file.Number + 1).Append(_state.NextFileNumber).Max();
@@ -105,9 +104,9 @@ internal sealed class StoreOpener
         if (cut is not null)
             _cutTails.Add(cut);
 
-        // Edits are added to a manifest only while a log is written.
+        // Edits are appended only while a log is open, so a log must exist.
         if ((edits > 1 || cut is not null) && !found.Any(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog))
-            throw Gap(FileNames.Of(FileKind.Log, state.OldestLog), 0, "no commit log is there, although edits were added");
+            throw Gap(FileNames.Of(FileKind.Log, state.OldestLog), 0, "the manifest has edits, but no commit log exists");
         return state;
     }
 
@@ -138,7 +137,7 @@ internal sealed class StoreOpener
                 ReplayBatch(reader, record, memtable);
         }
 
-        // Written without a keeper: its rows have no notes, whatever the note of a later batch says.
+        // This log was written without a note keeper, so its rows have no notes and any earlier keeper state is stale.
         if (!memtable.IsEmpty && reader.Version < LogFormat.NotedVersion)
             _options.NoteKeeper?.Begin(_lastSequence);
         _logs++;
@@ -158,22 +157,22 @@ internal sealed class StoreOpener
             _rows += count;
             _batches++;
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw new CorruptionException(reader.File, record.Offset, how.Message);
+            throw new CorruptionException(reader.File, record.Offset, error.Message);
         }
     }
 
     private void ExpectSequence(LogReader reader, long offset, ulong found)
     {
         if (found != _lastSequence + 1)
-            throw Gap(Path.GetFileName(reader.File), offset, $"sequence {found} follows {_lastSequence}: what lay between is missing");
+            throw Gap(Path.GetFileName(reader.File), offset, $"sequence {found} follows {_lastSequence}: rows are missing");
     }
 
-    /// <summary>A gap behind a manifest with a cut end is the manifest's: the edit that would have closed it was durable once.</summary>
+    /// <summary>If the manifest had an invalid tail, a gap proves that the lost edit was durable, so the manifest is blamed.</summary>
     private CorruptionException Gap(string file, long offset, string what) => _cutTails switch
     {
-        [var cut] => new CorruptionException(cut.File, cut.Offset, $"the record is damaged, not torn: in {file} {what}"),
+        [var cut] => new CorruptionException(cut.File, cut.Offset, $"the record is corrupt, not torn ({file}: {what})"),
         _ => new CorruptionException(PathOf(file), offset, what),
     };
 
@@ -183,7 +182,7 @@ internal sealed class StoreOpener
             _tables.Add((level, Table.Open(_files, _directory, table, _cache)));
     }
 
-    /// <summary>The second half.</summary>
+    /// <summary>The write phase.</summary>
     private Result Begin(IDisposable directoryLock, long started)
     {
         LogWriter? log = null;
@@ -199,16 +198,16 @@ internal sealed class StoreOpener
             DeleteLeftovers(manifestNumber, logNumber);
             return BeginWith(log, manifest, StorageState.Writable, NewView(logNumber, [], [.. _tables, .. _written]));
         }
-        catch (Exception refusal)
+        catch (Exception error)
         {
             log?.Dispose();
             manifest?.Dispose();
-            if (_manifestNumber is null || refusal is not IOException)
+            if (_manifestNumber is null || error is not IOException)
                 throw;
 
-            // The disk is full or failing, but all rows are here: better to show them than to be gone.
+            // The disk is full or failing, but all rows were recovered, so open read-only instead of failing.
             var immutable = _replayed.Where(memtable => !memtable.IsEmpty).Reverse();
-            return BeginWith(log: null, manifest: null, StorageState.ReadOnly(refusal), NewView(logNumber: 0, [.. immutable], _tables));
+            return BeginWith(log: null, manifest: null, StorageState.ReadOnly(error), NewView(logNumber: 0, [.. immutable], _tables));
         }
 
         Result BeginWith(LogWriter? log, Manifest? manifest, StorageState state, ReadView view)

@@ -1,10 +1,10 @@
 namespace AkkaKv.Storage;
 
-/// <summary>A file is intact but of a format that this release does not know: a newer release wrote it.</summary>
+/// <summary>A file is intact, but a newer release wrote it in a format that this release does not support.</summary>
 public sealed class UnsupportedFormatException : StorageException
 {
-    /// <summary>Names the file and what about it is unknown.</summary>
-    public UnsupportedFormatException(string file, string what) : base($"{file}: {what} is not known to this release") => File = file;
+    /// <summary>Creates the exception for a file and its unsupported feature.</summary>
+    public UnsupportedFormatException(string file, string what) : base($"{file}: {what} is not supported by this release") => File = file;
 
     /// <summary>Path of the file.</summary>
     public string File { get; }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Unsigned integers in 1 to 10 bytes: seven bits a byte, lowest first, the high bit says that another byte follows.</summary>
+/// <summary>Unsigned LEB128 integers of 1 to 10 bytes: seven bits per byte, lowest first, with a continuation bit.</summary>
 internal static class Varint
 {
     public const int MaxBytes = 10;
@@ -19,7 +19,7 @@ internal static class Varint
     }
 
     /// <summary>
-    /// Reads at <paramref name="position"/> and moves it on; throws <see cref="InvalidDataException"/> if there is no varint.
+    /// Reads at <paramref name="position"/> and advances it. Throws <see cref="InvalidDataException"/> on an invalid varint.
     /// </summary>
     public static ulong Read(ReadOnlySpan<byte> source, scoped ref int position)
     {
@@ -35,15 +35,15 @@ internal static class Varint
                 return number;
         }
 
-        throw new InvalidDataException("a number is cut short");
+        throw new InvalidDataException("a varint is truncated");
     }
 
-    /// <summary>Reads a length-prefixed run of bytes; throws <see cref="InvalidDataException"/> if it reaches beyond the source.</summary>
+    /// <summary>Reads a length-prefixed byte string. Throws <see cref="InvalidDataException"/> if it is truncated.</summary>
     public static ReadOnlySpan<byte> ReadBytes(ReadOnlySpan<byte> source, scoped ref int position)
     {
         var length = Read(source, ref position);
         if (length > (ulong)(source.Length - position))
-            throw new InvalidDataException("a run of bytes is cut short");
+            throw new InvalidDataException("a byte string is truncated");
 
         var bytes = source.Slice(position, (int)length);
         position += (int)length;

@@ -1,21 +1,21 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Rows that take effect together or not at all. Not safe for several threads; may be used again after its commit has completed.
+/// A set of puts and deletes that is committed atomically. Not thread-safe. A batch can be reused after its commit completes.
 /// </summary>
 /// <remarks>
-/// Rows are encoded as they are added, in the very bytes that the commit log holds, so that committing copies each row once. Of two rows
-/// with the same key the later one counts.
+/// Rows are encoded in the commit log's format as they are added, so committing copies each row once. If a key appears twice, the later row
+/// wins.
 /// </remarks>
 public sealed class WriteBatch
 {
-    /// <summary>The longest key, in bytes. The shortest is 1.</summary>
+    /// <summary>The maximum key length in bytes. The minimum is 1.</summary>
     public const int KeyLimitBytes = 65_535;
 
-    /// <summary>The largest <see cref="ByteSize"/>.</summary>
+    /// <summary>The maximum <see cref="ByteSize"/>.</summary>
     public const int LimitBytes = 256 << 20;
 
-    /// <summary>The longest <see cref="Note"/>, in bytes.</summary>
+    /// <summary>The maximum length of <see cref="Note"/>, in bytes.</summary>
     public const int NoteLimitBytes = 64 << 20;
 
     private byte[] _rows = [];
@@ -28,8 +28,8 @@ public sealed class WriteBatch
     public int ByteSize { get; private set; }
 
     /// <summary>
-    /// What the commit log holds beside the rows and no table ever does, for <see cref="StorageOptions.NoteKeeper"/>; empty for nothing, at
-    /// most <see cref="NoteLimitBytes"/>.
+    /// Optional metadata for <see cref="StorageOptions.NoteKeeper"/>, at most <see cref="NoteLimitBytes"/> long. It is written to the
+    /// commit log with the rows, but never to a table.
     /// </summary>
     public ReadOnlyMemory<byte> Note { get; set; }
 
@@ -49,11 +49,11 @@ public sealed class WriteBatch
         Accept(length + value.Length);
     }
 
-    /// <summary>Removes a key; does no harm if there is none.</summary>
+    /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or the batch would exceed <see cref="LimitBytes"/>.</exception>
     public void Delete(ReadOnlySpan<byte> key) => Accept(WriteKey(Reserve(key, 0), RowKind.Delete, key));
 
-    /// <summary>Empties the batch, its note too, and keeps its memory.</summary>
+    /// <summary>Removes all rows and the note, but keeps the buffer for reuse.</summary>
     public void Clear()
     {
         Count = 0;
@@ -76,11 +76,11 @@ public sealed class WriteBatch
     private Span<byte> Reserve(ReadOnlySpan<byte> key, int valueLength)
     {
         if (key.Length is 0 or > KeyLimitBytes)
-            throw new ArgumentException($"A key has 1 to {KeyLimitBytes} bytes, not {key.Length}.", nameof(key));
+            throw new ArgumentException($"A key must be 1 to {KeyLimitBytes} bytes long, but this one is {key.Length}.", nameof(key));
 
         var needed = (long)ByteSize + 1 + key.Length + valueLength + 2 * Varint.MaxBytes;
         if (needed > LimitBytes)
-            throw new ArgumentException($"A batch has at most {LimitBytes} bytes.");
+            throw new ArgumentException($"A batch cannot exceed {LimitBytes} bytes. Split it into smaller batches.");
 
         if (needed > _rows.Length)
             Array.Resize(ref _rows, (int)Math.Max(needed, Math.Min(LimitBytes, Math.Max(256L, 2L * _rows.Length))));

@@ -3,40 +3,40 @@ using System.Buffers.Binary;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Puts the rows of a large batch in about the order of their keys, because a memtable takes rows in order with far fewer steps. Rows whose
-/// keys agree in the eight bytes behind what all keys have in common stay as they are: the order saves time and decides nothing.
+/// Sorts the rows of a large batch approximately by key, because a memtable inserts sorted rows much faster. Only the eight bytes after the
+/// keys' common prefix are compared. The order affects performance, never correctness.
 /// </summary>
-/// <remarks>Keeps its arrays for the next batch; one thread at a time.</remarks>
+/// <remarks>Reuses its arrays for the next batch. Not thread-safe.</remarks>
 internal sealed class BatchOrder
 {
-    /// <summary>Fewer rows are not worth it.</summary>
-    private const int LeastRows = 16;
+    /// <summary>Smaller batches are not worth sorting.</summary>
+    private const int MinRows = 16;
 
-    /// <summary>Arrays for more rows are not kept.</summary>
-    private const int KeptRows = 64 << 10;
+    /// <summary>Larger arrays are not retained.</summary>
+    private const int MaxRetainedRows = 64 << 10;
 
     private ulong[] _prefixes = [];
     private (int Offset, int Index)[] _rows = [];
 
-    /// <summary>False if the rows stay as they are.</summary>
-    public static bool Changes(WriteBatch batch) => batch.Count >= LeastRows && !batch.IsAscending;
+    /// <summary>False if the batch needs no sorting.</summary>
+    public static bool Changes(WriteBatch batch) => batch.Count >= MinRows && !batch.IsAscending;
 
-    /// <summary>Where the rows begin in the batch, and which they are in it, in the order to insert them; empty for "as they are".</summary>
+    /// <summary>Returns each row's offset and index in insertion order, or an empty span to keep the original order.</summary>
     public ReadOnlySpan<(int Offset, int Index)> Sort(WriteBatch batch) => Changes(batch) ? Sort(batch.Rows, batch.Count) : [];
 
-    /// <summary>The same for a batch that was read; it is empty also where the rows are in order already.</summary>
-    /// <exception cref="InvalidDataException">The bytes are not so many rows.</exception>
+    /// <summary>Sorts a batch read from the log. Also returns an empty span if the rows are already sorted.</summary>
+    /// <exception cref="InvalidDataException">The bytes do not encode <paramref name="count"/> rows.</exception>
     public ReadOnlySpan<(int Offset, int Index)> Sort(ReadOnlySpan<byte> batch, int count)
     {
-        if (count < LeastRows)
+        if (count < MinRows)
             return [];
-        if (count > batch.Length / BatchRows.LeastRowBytes)
+        if (count > batch.Length / BatchRows.MinRowBytes)
             throw new InvalidDataException("the batch is too short for its rows");
 
-        if (_rows.Length < count || _rows.Length > KeptRows)
+        if (_rows.Length < count || _rows.Length > MaxRetainedRows)
         {
-            var room = Math.Max(count, LeastRows);
-            (_prefixes, _rows) = (new ulong[room], new (int, int)[room]);
+            var capacity = Math.Max(count, MinRows);
+            (_prefixes, _rows) = (new ulong[capacity], new (int, int)[capacity]);
         }
 
         var common = CommonBytes(batch);
@@ -44,7 +44,7 @@ internal sealed class BatchOrder
         for (var rows = new BatchRows(batch); rows.Position is var offset && rows.MoveNext(); index++)
         {
             if (index == count)
-                throw new InvalidDataException("the batch has more rows than it names");
+                throw new InvalidDataException("the batch has more rows than its header declares");
             var prefix = Prefix(rows.Key[common..]);
             isSorted &= prefix >= last;
             last = prefix;
@@ -53,7 +53,7 @@ internal sealed class BatchOrder
         }
 
         if (index < count)
-            throw new InvalidDataException("the batch has fewer rows than it names");
+            throw new InvalidDataException("the batch has fewer rows than its header declares");
         if (isSorted)
             return [];
 

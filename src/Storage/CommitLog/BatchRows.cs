@@ -2,24 +2,24 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Walks the rows of an encoded batch; throws <see cref="InvalidDataException"/> where the bytes are no rows.</summary>
+/// <summary>Iterates over the rows of an encoded batch. Throws <see cref="InvalidDataException"/> on malformed input.</summary>
 internal ref struct BatchRows
 {
-    /// <summary>Kind, length and one byte of a key.</summary>
-    public const int LeastRowBytes = 3;
+    /// <summary>The kind, the key length and a one-byte key.</summary>
+    public const int MinRowBytes = 3;
 
     private readonly ReadOnlySpan<byte> _rows;
     private int _position;
 
     /// <param name="rows">The encoded rows.</param>
-    /// <param name="position">Where the row begins that is met first.</param>
+    /// <param name="position">The offset of the first row to read.</param>
     public BatchRows(ReadOnlySpan<byte> rows, int position = 0)
     {
         _rows = rows;
         _position = position;
     }
 
-    /// <summary>Where the next row begins.</summary>
+    /// <summary>The offset of the next row.</summary>
     public readonly int Position => _position;
 
     public RowKind Kind { get; private set; }
@@ -39,18 +39,18 @@ internal ref struct BatchRows
         {
             RowKind.Put => Varint.ReadBytes(_rows, ref _position),
             RowKind.Delete => default,
-            _ => throw new InvalidDataException($"row kind {(byte)Kind} is not known"),
+            _ => throw new InvalidDataException($"unknown row kind {(byte)Kind}"),
         };
         return true;
     }
 
-    /// <summary>Splits the body of a batch record; what is left are its rows.</summary>
+    /// <summary>Parses the header of a batch record and returns its encoded rows.</summary>
     public static ReadOnlySpan<byte> FromRecord(LogRecord record, out ulong firstSequence, out int count, out ReadOnlySpan<byte> note)
     {
         if (record.Kind is not (LogRecordKind.Batch or LogRecordKind.NotedBatch))
-            throw new InvalidDataException($"a record of kind {(byte)record.Kind} is no batch");
+            throw new InvalidDataException($"a record of kind {(byte)record.Kind} is not a batch");
         if (record.Body.Length < LogFormat.BatchHeaderBytes)
-            throw new InvalidDataException("the batch is cut short");
+            throw new InvalidDataException("the batch is truncated");
 
         firstSequence = BinaryPrimitives.ReadUInt64LittleEndian(record.Body);
         count = BinaryPrimitives.ReadInt32LittleEndian(record.Body[8..]);

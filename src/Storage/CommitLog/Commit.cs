@@ -1,12 +1,14 @@
+using System.Diagnostics;
+
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// One caller waiting for the log thread: with a batch to commit, or without one for a range to be dropped or the memtable to be flushed.
-/// It is told once, by a task that continues on the pool or by a callback on the log thread.
+/// A request to the log thread: a batch to commit, a range drop or a flush. It completes once, either through a task that continues on the
+/// thread pool or through a callback on the log thread.
 /// </summary>
 internal sealed class Commit
 {
-    /// <summary>What a request costs besides its batch or range: itself, its task, its place in the queue.</summary>
+    /// <summary>The overhead of a request, excluding its batch or range: this object, its task and its queue slot.</summary>
     public const int RequestBytes = 256;
 
     private readonly int _batchBytes;
@@ -17,7 +19,7 @@ internal sealed class Commit
     public Commit(WriteBatch? batch)
         : this(batch, null) => _task = new TaskCompletionSource<ulong>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>A batch whose caller is called back.</summary>
+    /// <summary>A request that completes through a callback.</summary>
     public Commit(WriteBatch? batch, Action<Exception?>? completed)
     {
         Batch = batch;
@@ -25,32 +27,38 @@ internal sealed class Commit
         _completed = completed;
     }
 
-    /// <summary>Ends with the last sequence of the batch, or with why not. REQUIRES: made without a callback.</summary>
-    public Task<ulong> Task => _task!.Task;
+    /// <summary>Completes with the batch's last sequence number. Not available if the request has a callback.</summary>
+    public Task<ulong> Task
+    {
+        get
+        {
+            Debug.Assert(_task is not null);
+            return _task.Task;
+        }
+    }
 
-    /// <summary>Bytes that the queue counts for it; fixed, whatever becomes of the batch.</summary>
+    /// <summary>The bytes charged against the queue limit. Constant even if the batch changes later.</summary>
     public long QueuedBytes => RequestBytes + _batchBytes + (Drop is { } drop ? drop.From.Length + drop.Until.Length : 0);
 
-    /// <summary>Null asks for a drop or a flush.</summary>
+    /// <summary>Null for a range drop or a flush.</summary>
     public WriteBatch? Batch { get; }
 
-    /// <summary>The range to drop, if that is what is asked for.</summary>
+    /// <summary>The range to drop, or null for other requests.</summary>
     public (byte[] From, byte[] Until)? Drop { get; init; }
 
-    /// <summary>The newest row that the drop takes; what is synced when it is made, if that is less.</summary>
+    /// <summary>The highest sequence number to drop. Capped at the synced sequence number when the drop runs.</summary>
     public ulong DropUpTo { get; init; } = ulong.MaxValue;
 
     /// <summary>Set by the log thread before the batch is written.</summary>
     public ulong LastSequence { get; set; }
 
-    /// <summary>It is done.</summary>
     public void Succeed(ulong sequence)
     {
         _task?.TrySetResult(sequence);
         CallBack(null);
     }
 
-    /// <summary>It is not, unless it was before.</summary>
+    /// <summary>Has no effect if the request has already completed.</summary>
     public void Fail(Exception failure)
     {
         _task?.TrySetException(failure);
@@ -67,7 +75,7 @@ internal sealed class Commit
         }
         catch (Exception)
         {
-            // The log goes on for everybody else.
+            // A failing callback must not stop the log thread.
         }
     }
 }

@@ -3,20 +3,19 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The log that makes commits durable: groups are appended and synced, and when the memtable is full the log goes on in the next file.
-/// Owned by the log thread.
+/// The write-ahead log. Appends and syncs commit groups, and switches to a new file when the memtable is full. Owned by the log thread.
 /// </summary>
 /// <remarks>
 /// <para><b>Invariants:</b></para>
 /// <list type="number">
-/// <item>Sequences have no gaps, not in a file and not from one file to the next. A missing piece shows.</item>
-/// <item>A file is sealed, durably, before the next one has its name. So only the newest may end without saying so, and a torn end anywhere
-/// else is damage.</item>
-/// <item>After a failed append or sync the file is never written or synced again: the system may have dropped the bytes, and a second sync
-/// that succeeds would say nothing about them.</item>
+/// <item>Sequence numbers have no gaps, within a file or across files, so missing data is detectable.</item>
+/// <item>A file is durably sealed before the next one is created. Only the newest file may end without a final record; a torn tail in any
+/// other file is corruption.</item>
+/// <item>After a failed append or sync, the file is never written or synced again. The OS may have discarded the dirty pages, so a later
+/// successful sync would prove nothing.</item>
 /// </list>
-/// <para><b>Two sequences.</b> Up to <c>_writtenSequence</c> the system has the rows, up to <see cref="SyncedSequence"/> the disk. They
-/// differ only during a sync, or between the syncs of a <see cref="StorageOptions.SyncInterval"/>.</para>
+/// <para><b>Two sequence numbers.</b> Rows up to <c>_writtenSequence</c> have reached the OS, and rows up to <see cref="SyncedSequence"/>
+/// are on disk. They differ only during a sync, or between the periodic syncs of <see cref="StorageOptions.SyncInterval"/>.</para>
 /// </remarks>
 internal sealed class CommitLog : IDisposable
 {
@@ -29,29 +28,29 @@ internal sealed class CommitLog : IDisposable
     private LogWriter? _writer;
 
     /// <summary>
-    /// Writes large groups while the log thread inserts their rows; the log thread touches no field here meanwhile. Null where there is no
-    /// writer.
+    /// Writes large groups while the log thread inserts their rows. The log thread does not access this object meanwhile. Null if there is
+    /// no writer.
     /// </summary>
     private readonly Companion? _syncer;
 
-    /// <summary>When the first append came that is not synced yet; 0 if all are.</summary>
+    /// <summary>The timestamp of the oldest unsynced append, or 0 if everything is synced.</summary>
     private long _unsyncedSince;
 
     private ulong _writtenSequence;
 
-    /// <summary>Read by any thread, as are the fields that follow.</summary>
+    /// <summary>This field and the following ones may be read by any thread.</summary>
     private ulong _syncedSequence;
 
     private long _writtenBytes;
     private long _syncs;
     private long _syncTicks;
 
-    /// <param name="directory">Its name is that of the store in metrics, unless the options give another.</param>
-    /// <param name="options">How often to sync.</param>
-    /// <param name="logs">Begins the next files.</param>
-    /// <param name="writer">The first file.</param>
-    /// <param name="lastSequence">The last row of the store, which is durable.</param>
-    /// <param name="time">The clock for the time of syncs.</param>
+    /// <param name="directory">Its name labels the store's metrics, unless the options set a label.</param>
+    /// <param name="options">Provides the sync interval.</param>
+    /// <param name="logs">Creates subsequent log files.</param>
+    /// <param name="writer">The first log file.</param>
+    /// <param name="lastSequence">The store's last sequence number, which is durable.</param>
+    /// <param name="time">The clock.</param>
     public CommitLog(
         StoreDirectory directory, StorageOptions options, LogRecycler logs, LogWriter? writer, ulong lastSequence, TimeProvider time)
     {
@@ -64,7 +63,7 @@ internal sealed class CommitLog : IDisposable
         _time = time;
     }
 
-    /// <summary>The last row that is durable.</summary>
+    /// <summary>The highest durable sequence number.</summary>
     public ulong SyncedSequence => Volatile.Read(ref _syncedSequence);
 
     public CommitStatistics Statistics => new()
@@ -75,7 +74,7 @@ internal sealed class CommitLog : IDisposable
     };
 
     /// <summary>
-    /// How long the log thread may wait for commits before <see cref="Sync"/> is due; without an end if nothing is to be synced.
+    /// How long the log thread may wait for commits before <see cref="Sync"/> is due. Infinite if everything is synced.
     /// </summary>
     public TimeSpan UntilSyncIsDue
     {
@@ -88,7 +87,7 @@ internal sealed class CommitLog : IDisposable
         }
     }
 
-    /// <summary>Writes a group; returns when it is durable or, with an interval, when the system has it.</summary>
+    /// <summary>Writes a group. Returns once it is durable or, with a sync interval, once it has reached the OS.</summary>
     public void Write(List<Commit> group)
     {
         var last = _writtenSequence;
@@ -108,7 +107,7 @@ internal sealed class CommitLog : IDisposable
         }
         else
         {
-            // A log that has failed is never synced again, so a sync is not due before the append has succeeded.
+            // A failed log is never synced again, so schedule the sync only after the append succeeds.
             var since = _unsyncedSince == 0 ? Stopwatch.GetTimestamp() : _unsyncedSince;
             _unsyncedSince = 0;
             _writer.Append();
@@ -119,10 +118,10 @@ internal sealed class CommitLog : IDisposable
         _writtenBytes += _writer.Bytes - before;
     }
 
-    /// <summary>The same on another thread, while this one does what does not need the log; returns when both are done.</summary>
-    public void Write(List<Commit> group, Action meanwhile) => _syncer!.RunBoth(() => Write(group), meanwhile);
+    /// <summary>Writes a group on another thread while this thread runs an action that does not use the log. Waits for both.</summary>
+    public void Write(List<Commit> group, Action concurrently) => _syncer!.RunBoth(() => Write(group), concurrently);
 
-    /// <summary>Makes durable what was acknowledged before its sync, if there is any.</summary>
+    /// <summary>Syncs the commits that were acknowledged but are not yet durable, if any.</summary>
     public void Sync()
     {
         if (_unsyncedSince == 0)
@@ -133,7 +132,7 @@ internal sealed class CommitLog : IDisposable
         Volatile.Write(ref _syncedSequence, _writtenSequence);
     }
 
-    /// <summary>Goes on in the next file; returns the file's number.</summary>
+    /// <summary>Seals the current file, switches to a new one and returns its number.</summary>
     public ulong BeginNext()
     {
         _unsyncedSince = 0;
@@ -148,11 +147,11 @@ internal sealed class CommitLog : IDisposable
     }
 
     /// <summary>
-    /// Ends the log so that the next opening can tell an orderly stop from a crash, and gives back the space behind it. REQUIRES: all is
-    /// synced.
+    /// Writes the record that lets recovery distinguish a clean shutdown from a crash, and releases the file's unused space.
     /// </summary>
     public void MarkClosed()
     {
+        Debug.Assert(_syncedSequence == _writtenSequence);
         _writer!.Add(LogRecordKind.Closed, []);
         _writer.Sync();
         _writer.Truncate();
@@ -170,8 +169,8 @@ internal sealed class CommitLog : IDisposable
         var started = _time.GetTimestamp();
         _writer!.Sync();
         _syncs++;
-        var took = _time.GetElapsedTime(started);
-        _syncTicks += took.Ticks;
-        StorageMeter.Synced(_label, took);
+        var elapsed = _time.GetElapsedTime(started);
+        _syncTicks += elapsed.Ticks;
+        StorageMeter.Synced(_label, elapsed);
     }
 }

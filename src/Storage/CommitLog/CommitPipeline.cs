@@ -3,40 +3,39 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The write path: takes commits from the queue in groups, makes each group durable and then readable, and tells its callers. All of it is
-/// the log thread's.
+/// The write path. Takes commits from the queue in groups, makes each group durable and then visible, and completes its requests. Runs
+/// entirely on the log thread.
 /// </summary>
 /// <remarks>
 /// <para><b>Outline:</b></para>
 /// <code>
 /// until the queue is closed and empty:
-///     take a commit group: the batches that wait, up to a limit; or one other request      CommitQueue
+///     take a commit group: queued batches up to a size limit, or one other request         CommitQueue
 ///     slow down if flushes or compactions are behind                                       WriteThrottle
-///     if the open memtable has no room for the group:
-///         stall while there are too many immutable memtables or tables in level 0          WriteThrottle
-///         seal the log, begin the next one, and a memtable for its rows                    CommitLog, VersionSet
-///     number the rows
-///     append the group to the log and sync it, and insert its rows into the memtable       CommitLog, Memtable
-///     tell the keeper of notes
-///     publish the last number: from here on readers see the rows                           VersionSet
+///     if the group does not fit in the active memtable:
+///         stall while there are too many immutable memtables or level 0 tables             WriteThrottle
+///         seal the log, and start a new log and memtable                                   CommitLog, VersionSet
+///     assign sequence numbers
+///     append the group to the log, sync it, and insert its rows into the memtable          CommitLog, Memtable
+///     pass the notes to the note keeper
+///     publish the last sequence number, which makes the rows visible                       VersionSet
 ///     complete the commits
 /// </code>
 /// <para><b>Invariants:</b></para>
 /// <list type="number">
 /// <item>A row is visible only after its record is durable. With <see cref="StorageOptions.SyncInterval"/> it is visible after the append,
-/// and the sync follows. Rows may be in the memtable before that: readers pass over those whose number is not published.</item>
-/// <item>A memtable holds the rows of one log, all of them and no others. So a log can go when its memtable is a table.</item>
-/// <item>A range drop or a flush is served alone, and after a sync: it says something about all rows before it, which must not be lost
-/// behind it.</item>
-/// <item>After any failure nothing more is written. Going on could acknowledge a row behind a hole.</item>
+/// and the sync follows. Rows may reach the memtable earlier, but readers skip unpublished sequence numbers.</item>
+/// <item>A memtable holds exactly the rows of one log, so a log is obsolete once its memtable is flushed.</item>
+/// <item>A range drop or a flush runs alone and after a sync. It refers to all earlier rows, so they must be durable first.</item>
+/// <item>Nothing is written after a failure. Continuing could acknowledge a row that follows a hole in the log.</item>
 /// </list>
-/// <para><b>Why groups.</b> A sync takes about as long for one batch as for a hundred. With one for each batch, a disk that syncs in 0.1 ms
-/// takes 8,000 batches a second from however many writers; 64 writers that share syncs get 20 times that through. No commit waits for a
-/// group to fill: what arrives during one sync is the next group.</para>
-/// <para><b>Why one thread.</b> In pebble every caller inserts its own rows and waits until all earlier ones are published. Here one thread
-/// numbers, writes, inserts and publishes, so the order needs no lock, and the skip list no atomic steps. The price is that insertion could
-/// hold up the sync: a large group in no order is inserted while the <see cref="Companion"/> syncs it, which makes random fills a third
-/// faster. For small groups, and for rows in ascending order, the handover takes longer than the insertion.</para>
+/// <para><b>Why group commit.</b> A sync takes about as long for one batch as for a hundred. With one sync per batch, a disk that syncs in
+/// 0.1 ms accepts 8,000 batches per second regardless of the number of writers; 64 writers that share syncs reach 20 times that. No commit
+/// waits for a group to fill: the commits that arrive during one sync form the next group.</para>
+/// <para><b>Why one thread.</b> In Pebble, every caller inserts its own rows and waits until all earlier ones are published. Here a single
+/// thread numbers, writes, inserts and publishes, so ordering needs no lock and the skip list needs no atomic operations. The drawback is
+/// that insertion can delay the sync. A large unsorted group is therefore inserted while the <see cref="Companion"/> syncs it, which makes
+/// random fills a third faster. For small or sorted groups, the thread handoff costs more than the insertion.</para>
 /// </remarks>
 internal sealed class CommitPipeline(
     StorageOptions options,
@@ -48,13 +47,13 @@ internal sealed class CommitPipeline(
     Flusher flusher,
     CompactionScheduler compactions)
 {
-    /// <summary>The rows of a group of this size take so long to insert that a handover is worth it.</summary>
+    /// <summary>The group size at which insertion takes long enough to justify a thread handoff.</summary>
     private const int OverlappedGroupBytes = 16 << 10;
 
     /// <summary>Owned by the log thread.</summary>
     private readonly BatchOrder _order = new();
 
-    /// <summary>The log thread: one group after the other until the store is closed.</summary>
+    /// <summary>The body of the log thread. Processes groups until the store is closed.</summary>
     public void Run()
     {
         var group = new List<Commit>();
@@ -62,7 +61,7 @@ internal sealed class CommitPipeline(
         {
             try
             {
-                Serve(group);
+                Process(group);
             }
             catch (Exception failure)
             {
@@ -77,8 +76,8 @@ internal sealed class CommitPipeline(
         End();
     }
 
-    /// <param name="group">Batches, or one other request; empty if a sync is due before one has come.</param>
-    private void Serve(List<Commit> group)
+    /// <param name="group">Batches or one other request. Empty if a sync became due while the queue was idle.</param>
+    private void Process(List<Commit> group)
     {
         if (group.Count == 0 || group[0].Batch is null)
             log.Sync();
@@ -101,7 +100,7 @@ internal sealed class CommitPipeline(
         var bytes = 0L;
         foreach (var commit in group)
             bytes += commit.Batch!.ByteSize;
-        MakeRoom(bytes);
+        EnsureCapacity(bytes);
 
         var sequence = versions.VisibleSequence;
         foreach (var commit in group)
@@ -128,7 +127,7 @@ internal sealed class CommitPipeline(
             commit.Succeed(commit.LastSequence);
     }
 
-    private void MakeRoom(long bytes)
+    private void EnsureCapacity(long bytes)
     {
         var memtable = versions.Current.Open;
         throttle.SlowDown(bytes);
@@ -144,12 +143,12 @@ internal sealed class CommitPipeline(
         next.Release();
     }
 
-    /// <summary>A method of its own, because what its delegates capture is allocated where it begins.</summary>
-    private void WriteAndInsert(List<Commit> group) => log.Write(group, meanwhile: () => Insert(group));
+    /// <summary>A separate method, so that the closure is allocated only on this path.</summary>
+    private void WriteAndInsert(List<Commit> group) => log.Write(group, concurrently: () => Insert(group));
 
     private void Insert(List<Commit> group)
     {
-        // Only the log thread replaces the open memtable, so it needs no reference of its own.
+        // Only the log thread replaces the active memtable, so it does not need to acquire a reference.
         var memtable = versions.Current.Open;
         foreach (var commit in group)
         {
@@ -184,7 +183,7 @@ internal sealed class CommitPipeline(
         }
         catch (IOException)
         {
-            // Everything acknowledged is durable; the next opening will only take this stop for a crash.
+            // Without a sync interval, every acknowledged commit is already durable. Recovery treats this shutdown as a crash.
         }
     }
 }

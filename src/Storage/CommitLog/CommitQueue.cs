@@ -1,31 +1,31 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Where committers meet the log thread. Commits leave in the order they came, in groups; whatever arrives while one group is synced forms
-/// the next, so the more writers there are, the more share a sync.
+/// Passes requests from callers to the log thread in FIFO order. Commits that arrive while one group is being synced form the next group,
+/// so more writers means more commits per sync.
 /// </summary>
 /// <remarks>
-/// The queue holds references to its callers' batches and copies nothing. What it holds is bounded in bytes: beyond the bound a request is
-/// refused before anything of it was written. It does not wait instead, because a caller that does not await the task would pile up
-/// the same batches in front of the queue.
+/// The queue references its callers' batches without copying them. Its size is bounded in bytes, and a request that exceeds the bound is
+/// rejected before anything is written. Waiting for capacity would not bound memory: a caller that does not await its tasks would
+/// accumulate the same batches outside the queue.
 /// </remarks>
-/// <param name="limitBytes">An empty queue takes any one request.</param>
+/// <param name="limitBytes">The size limit. An empty queue accepts one request of any size.</param>
 internal sealed class CommitQueue(long limitBytes)
 {
     private readonly object _gate = new();
     private readonly Queue<Commit> _waiting = new();
-    private Exception? _refusal;
+    private Exception? _readOnlyCause;
     private long _bytes;
-    private long _refusals;
+    private long _rejections;
     private bool _closed;
 
-    /// <summary>Bytes that wait.</summary>
+    /// <summary>The size of the queued requests.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Requests that found the queue full.</summary>
-    public long Refusals => Volatile.Read(ref _refusals);
+    /// <summary>The number of requests rejected because the queue was full.</summary>
+    public long Refusals => Volatile.Read(ref _rejections);
 
-    /// <summary>Queues a commit, or fails it at once if the queue refuses, is full or is closed.</summary>
+    /// <summary>Queues a commit, or fails it immediately if the store is read-only or the queue is full or closed.</summary>
     public void Enqueue(Commit commit)
     {
         lock (_gate)
@@ -34,13 +34,13 @@ internal sealed class CommitQueue(long limitBytes)
             {
                 commit.Fail(new ObjectDisposedException(nameof(LsmStore)));
             }
-            else if (_refusal is not null)
+            else if (_readOnlyCause is not null)
             {
-                commit.Fail(new StorageReadOnlyException(_refusal));
+                commit.Fail(new StorageReadOnlyException(_readOnlyCause));
             }
             else if (_waiting.Count > 0 && _bytes + commit.QueuedBytes > limitBytes)
             {
-                _refusals++;
+                _rejections++;
                 commit.Fail(new CommitQueueFullException(_bytes, limitBytes));
             }
             else
@@ -54,23 +54,23 @@ internal sealed class CommitQueue(long limitBytes)
     }
 
     /// <summary>
-    /// Waits for commits and moves the next group to <paramref name="group"/>: batches of up to <paramref name="groupBytes"/> together,
-    /// or one larger batch, or one other request; or nothing, if nothing has come in time. False once the queue is closed and empty.
+    /// Waits for commits and moves the next group to <paramref name="group"/>: batches totaling up to <paramref name="groupBytes"/>, one
+    /// larger batch, or one other request. The group is empty on timeout. Returns false once the queue is closed and empty.
     /// </summary>
-    public bool TakeGroup(List<Commit> group, long groupBytes, TimeSpan patience)
+    public bool TakeGroup(List<Commit> group, long groupBytes, TimeSpan timeout)
     {
         lock (_gate)
         {
             while (_waiting.Count == 0 && !_closed)
             {
-                if (!Monitor.Wait(_gate, patience))
+                if (!Monitor.Wait(_gate, timeout))
                     return true;
             }
 
             var bytes = 0L;
             while (_waiting.TryPeek(out var next))
             {
-                // Any other request counts as a full group, so it goes alone.
+                // Any other request counts as a full group, so it runs alone.
                 bytes += next.Batch?.ByteSize ?? groupBytes;
                 if (group.Count > 0 && bytes > groupBytes)
                     break;
@@ -82,19 +82,19 @@ internal sealed class CommitQueue(long limitBytes)
         }
     }
 
-    /// <summary>Fails everything that waits and everything that will come.</summary>
+    /// <summary>Fails all queued and future requests.</summary>
     public void Refuse(Exception cause)
     {
         lock (_gate)
         {
-            _refusal ??= cause;
+            _readOnlyCause ??= cause;
             while (_waiting.TryDequeue(out var commit))
-                commit.Fail(new StorageReadOnlyException(_refusal));
+                commit.Fail(new StorageReadOnlyException(_readOnlyCause));
             _bytes = 0;
         }
     }
 
-    /// <summary>Takes nothing more; what is queued is still served.</summary>
+    /// <summary>Rejects new requests. Queued requests are still processed.</summary>
     public void Close()
     {
         lock (_gate)

@@ -1,12 +1,13 @@
+using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A thread that does one thing at a time for another one, which does something else meanwhile. For the log thread: it syncs a large
-/// group while its rows are inserted.
+/// A helper thread that runs one action in parallel with its caller. The log thread uses it to sync a large group while inserting the
+/// group's rows.
 /// </summary>
-/// <remarks>One thread at a time gives it work.</remarks>
+/// <remarks>Supports one caller at a time.</remarks>
 internal sealed class Companion : IDisposable
 {
     private readonly object _gate = new();
@@ -22,15 +23,15 @@ internal sealed class Companion : IDisposable
     }
 
     /// <summary>
-    /// Runs <paramref name="theirs"/> on the companion's thread and <paramref name="ours"/> on this one; returns when both are done. Of their
-    /// failures it throws that of <paramref name="theirs"/>, if it has one.
+    /// Runs <paramref name="background"/> on the helper thread and <paramref name="foreground"/> on this one, and waits for both. If both
+    /// fail, the exception of <paramref name="background"/> is thrown.
     /// </summary>
-    public void RunBoth(Action theirs, Action ours)
+    public void RunBoth(Action background, Action foreground)
     {
-        Start(theirs);
+        Start(background);
         try
         {
-            ours();
+            foreground();
         }
         finally
         {
@@ -38,11 +39,11 @@ internal sealed class Companion : IDisposable
         }
     }
 
-    /// <summary>REQUIRES: nothing runs.</summary>
     public void Dispose()
     {
         lock (_gate)
         {
+            Debug.Assert(_work is null);
             _isClosed = true;
             Monitor.PulseAll(_gate);
         }

@@ -3,30 +3,29 @@ using System.IO.Hashing;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What a record is. The numbers are on disk: never change one.</summary>
+/// <summary>The type of a record. These values are stored on disk and must never change.</summary>
 internal enum LogRecordKind : byte
 {
     /// <summary>In a commit log: one batch.</summary>
     Batch = 1,
 
-    /// <summary>In a commit log: the store was closed in order; nothing follows.</summary>
+    /// <summary>In a commit log: the store was closed cleanly. This is the last record.</summary>
     Closed = 2,
 
     /// <summary>In a manifest: one version edit.</summary>
     Edit = 3,
 
-    /// <summary>In a commit log: all rows that follow are in younger logs.</summary>
+    /// <summary>In a commit log: all later rows are in newer logs.</summary>
     Sealed = 4,
 
-    /// <summary>In a commit log: one batch with its note. Only from <see cref="LogFormat.NotedVersion"/> on.</summary>
+    /// <summary>In a commit log: one batch with its note. Requires <see cref="LogFormat.NotedVersion"/> or later.</summary>
     NotedBatch = 5,
 }
 
 /// <summary>
-/// The bytes of a file of records, which commit logs and manifests share; FORMAT.md has the table. A checksum is XxHash3 (64 bits; one of
-/// the fastest hashes that the runtime's own library has) seeded with the file's number and the record's offset, so a record is valid
-/// only where it was written: neither a block that landed in the wrong place, nor a value that quotes a log, nor what an earlier log
-/// left in the space of this one can pass for a record.
+/// The record file format shared by commit logs and manifests; see FORMAT.md. Checksums are 64-bit XxHash3, one of the fastest hashes in
+/// System.IO.Hashing, seeded with the file number and the record offset. A record is therefore valid only where it was written: a
+/// misdirected write, a value that contains log bytes, or stale data in a recycled log cannot be mistaken for a record.
 /// </summary>
 internal static class LogFormat
 {
@@ -34,21 +33,21 @@ internal static class LogFormat
     public const int RecordHeaderBytes = 21;
     public const int BatchHeaderBytes = 12;
 
-    /// <summary>What is written, but for logs that may hold notes.</summary>
+    /// <summary>The version written by default. Logs that may contain notes use <see cref="NotedVersion"/>.</summary>
     public const uint Version = 2;
 
-    /// <summary>Version 2 and batches with notes: the logs of a store that has a keeper of notes.</summary>
+    /// <summary>Version 2 plus batches with notes. Used for the logs of a store that has a note keeper.</summary>
     public const uint NotedVersion = 3;
 
-    /// <summary>No hash of record headers, no seals, and a file ends where its last record does. Only read.</summary>
+    /// <summary>Has no record header hashes, seals or trailing space. Supported for reading only.</summary>
     public const uint FirstVersion = 1;
 
     private const int VersionOffset = 8;
 
-    /// <summary>Bytes of a record before its body.</summary>
+    /// <summary>The size of a record header.</summary>
     public static int HeaderBytesOf(uint version) => version == FirstVersion ? 17 : RecordHeaderBytes;
 
-    /// <summary>The last kind of record that a version knows.</summary>
+    /// <summary>The highest record kind that a version defines.</summary>
     public static LogRecordKind LastKindOf(uint version) => version switch
     {
         FirstVersion => LogRecordKind.Edit,
@@ -66,8 +65,8 @@ internal static class LogFormat
         BinaryPrimitives.WriteUInt64LittleEndian(header[32..], Checksum(header[..32], number, 0));
     }
 
-    /// <summary>False if the bytes are not the header of file <paramref name="number"/>.</summary>
-    /// <exception cref="UnsupportedFormatException">They are one, of a version from the future.</exception>
+    /// <summary>Returns false if the bytes are not a valid header for file <paramref name="number"/>.</summary>
+    /// <exception cref="UnsupportedFormatException">The header is valid but has an unsupported version.</exception>
     public static bool TryReadFileHeader(
         ReadOnlySpan<byte> file, FileKind kind, ulong number, string path, out uint version, out ulong firstSequence)
     {
@@ -86,10 +85,10 @@ internal static class LogFormat
     }
 
     /// <summary>
-    /// Of which versions records may be behind a header that is not intact. A search for those of the first one costs the square of what an
-    /// earlier log has left, so it is not made where this release has begun a file.
+    /// The record versions to search for after an invalid file header. Searching for version 1 records takes time quadratic in the size of
+    /// a recycled log's stale data, so it is skipped if the header shows a later version.
     /// </summary>
-    public static ReadOnlySpan<uint> VersionsBehindDamage(ReadOnlySpan<byte> file) =>
+    public static ReadOnlySpan<uint> VersionsAfterInvalidHeader(ReadOnlySpan<byte> file) =>
         file.Length >= FileHeaderBytes && BinaryPrimitives.ReadUInt32LittleEndian(file[VersionOffset..]) is Version or NotedVersion
             ? [NotedVersion]
             : [NotedVersion, FirstVersion];

@@ -1,21 +1,20 @@
 namespace AkkaKv.Storage;
 
-/// <summary>
-/// Reads a file of records from its beginning, and where a record is not intact says what that means.
-/// </summary>
+/// <summary>Reads a record file sequentially and classifies an invalid record as either a torn tail or corruption.</summary>
 /// <remarks>
-/// <para>A crash may leave any part of the last append behind: a prefix, or later sectors without earlier ones, so that whole records follow
-/// a hole. None of it was acknowledged. So a record that is not intact is <b>cut</b> with all that follows if it may lie in that last append,
-/// and <b>damaged</b> if it was durable once. It was durable if any intact record behind it belongs to a group that began behind it
-/// (see <see cref="LogWriter"/>), or if a younger file exists, because a log is left only after it was sealed.</para>
-/// <para>Behind the last append of a log lies what stood there before: zeros where space was only allocated, records of an earlier log where it
-/// is used again. The latter do not parse here, and make the end of a log that nobody closed look like a torn append. What no file can tell
-/// apart either is a torn last append from damage to one that was synced; a clean close therefore ends with a record of its own.</para>
-/// <para>A file is read whole: the size of a memtable, and of what is allocated for its log, bound it.</para>
+/// <para>A crash can persist any part of the last append: a prefix, or later sectors without earlier ones, so valid records may follow a
+/// hole. None of that append was acknowledged. An invalid record is therefore a <b>torn tail</b>, discarded with everything after it, if it
+/// may belong to the last append. It is <b>corrupt</b> if it was once durable. That is the case if a later valid record belongs to a group
+/// that starts after it (see <see cref="LogWriter"/>), or if a newer file exists, because a log is sealed before the next one is
+/// created.</para>
+/// <para>After its last append, a log contains zeros (preallocated space) or the records of an earlier log (a recycled file). Stale records
+/// fail their checksums, so the end of an unclosed recycled log looks like a torn append. Corruption of a synced last append is also
+/// indistinguishable from a torn one, which is why a clean shutdown writes a final record.</para>
+/// <para>The whole file is read into memory. Its size is bounded by the memtable size and the log's preallocated space.</para>
 /// </remarks>
 internal sealed class LogReader
 {
-    private const string NotIntact = "the record's checksum does not match";
+    private const string ChecksumMismatch = "the record's checksum does not match";
 
     private readonly string _path;
     private readonly byte[] _bytes;
@@ -28,11 +27,11 @@ internal sealed class LogReader
     private long _position;
     private bool _isAtEnd;
 
-    /// <param name="files">The disk.</param>
+    /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
     /// <param name="kind">Log or manifest.</param>
     /// <param name="number">The number in the file's name.</param>
-    /// <param name="isNewest">True for the file of its kind that was written last: only it may have an end that was not synced.</param>
+    /// <param name="isNewest">True for the most recent file of its kind. Only that file may have an unsynced tail.</param>
     public LogReader(IFileSystem files, string directory, FileKind kind, ulong number, bool isNewest)
     {
         _path = Path.Combine(directory, FileNames.Of(kind, number));
@@ -48,29 +47,29 @@ internal sealed class LogReader
         }
         else
         {
-            CutAt(0, "the file header is damaged");
+            CutAt(0, "the file header is corrupt");
         }
     }
 
     public string File => _path;
 
-    /// <summary>The version of the format; 0 if the header was cut.</summary>
+    /// <summary>The format version, or 0 if the header is torn.</summary>
     public uint Version => _version;
 
-    /// <summary>The sequence number that the first row of this log has or would have; null if the header was cut.</summary>
+    /// <summary>The sequence number of this log's first row, even if it has none yet. Null if the header is torn.</summary>
     public ulong? FirstSequence { get; }
 
-    /// <summary>What had to be cut; null while the end is not reached or nothing had to.</summary>
+    /// <summary>The discarded tail. Null if there is none or the end has not been reached.</summary>
     public CutTail? Cut { get; private set; }
 
-    /// <summary>Bytes at the end of the file that belong to nothing: allocated, or left by an earlier log. Known at the end.</summary>
+    /// <summary>Trailing bytes that are preallocated or left over from an earlier log. Set when the end is reached.</summary>
     public long UnusedBytes { get; private set; }
 
-    /// <summary>Where the last record ends that was read.</summary>
+    /// <summary>The end offset of the last record read.</summary>
     public long End => _position;
 
-    /// <summary>Reads the next record; false at the end.</summary>
-    /// <exception cref="CorruptionException">The next record was durable once and is damaged.</exception>
+    /// <summary>Reads the next record. Returns false at the end.</summary>
+    /// <exception cref="CorruptionException">The next record was once durable and is corrupt.</exception>
     public bool TryRead(out LogRecord record)
     {
         record = default;
@@ -89,17 +88,17 @@ internal sealed class LogReader
         return true;
     }
 
-    /// <summary>At a record that says that it is the last one: what is behind it is not looked at.</summary>
+    /// <summary>Stops at a closed or sealed record and ignores everything after it.</summary>
     private void FinishAt(LogRecord last)
     {
         if (last.Kind == LogRecordKind.Closed && !_isNewest)
-            throw new CorruptionException(_path, last.Offset, "the log was closed for good here, and there is a younger one");
+            throw new CorruptionException(_path, last.Offset, "the log records a clean shutdown, but a newer log exists");
 
         _isAtEnd = true;
         UnusedBytes = _bytes.Length - _position;
     }
 
-    /// <summary>Without a record that says so.</summary>
+    /// <summary>Stops without a closed or sealed record.</summary>
     private void Finish()
     {
         _isAtEnd = true;
@@ -107,15 +106,15 @@ internal sealed class LogReader
         if (_version == LogFormat.FirstVersion || _kind == FileKind.Manifest)
         {
             if (!rest.IsEmpty)
-                CutAt(_position, NotIntact);
+                CutAt(_position, ChecksumMismatch);
         }
         else if (rest.ContainsAnyExcept((byte)0))
         {
-            CutAt(_position, NotIntact);
+            CutAt(_position, ChecksumMismatch);
         }
         else if (!_isNewest)
         {
-            throw new CorruptionException(_path, _position, "the log ends without a seal, although there is a younger one");
+            throw new CorruptionException(_path, _position, "the log is not sealed, but a newer log exists");
         }
         else
         {
@@ -123,10 +122,10 @@ internal sealed class LogReader
         }
     }
 
-    private void CutAt(long offset, string what)
+    private void CutAt(long offset, string reason)
     {
         if (!_isNewest || WasDurable(offset))
-            throw new CorruptionException(_path, offset, what);
+            throw new CorruptionException(_path, offset, reason);
         _isAtEnd = true;
         Cut = new CutTail(_path, offset, _bytes.Length - offset);
     }
@@ -136,7 +135,7 @@ internal sealed class LogReader
         if (_version != 0)
             return IsBeforeGroup(offset, _version);
 
-        foreach (var version in LogFormat.VersionsBehindDamage(_bytes))
+        foreach (var version in LogFormat.VersionsAfterInvalidHeader(_bytes))
         {
             if (IsBeforeGroup(offset, version))
                 return true;

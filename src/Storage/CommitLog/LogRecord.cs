@@ -2,18 +2,18 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Storage;
 
-/// <summary>One intact record of a log or manifest.</summary>
+/// <summary>A valid record of a log or manifest.</summary>
 internal readonly ref struct LogRecord
 {
-    /// <summary>Length, distance back and kind; the hash of the header covers them.</summary>
+    /// <summary>The bytes that the header hash covers: the length, the distance to the group's start, and the kind.</summary>
     private static readonly Range Described = 8..17;
 
     public required LogRecordKind Kind { get; init; }
 
-    /// <summary>Where the record begins in its file.</summary>
+    /// <summary>The record's offset in its file.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>Where the append began that wrote the record; everything before was durable by then.</summary>
+    /// <summary>The offset of the record's group. Everything before it was durable when the group was written.</summary>
     public required long GroupStart { get; init; }
 
     public required ReadOnlySpan<byte> Body { get; init; }
@@ -21,7 +21,7 @@ internal readonly ref struct LogRecord
     /// <summary>Header and body.</summary>
     public required int TotalBytes { get; init; }
 
-    /// <summary>Writes a record's header. REQUIRES: the body is there already, to the end of <paramref name="record"/>.</summary>
+    /// <summary>Writes a record's header. The rest of <paramref name="record"/> must already contain the body.</summary>
     public static void WriteHeader(Span<byte> record, LogRecordKind kind, uint back, ulong fileNumber, long offset)
     {
         BinaryPrimitives.WriteInt32LittleEndian(record[8..], record.Length - LogFormat.RecordHeaderBytes);
@@ -31,7 +31,7 @@ internal readonly ref struct LogRecord
         BinaryPrimitives.WriteUInt64LittleEndian(record, LogFormat.Checksum(record[8..], fileNumber, offset));
     }
 
-    /// <summary>Parses at an offset; false if no intact record begins there.</summary>
+    /// <summary>Returns false if no valid record starts at the offset.</summary>
     public static bool TryParse(ReadOnlySpan<byte> file, long offset, ulong fileNumber, uint version, out LogRecord record)
     {
         record = default;
@@ -40,13 +40,14 @@ internal readonly ref struct LogRecord
         if (rest.Length < headerBytes)
             return false;
 
-        // The cheap tests first: a search for the next intact record comes here once for every byte.
+        // Run the cheap checks first: the search for the next valid record calls this at every byte offset.
         var kind = (LogRecordKind)rest[16];
         var length = BinaryPrimitives.ReadUInt32LittleEndian(rest[8..]);
         var back = BinaryPrimitives.ReadUInt32LittleEndian(rest[12..]);
         if (kind < LogRecordKind.Batch || kind > LogFormat.LastKindOf(version) || length > rest.Length - headerBytes || back > offset)
             return false;
-        if (version != LogFormat.FirstVersion && BinaryPrimitives.ReadUInt32LittleEndian(rest[17..]) != HeaderHash(rest, fileNumber, offset))
+        if (version != LogFormat.FirstVersion
+            && BinaryPrimitives.ReadUInt32LittleEndian(rest[17..]) != HeaderHash(rest, fileNumber, offset))
             return false;
 
         var end = headerBytes + (int)length;

@@ -2,31 +2,31 @@ using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Begins commit logs, and keeps one whose rows are in tables as the space for the next.</summary>
+/// <summary>Creates commit logs, and keeps one obsolete log as a spare to be overwritten by the next.</summary>
 /// <remarks>
-/// <para><b>Why.</b> An append that makes a file longer makes each sync write the file's size and its new blocks too. So the space of a log
-/// is allocated when the log is begun, and writing over blocks that were written before is cheaper still. Single synced writes gain 20 to
-/// 40 % over a log that grows; groups of 100 KB and more gain nothing.</para>
-/// <para><b>The order</b> that keeps this harmless at any crash:</para>
+/// <para><b>Why.</b> When an append extends a file, the sync must also write the file's size and block allocation. Preallocating the log
+/// reduces that cost, and overwriting previously written blocks is cheaper still. Single synced writes are 20 to 40% faster than with a
+/// growing log; groups of 100 KB or more gain nothing.</para>
+/// <para><b>Crash safety</b> depends on this order:</para>
 /// <list type="number">
-/// <item>The manifest says, durably, that nothing needs the old log. It becomes the spare, under its old name: should that edit be lost to
-/// damage, the log is still there, or a gap shows.</item>
-/// <item>The present log is sealed, durably. The spare gets the next log's name, durably.</item>
-/// <item>Only then the header is written, and later records, over what is there. Until the header is durable nothing in the file is valid
-/// under its new name; from then on what is left of the old log is not. That rests on one thing: no number is used twice, because an
-/// opening counts from the highest that a file has, and no record is written under a number before a file has it durably.</item>
+/// <item>The manifest durably records that the old log is obsolete. The log becomes the spare but keeps its name, so if that edit is lost
+/// to corruption, either the log is still there or the gap is detected.</item>
+/// <item>The current log is durably sealed. The spare is durably renamed to the next log's name.</item>
+/// <item>Only then are the header and records written over the old content. Nothing in the file is valid under its new name until the
+/// header is durable, and the old records are never valid under it. This relies on file numbers never being reused: recovery continues
+/// after the highest number on disk, and no record is written before its file's name is durable.</item>
 /// </list>
-/// <para>A spare of an earlier process is deleted, not used: after a failed sync it may not hold on the disk what it shows.</para>
+/// <para>A spare left by an earlier process is deleted: after a failed sync, its cached content may differ from the disk.</para>
 /// </remarks>
 internal sealed class LogRecycler(StoreDirectory directory, StorageOptions options, StoreHealth health)
 {
     /// <summary>
-    /// The number of the log that is kept, 0 for none: no file has that number. The flush thread offers, the log thread takes, both by one
-    /// interlocked step.
+    /// The spare's file number, or 0 (never a valid number) for none. The flush thread sets it and the log thread takes it, each with one
+    /// interlocked operation.
     /// </summary>
     private ulong _spare;
 
-    /// <summary>On the flush thread: nothing needs the log any more, as the manifest says durably.</summary>
+    /// <summary>Called on the flush thread once the manifest durably records that the log is obsolete.</summary>
     public void Retire(ulong log)
     {
         Debug.Assert(log != 0);
@@ -34,14 +34,14 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
             directory.Delete(FileKind.Log, log);
     }
 
-    /// <summary>On the log thread: begins the next log, in the space of the spare one if there is one.</summary>
+    /// <summary>Creates the next log, reusing the spare if there is one. Called on the log thread.</summary>
     public LogWriter Begin(ulong firstSequence)
     {
         var number = directory.NewFileNumber();
         var spare = Interlocked.Exchange(ref _spare, 0);
         if (spare != 0 && !IsReusable(spare))
         {
-            // A backup has linked the file since.
+            // A backup has hard-linked the file since it was retired.
             directory.Delete(FileKind.Log, spare);
             spare = 0;
         }
@@ -49,13 +49,13 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
         return Create(directory.Files, directory.Location, number, firstSequence, options, spare);
     }
 
-    /// <summary>Creates a log that is durable, header and name, before anything is written to it.</summary>
-    /// <param name="files">The disk.</param>
+    /// <summary>Creates a log whose header and name are durable before any record is written.</summary>
+    /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
     /// <param name="number">The new log's number.</param>
-    /// <param name="firstSequence">The number of its first row.</param>
-    /// <param name="options">Version and space of logs.</param>
-    /// <param name="spare">The number of a log to write over; 0 for none.</param>
+    /// <param name="firstSequence">The sequence number of its first row.</param>
+    /// <param name="options">Provides the log version and preallocation size.</param>
+    /// <param name="spare">The number of a log to overwrite, or 0 for none.</param>
     public static LogWriter Create(
         IFileSystem files, string directory, ulong number, ulong firstSequence, StorageOptions options, ulong spare = 0)
     {
@@ -70,7 +70,7 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
             spare == 0 ? files.Create(path) : files.Reuse(path), FileKind.Log, number, firstSequence, options.LogVersion);
         try
         {
-            // Where there is no room the log grows as it is written.
+            // If preallocation fails, the log grows as it is written.
             if (options.LogSpaceBytes > 0)
                 log.Allocate(options.LogSpaceBytes);
             log.Sync();
@@ -86,7 +86,7 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
     }
 
     /// <summary>
-    /// REQUIRES: the store's threads have ended. A store that has stopped writing leaves its spare to the next opening.
+    /// Call only after the store's threads have exited. A read-only store leaves its spare for the next recovery to delete.
     /// </summary>
     public void DeleteSpare()
     {
@@ -96,8 +96,8 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
     }
 
     /// <summary>
-    /// A log that one huge batch has made longer than others is not kept. Neither is one that has, or may have, another name: writing
-    /// over it would change the file under that name too.
+    /// A log that a huge batch has extended beyond the normal size is not reused. Neither is a log that may have another hard link, because
+    /// overwriting it would also change the linked file.
     /// </summary>
     private bool IsReusable(ulong log)
     {

@@ -1,25 +1,26 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Writes a file of records in groups: records are gathered in memory, then go to disk with one append and one sync. Every record says
-/// how far back its group begins. Since a group begins only after everything before it was synced, a record that is intact proves that
-/// everything before its group was once durable; recovery needs that to tell a torn append from damage. Appends that are not synced one by
-/// one are one group, up to the next sync.
+/// Writes a record file in groups. Records are buffered in memory and then written with one append and one sync. Every record stores the
+/// distance to the start of its group. A group starts only after all earlier data is synced, so a valid record proves that everything
+/// before its group was once durable. Recovery uses this to distinguish a torn append from corruption. With periodic syncing, all appends
+/// between two syncs form one group.
 /// </summary>
-/// <remarks>One thread at a time. After any failure the file is not to be written again.</remarks>
+/// <remarks>Not thread-safe. The file must not be written again after any failure.</remarks>
 internal sealed class LogWriter : IDisposable
 {
-    /// <summary>A buffer that one huge group has blown up beyond this is not kept.</summary>
-    private const int KeptBufferBytes = 8 << 20;
+    /// <summary>A buffer that a huge group has grown beyond this size is not retained.</summary>
+    private const int MaxRetainedBufferBytes = 8 << 20;
 
     private readonly IWritableFile _file;
     private readonly ulong _number;
     private ArrayBufferWriter<byte> _pending = new(64 << 10);
 
-    /// <summary>How much of the file is durable: here the group begins.</summary>
+    /// <summary>The durable length of the file, which is where the current group starts.</summary>
     private long _groupStart;
 
     private LogWriter(IWritableFile file, ulong number)
@@ -28,20 +29,19 @@ internal sealed class LogWriter : IDisposable
         _number = number;
     }
 
-    /// <summary>The number of the file.</summary>
     public ulong Number => _number;
 
     /// <summary>Bytes written so far.</summary>
     public long Bytes => _file.Length;
 
     /// <summary>
-    /// Creates the file; its header is durable after the first <see cref="Sync"/>, its name after a sync of the directory.
+    /// Creates the file. Its header is durable after the first <see cref="Sync"/>, and its name after a directory sync.
     /// </summary>
     public static LogWriter Create(
         IFileSystem files, string directory, FileKind kind, ulong number, ulong firstSequence, uint version = LogFormat.Version) =>
         Begin(files.Create(Path.Combine(directory, FileNames.Of(kind, number))), kind, number, firstSequence, version);
 
-    /// <summary>Begins in a file that is new or written over; it is disposed with the writer.</summary>
+    /// <summary>Starts writing to a new or recycled file. The writer takes ownership of the file.</summary>
     public static LogWriter Begin(
         IWritableFile file, FileKind kind, ulong number, ulong firstSequence, uint version = LogFormat.Version)
     {
@@ -68,17 +68,17 @@ internal sealed class LogWriter : IDisposable
 
     public void Add(LogRecordKind kind, ReadOnlySpan<byte> body) => Add(kind, body, [], []);
 
-    /// <summary>Hands what was added to the system. The group goes on: it is durable, or not, with the next <see cref="Sync"/>.</summary>
+    /// <summary>Writes the buffered records to the OS. The group stays open until the next <see cref="Sync"/>.</summary>
     public void Append()
     {
         _file.Append(_pending.WrittenSpan);
-        if (_pending.Capacity > KeptBufferBytes)
+        if (_pending.Capacity > MaxRetainedBufferBytes)
             _pending = new ArrayBufferWriter<byte>(64 << 10);
         else
             _pending.ResetWrittenCount();
     }
 
-    /// <summary>Writes what was added and returns when the group survives a power loss.</summary>
+    /// <summary>Writes the buffered records and returns once the group is durable.</summary>
     public void Sync()
     {
         if (_pending.WrittenCount > 0)
@@ -87,11 +87,15 @@ internal sealed class LogWriter : IDisposable
         _groupStart = _file.Length;
     }
 
-    /// <summary>Takes room for a file of so many bytes, if there is as much; see <see cref="IWritableFile.Allocate"/>.</summary>
+    /// <summary>Preallocates the file if there is enough space. See <see cref="IWritableFile.Allocate"/>.</summary>
     public void Allocate(long bytes) => _file.Allocate(bytes);
 
-    /// <summary>Gives back what lies behind the last record. REQUIRES: nothing is pending. Durable with the next <see cref="Sync"/>.</summary>
-    public void Truncate() => _file.Truncate();
+    /// <summary>Releases the space after the last record. Durable after the next <see cref="Sync"/>.</summary>
+    public void Truncate()
+    {
+        Debug.Assert(_pending.WrittenCount == 0);
+        _file.Truncate();
+    }
 
     public void Dispose() => _file.Dispose();
 

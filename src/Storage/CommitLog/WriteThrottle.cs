@@ -1,12 +1,14 @@
+using System.Diagnostics;
+
 namespace AkkaKv.Storage;
 
-/// <summary>Slows commits, and stalls them, while flushes or compactions are behind. On the log thread.</summary>
+/// <summary>Slows or stalls commits while flushes or compactions are behind. Runs on the log thread.</summary>
 /// <remarks>
-/// <para>Rows that come faster than the disk can put them in order pile up first as immutable memtables, then as tables of level 0, where
-/// each costs every read a look. So commits are first slowed to a rate at which flushes and compactions can catch up; only at a second
-/// limit they wait. With that limit alone, writers would run at full speed into a stall of seconds.</para>
-/// <para>Level 0 is a reason only while a compaction may help: behind a damaged table, or while the disk is too full for compactions,
-/// commits go on.</para>
+/// <para>Rows that arrive faster than they can be flushed and compacted accumulate first as immutable memtables and then as level 0 tables,
+/// each of which adds a lookup to every read. At a first limit, commits are slowed to a rate that lets background work catch up. At a
+/// second limit, they stall. With only the second limit, writers would run at full speed into stalls of several seconds.</para>
+/// <para>Level 0 throttles commits only while compaction can make progress. Commits continue if compaction is blocked by a corrupt table or
+/// a full disk.</para>
 /// </remarks>
 internal sealed class WriteThrottle(
     StorageOptions options, StoreHealth health, VersionSet versions, CompactionScheduler compactions, TimeProvider time)
@@ -19,7 +21,7 @@ internal sealed class WriteThrottle(
     /// <summary>Owned by the log thread.</summary>
     private readonly RateLimit _slowedRate = new(options.SlowedWriteBytesPerSecond, time);
 
-    /// <summary>Written by the log thread under the gate, as are the fields that follow.</summary>
+    /// <summary>This field and the following ones are written by the log thread under the gate.</summary>
     private long _slowdowns;
 
     private TimeSpan _slowedTime;
@@ -29,7 +31,7 @@ internal sealed class WriteThrottle(
 
     private bool IsFlushBehind => versions.Current.Immutable.Length >= options.ImmutableMemtableLimit;
 
-    /// <summary>Before a group of so many bytes.</summary>
+    /// <summary>Called before each group, with the group's size.</summary>
     public void SlowDown(long bytes)
     {
         lock (_gate)
@@ -41,7 +43,7 @@ internal sealed class WriteThrottle(
             if (wait < ShortestWait)
                 return;
 
-            // A new version ends the wait early; what is owed then shows in the next one.
+            // A new version ends the wait early. The remaining delay carries over to the next group.
             var started = time.GetTimestamp();
             Monitor.Wait(_gate, wait < LongestWait ? wait : LongestWait);
             _slowdowns++;
@@ -49,8 +51,8 @@ internal sealed class WriteThrottle(
         }
     }
 
-    /// <summary>Before the next memtable: waits while there are too many immutable ones, or too many tables in level 0.</summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
+    /// <summary>Called before switching memtables. Waits while there are too many immutable memtables or level 0 tables.</summary>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     public void WaitForCapacity()
     {
         lock (_gate)
@@ -72,15 +74,19 @@ internal sealed class WriteThrottle(
         bool MustWait() => IsFlushBehind || IsCompactionBehind(options.StopTables);
     }
 
-    /// <summary>Statistics of commits, with what held the commits up. REQUIRES: the gate is held.</summary>
-    public CommitStatistics AddTo(CommitStatistics statistics) => statistics with
+    /// <summary>Adds the slowdown and stall counters to the commit statistics.</summary>
+    public CommitStatistics AddTo(CommitStatistics statistics)
     {
-        Slowdowns = _slowdowns,
-        SlowedTime = _slowedTime,
-        IsStalled = _isStalled,
-        Stalls = _stalls,
-        StalledTime = _stalledTime,
-    };
+        Debug.Assert(Monitor.IsEntered(_gate));
+        return statistics with
+        {
+            Slowdowns = _slowdowns,
+            SlowedTime = _slowedTime,
+            IsStalled = _isStalled,
+            Stalls = _stalls,
+            StalledTime = _stalledTime,
+        };
+    }
 
     private bool IsCompactionBehind(int tables) => versions.Current.Levels[0].Length >= tables && compactions.MayHelp;
 }

@@ -2,32 +2,31 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Storage;
 
-/// <summary>
-/// Chooses what to merge next. A pure type: the same tables and options give the same choice.
-/// </summary>
+/// <summary>Chooses the next compaction. Deterministic: the same tables and options always give the same choice.</summary>
 /// <remarks>
-/// <para><b>Levels.</b> The last level holds most of the data and has no limit. The level above may hold a tenth of it, and so on upwards
-/// until a level's limit would fall below <see cref="StorageOptions.LevelBaseBytes"/>: that level is the <i>base</i>, into which level 0
-/// is merged. Levels above the base stay empty. So a small store is level 0 and the last level, and a large one never holds more than about
-/// an eighth of its rows twice (the dynamic levels of Dong and others, "Optimizing Space Amplification in RocksDB", 2017).</para>
-/// <para><b>Scores.</b> Level 0 scores by its number of tables, the others by their bytes, against their limit. The highest score
-/// of at least 1 is served first. Of a level that is too large goes the table that overlaps the fewest bytes below per byte of
-/// its own.</para>
-/// <para><b>Order.</b> A table may only go where no older row of its keys is left above it: with a table of level 0 go all older ones it
-/// overlaps, and with everything the tables of the output level it overlaps. A stuck table (one that cannot be read) stays, and
-/// so does every table that may not go without it.</para>
-/// <para><b>Deletions.</b> When nothing is too large, tables in which a range drop still hides rows are rewritten in place, and then those of
-/// the last level of whose rows a share of <see cref="DeleteShare"/> or more are deletions. There a deletion hides nothing any more; it came
-/// with a table that was moved there as it was. Above the last level a deletion may hide a row below. Tables go down where deletions are that
-/// share of all rows which are merged. So deleted rows leave the disk of a store that is no longer written to, and each of them costs no more
-/// than a few others that are copied.</para>
+/// <para><b>Levels.</b> The last level holds most of the data and has no size limit. By default, each level above may hold a tenth of the
+/// level below it. The highest level whose limit is at least <see cref="StorageOptions.LevelBaseBytes"/> is the <i>base level</i>. Level 0
+/// is compacted into it, and the levels in between stay empty. A small store thus uses only level 0 and the last level, and a large store
+/// holds at most about an eighth of its rows twice. These are the dynamic level sizes of Dong et al., "Optimizing Space Amplification in
+/// RocksDB" (2017).</para>
+/// <para><b>Scores.</b> Level 0's score is its table count divided by its limit; other levels use their size in bytes. The level with the
+/// highest score of at least 1 is compacted first. From an oversized level, the table with the lowest overlap ratio (overlapping bytes in
+/// the next level per byte of the table) is picked.</para>
+/// <para><b>Ordering.</b> A table must never move below an older row for one of its keys. A level 0 table is therefore compacted with all
+/// older level 0 tables that it overlaps, and every compaction includes the overlapping tables of the output level. A stuck (unreadable)
+/// table stays in place, as does every table that cannot move without it.</para>
+/// <para><b>Tombstones.</b> When no level is oversized, the picker reclaims deleted rows in three steps. First it rewrites, in place,
+/// tables that still contain rows hidden by a range drop. Next it rewrites last-level tables whose tombstone ratio is at least
+/// <see cref="DeleteShare"/>; such tombstones arrived by a trivial move and hide nothing. Finally it compacts higher tables downward if
+/// their tombstones make up that share of all input rows. An idle store therefore releases the space of deleted rows, and copies only a few
+/// live rows for each one removed.</para>
 /// </remarks>
 internal sealed class CompactionPicker(StorageOptions options)
 {
-    /// <summary>Deletions among the rows of a table of the last level for which it is worth reading and writing the others.</summary>
+    /// <summary>The tombstone ratio at which a rewrite is worth its cost.</summary>
     public const double DeleteShare = 0.25;
 
-    /// <summary>What is to be merged next, or null if everything is in order.</summary>
+    /// <summary>Returns the next compaction, or null if none is needed.</summary>
     /// <param name="levels">The live tables of every level, ordered as in a <see cref="StoreVersion"/>.</param>
     /// <param name="stuck">Numbers of tables that must stay where they are.</param>
     /// <param name="drops">Range drops that tables may still have to apply.</param>
@@ -47,36 +46,41 @@ internal sealed class CompactionPicker(StorageOptions options)
                 return pick;
         }
 
-        return PickForDrops(levels, stuck, drops) ?? PickForDeletes(levels, stuck, DeleteShare) ?? PickForHidden(levels, stuck, BaseLevel(levels, limits));
+        return PickForDrops(levels, stuck, drops)
+            ?? PickForDeletes(levels, stuck, DeleteShare)
+            ?? PickForHidden(levels, stuck, BaseLevel(levels, limits));
     }
 
-    /// <summary>Everything into the last level; null if it is there.</summary>
+    /// <summary>Picks a full compaction into the last level. Returns null if all tables are already there.</summary>
     public static CompactionPick? PickAll(ImmutableArray<ImmutableArray<TableInfo>> levels)
     {
         var above = levels.Take(StoreVersion.LastLevel).SelectMany((tables, level) => tables.Select(table => (level, table))).ToList();
         if (above.Count == 0)
             return null;
 
-        // Never a move: whoever asks for this wants the deletions gone.
+        // Never a trivial move: a manual compaction is expected to remove tombstones.
         var hull = Hull([.. above.Select(entry => entry.table)]);
         var below = levels[StoreVersion.LastLevel].Where(hull.Overlaps).Select(table => (StoreVersion.LastLevel, table));
         return new CompactionPick([.. above, .. below], StoreVersion.LastLevel, IsMove: false);
     }
 
-    /// <summary>The most bytes that each level should hold; 0 for those above the base, no limit for the last.</summary>
+    /// <summary>Each level's size limit in bytes: 0 above the base level, and unlimited for the last level.</summary>
     private long[] Limits(ImmutableArray<ImmutableArray<TableInfo>> levels)
     {
         var limits = new long[StoreVersion.LevelCount];
         limits[StoreVersion.LastLevel] = long.MaxValue;
         var limit = Bytes(levels[StoreVersion.LastLevel]) / options.LevelMultiplier;
-        for (var level = StoreVersion.LastLevel - 1; level > 0 && limit >= options.LevelBaseBytes; level--, limit /= options.LevelMultiplier)
+        for (var level = StoreVersion.LastLevel - 1; level > 0 && limit >= options.LevelBaseBytes; level--)
+        {
             limits[level] = limit;
+            limit /= options.LevelMultiplier;
+        }
         return limits;
     }
 
     private static long Bytes(ImmutableArray<TableInfo> tables) => tables.Sum(table => table.FileBytes);
 
-    /// <summary>The highest level that has a limit, or that still holds tables, which must not be passed by newer ones.</summary>
+    /// <summary>The highest level that has a limit or still contains tables. Newer tables must not skip over older ones.</summary>
     private static int BaseLevel(ImmutableArray<ImmutableArray<TableInfo>> levels, long[] limits) =>
         Enumerable.Range(1, StoreVersion.LastLevel).First(level => limits[level] > 0 || !levels[level].IsEmpty);
 
@@ -90,20 +94,20 @@ internal sealed class CompactionPicker(StorageOptions options)
     private static CompactionPick? PickFromLevelZero(
         ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, int outputLevel)
     {
-        var staying = levels[outputLevel].Where(table => stuck.Contains(table.Number)).ToList();
-        var going = new List<TableInfo>();
+        var blocked = levels[outputLevel].Where(table => stuck.Contains(table.Number)).ToList();
+        var inputs = new List<TableInfo>();
         foreach (var table in levels[0].Reverse())
         {
-            if (stuck.Contains(table.Number) || staying.Exists(table.Overlaps))
-                staying.Add(table);
+            if (stuck.Contains(table.Number) || blocked.Exists(table.Overlaps))
+                blocked.Add(table);
             else
-                going.Add(table);
+                inputs.Add(table);
         }
 
-        // An output may reach from the first key to the last, so no stuck table of the output level may lie between them either.
-        if (going.Count > 0 && levels[outputLevel].Any(table => stuck.Contains(table.Number) && Hull(going).Overlaps(table)))
-            going.RemoveAll(table => table != going[0]);
-        return going.Count == 0 ? null : WithOverlapped(levels, 0, [.. Enumerable.Reverse(going)], outputLevel);
+        // An output may span the inputs' whole key range, so that range must not include a stuck table of the output level.
+        if (inputs.Count > 0 && levels[outputLevel].Any(table => stuck.Contains(table.Number) && Hull(inputs).Overlaps(table)))
+            inputs.RemoveAll(table => table != inputs[0]);
+        return inputs.Count == 0 ? null : WithOverlapped(levels, 0, [.. Enumerable.Reverse(inputs)], outputLevel);
     }
 
     private static CompactionPick? PickFromLevel(ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, int level)
@@ -117,7 +121,7 @@ internal sealed class CompactionPicker(StorageOptions options)
         return best.Table is null ? null : WithOverlapped(levels, level, [best.Table], level + 1);
     }
 
-    /// <summary>A table in which a drop still hides rows, to be rewritten where it is.</summary>
+    /// <summary>Picks a table that still contains rows hidden by a range drop, to be rewritten in place.</summary>
     public static CompactionPick? PickForDrops(
         ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, IReadOnlyList<RangeDrop> drops)
     {
@@ -136,19 +140,19 @@ internal sealed class CompactionPicker(StorageOptions options)
         return null;
     }
 
-    /// <summary>The table of the last level with the largest share of deletions, if that is not below a bound; a table without any never.</summary>
+    /// <summary>Picks the last-level table with the highest tombstone ratio, if the ratio is nonzero and reaches the minimum.</summary>
     public static CompactionPick? PickForDeletes(
-        ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, double leastShare)
+        ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, double minRatio)
     {
         var most = levels[StoreVersion.LastLevel]
-            .Where(table => table.Deletes > 0 && table.Deletes >= leastShare * table.Rows && !stuck.Contains(table.Number))
+            .Where(table => table.Deletes > 0 && table.Deletes >= minRatio * table.Rows && !stuck.Contains(table.Number))
             .MaxBy(table => (double)table.Deletes / table.Rows);
         return most is null ? null : new CompactionPick([(StoreVersion.LastLevel, most)], StoreVersion.LastLevel, IsMove: false);
     }
 
     /// <summary>
-    /// The tables above the last level whose merge downwards removes most: the share of deletions among its rows is the highest, and
-    /// <see cref="DeleteShare"/> or more.
+    /// Picks the downward compaction with the highest tombstone ratio among its input rows, if that ratio is at least
+    /// <see cref="DeleteShare"/>.
     /// </summary>
     private static CompactionPick? PickForHidden(ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, int baseLevel)
     {
@@ -166,7 +170,7 @@ internal sealed class CompactionPicker(StorageOptions options)
         static bool HasManyDeletes(TableInfo table) => table.Deletes > 0 && table.Deletes >= DeleteShare * table.Rows;
     }
 
-    /// <summary>The share of deletions above the output level among all rows that a compaction reads; 0 if the rows of a table are unknown.</summary>
+    /// <summary>The ratio of tombstones above the output level to all input rows, or 0 if a table's row count is unknown.</summary>
     private static double DeletesIn(CompactionPick pick)
     {
         if (pick.Inputs.Any(input => input.Table.Rows == 0)) return 0;
@@ -175,12 +179,12 @@ internal sealed class CompactionPicker(StorageOptions options)
     }
 
     private static CompactionPick WithOverlapped(
-        ImmutableArray<ImmutableArray<TableInfo>> levels, int level, IReadOnlyList<TableInfo> going, int outputLevel)
+        ImmutableArray<ImmutableArray<TableInfo>> levels, int level, IReadOnlyList<TableInfo> inputs, int outputLevel)
     {
-        var hull = Hull(going);
+        var hull = Hull(inputs);
         return NewPick(
             [
-                .. going.Select(table => (level, table)),
+                .. inputs.Select(table => (level, table)),
                 .. levels[outputLevel].Where(hull.Overlaps).Select(table => (outputLevel, table)),
             ],
             outputLevel);
@@ -193,7 +197,7 @@ internal sealed class CompactionPicker(StorageOptions options)
         return new CompactionPick(inputs, outputLevel, IsMove: apart && inputs.All(input => input.Level != outputLevel));
     }
 
-    /// <summary>A table that would reach from the first key of some to their last.</summary>
+    /// <summary>A synthetic table that spans the combined key range of the given tables.</summary>
     private static TableInfo Hull(IReadOnlyList<TableInfo> tables) => tables[0] with
     {
         SmallestKey = tables.Select(table => table.SmallestKey).Min(KeyOrder.Instance),

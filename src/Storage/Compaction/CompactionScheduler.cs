@@ -3,24 +3,25 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Runs compactions, one at a time, on the compaction thread: <see cref="CompactionPicker"/> says what to merge, <see cref="Compactor"/>
-/// merges, <see cref="VersionSet"/> shows the result.
+/// Runs compactions one at a time on the compaction thread. <see cref="CompactionPicker"/> chooses the inputs, <see cref="Compactor"/>
+/// merges them, and <see cref="VersionSet"/> installs the result.
 /// </summary>
 /// <remarks>
 /// <para><b>Outline:</b></para>
 /// <code>
 /// until the store closes:
-///     delete the files of tables that no reader holds any more
-///     pick: all tables if a caller asked for that, else a level that is too large, or a table with dropped rows
-///     nothing to do: wait for a new version, a request, or the end of a rest
-///     move the inputs to another level, if they overlap nothing there; else merge them, at the rate that is allowed
-///     replace inputs by outputs                                    VersionSet
+///     delete the files of obsolete tables that no reader holds
+///     pick all tables for a manual compaction; otherwise an oversized level or a table with deleted rows
+///     if there is no work, wait for a new version, a request or the end of a pause
+///     move the inputs if they overlap nothing in the output level; otherwise merge them, subject to the rate limit
+///     replace the inputs with the outputs                          VersionSet
 /// </code>
-/// <para><b>Failures</b> stop neither commits nor reads, because the inputs are still there. Where the disk refuses, compactions rest for
-/// <see cref="LsmStore.CompactionRetry"/>. A damaged input is <i>stuck</i>: it stays where it is, and the picker works around it until a
-/// range drop may have taken the damage away.</para>
-/// <para><b>One thread</b>, so no two compactions share an input, and an input leaves only by a range drop, which <see cref="VersionSet"/>
-/// looks for. What a compaction reads passes the block cache by: gigabytes that are read once would push out what readers use.</para>
+/// <para><b>Failures</b> do not stop commits or reads, because the inputs remain live. After an I/O error, compaction pauses for
+/// <see cref="LsmStore.CompactionRetry"/>. A corrupt input becomes <i>stuck</i>: it stays in place, and the picker avoids it until a range
+/// drop may have removed the corrupt part.</para>
+/// <para><b>One thread.</b> No two compactions share an input, so only a range drop can remove an input concurrently, and
+/// <see cref="VersionSet"/> checks for that. Compaction reads do not fill the block cache, because gigabytes that are read once would evict
+/// the blocks that readers use.</para>
 /// </remarks>
 internal sealed class CompactionScheduler(
     StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, TimeProvider time)
@@ -31,26 +32,24 @@ internal sealed class CompactionScheduler(
     /// <summary>Owned by the compaction thread.</summary>
     private readonly RateLimit _rate = new(options.CompactionBytesPerSecond, time);
 
-    /// <summary>Callers that wait until everything is merged. Guarded by the gate, as are the fields that follow.</summary>
+    /// <summary>Callers waiting for a manual compaction. This field and the following ones are guarded by the gate.</summary>
     private readonly List<TaskCompletionSource> _requests = [];
 
-    /// <summary>Damaged tables that a compaction has met; see <see cref="StuckTables"/>.</summary>
+    /// <summary>Corrupt tables that compactions have encountered. See <see cref="StuckTables"/>.</summary>
     private readonly HashSet<ulong> _stuckTables = [];
 
     private Exception? _failure;
 
-    /// <summary>Compactions rest until then: the disk refused one, or the store was just opened. Null if they do not.</summary>
-    private long? _restsUntil = options.CompactionDelay > TimeSpan.Zero ? After(options.CompactionDelay, time) : null;
+    /// <summary>The end of the pause that follows an I/O error or opening the store. Null if compaction is not paused.</summary>
+    private long? _pausedUntil = options.CompactionDelay > TimeSpan.Zero ? After(options.CompactionDelay, time) : null;
 
-    /// <summary>
-    /// The version in which there was nothing to merge. A new version is another object, so it has not been looked at yet.
-    /// </summary>
+    /// <summary>The last version that needed no compaction. Compared by reference, so every new version is examined.</summary>
     private StoreVersion? _idleVersion;
 
-    /// <summary>Written under the gate, read by the compaction thread also without it.</summary>
-    private volatile bool _stops;
+    /// <summary>Written under the gate. The compaction thread also reads it without the gate.</summary>
+    private volatile bool _isStopping;
 
-    /// <summary>Written by the compaction thread, read by any, as are the fields that follow.</summary>
+    /// <summary>This field and the following ones are written by the compaction thread and read by any thread.</summary>
     private long _merges;
 
     private long _moves;
@@ -58,31 +57,44 @@ internal sealed class CompactionScheduler(
     private long _writtenBytes;
 
     /// <summary>
-    /// Whether writers that wait for fewer tables may hope for a compaction. Not behind a damaged table, or while the disk refuses; and not
-    /// once the store closes, because then compactions are ended. REQUIRES: the gate is held.
+    /// Whether throttled writers can expect compaction to reduce the table count. False while compaction is blocked by a corrupt table or
+    /// paused, and once the store is closing.
     /// </summary>
-    public bool MayHelp => !_stops && versions.Current.Levels != _idleVersion;
-
-    /// <summary>REQUIRES: the gate is held.</summary>
-    public CompactionStatistics Statistics => new()
+    public bool MayHelp
     {
-        Merges = Volatile.Read(ref _merges),
-        Moves = Volatile.Read(ref _moves),
-        BytesRead = Volatile.Read(ref _readBytes),
-        BytesWritten = Volatile.Read(ref _writtenBytes),
-        Failure = _failure,
-        StuckTables = [.. StuckTables().Order().Select(number => directory.PathOf(FileKind.Table, number))],
-    };
+        get
+        {
+            Debug.Assert(Monitor.IsEntered(_gate));
+            return !_isStopping && versions.Current.Levels != _idleVersion;
+        }
+    }
 
-    /// <summary>Merges all tables into the last level; completes when that is done.</summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
-    /// <exception cref="CompactionFailedException">A table is damaged, or the disk refused.</exception>
+    public CompactionStatistics Statistics
+    {
+        get
+        {
+            Debug.Assert(Monitor.IsEntered(_gate));
+            return new CompactionStatistics
+            {
+                Merges = Volatile.Read(ref _merges),
+                Moves = Volatile.Read(ref _moves),
+                BytesRead = Volatile.Read(ref _readBytes),
+                BytesWritten = Volatile.Read(ref _writtenBytes),
+                Failure = _failure,
+                StuckTables = [.. StuckTables().Order().Select(number => directory.PathOf(FileKind.Table, number))],
+            };
+        }
+    }
+
+    /// <summary>Compacts all tables into the last level.</summary>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
+    /// <exception cref="CompactionFailedException">A table is corrupt, or an I/O error occurred.</exception>
     public Task CompactAllAsync()
     {
         var request = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_stops, typeof(LsmStore));
+            ObjectDisposedException.ThrowIf(_isStopping, typeof(LsmStore));
             health.ThrowIfReadOnly();
             _requests.Add(request);
             Monitor.PulseAll(_gate);
@@ -92,7 +104,7 @@ internal sealed class CompactionScheduler(
     }
 
     /// <summary>
-    /// After a range drop: damage may be among what is gone, so a stuck table can perhaps be rewritten without it. One that cannot is found
+    /// Called after a range drop, which may have removed the corrupt part of a stuck table. A table that still cannot be compacted becomes
     /// stuck again.
     /// </summary>
     public void RetryStuckTables()
@@ -104,7 +116,7 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    /// <summary>The compaction thread.</summary>
+    /// <summary>The body of the compaction thread.</summary>
     public void Run()
     {
         while (WaitForWork(out var pick, out var levels))
@@ -115,7 +127,7 @@ internal sealed class CompactionScheduler(
 
             try
             {
-                // What comes to the last level in order would otherwise keep the compression of a flush for ever.
+                // Rewrite if the compression differs. Otherwise sequentially written data would keep its flush compression forever.
                 if (pick.IsMove && options.CompressionOf(levels!, pick.OutputLevel) == options.Compression)
                     Move(pick);
                 else
@@ -124,7 +136,7 @@ internal sealed class CompactionScheduler(
             }
             catch (OperationCanceledException)
             {
-                // The store closes or has become read-only, or a range drop has taken an input.
+                // The store is closing or read-only, or a range drop removed an input.
             }
             catch (Exception failure)
             {
@@ -137,22 +149,22 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    /// <summary>Ends a compaction that is under way; its outputs are deleted by the next opening.</summary>
+    /// <summary>Cancels a running compaction. Recovery deletes any outputs that it leaves behind.</summary>
     public void Stop()
     {
         lock (_gate)
         {
-            _stops = true;
+            _isStopping = true;
             Monitor.PulseAll(_gate);
         }
 
         FailRequests(new ObjectDisposedException(nameof(LsmStore)));
     }
 
-    /// <summary>Fails the callers that wait until everything is merged.</summary>
+    /// <summary>Fails all pending manual compactions.</summary>
     public void FailRequests(Exception failure)
     {
-        // Their continuations run on the pool, and not under the gate.
+        // Their continuations run on the thread pool, outside the gate.
         lock (_gate)
         {
             _requests.ForEach(request => request.SetException(failure));
@@ -160,15 +172,15 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    /// <summary>Waits for something to merge (whose version the caller then holds) or to delete; false when the store closes.</summary>
+    /// <summary>Waits for files to delete or for a compaction, whose version the caller must release. Returns false on close.</summary>
     private bool WaitForWork(out CompactionPick? pick, out StoreVersion? levels)
     {
         lock (_gate)
         {
             (pick, levels) = (null, null);
-            while (!_stops)
+            while (!_isStopping)
             {
-                // Files first: a caller that waits for a compaction finds the old files gone.
+                // Delete files first, so that the old files are gone when a manual compaction completes.
                 if (versions.HasObsoleteTables && health.AcceptsCommits)
                     return true;
 
@@ -183,7 +195,7 @@ internal sealed class CompactionScheduler(
 
                 _idleVersion = versions.Current.Levels;
                 Monitor.PulseAll(_gate);
-                if (_restsUntil is null)
+                if (_pausedUntil is null)
                     Monitor.Wait(_gate);
                 else
                     Monitor.Wait(_gate, TimeSpan.FromSeconds(1));
@@ -193,9 +205,9 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    /// <summary>REQUIRES: the gate is held.</summary>
     private CompactionPick? NextPick()
     {
+        Debug.Assert(Monitor.IsEntered(_gate));
         if (!health.AcceptsCommits)
             return null;
 
@@ -203,14 +215,14 @@ internal sealed class CompactionScheduler(
         var drops = versions.Current.Levels.Drops.All;
         if (_requests.Count == 0)
         {
-            if (_restsUntil is { } until && time.GetTimestamp() < until)
+            if (_pausedUntil is { } until && time.GetTimestamp() < until)
                 return null;
             return options.LevelZeroTables == int.MaxValue ? null : _picker.Pick(levels, StuckTables(), drops);
         }
 
         var pick = CompactionPicker.PickAll(levels)
             ?? CompactionPicker.PickForDrops(levels, StuckTables(), drops)
-            ?? CompactionPicker.PickForDeletes(levels, StuckTables(), leastShare: 0);
+            ?? CompactionPicker.PickForDeletes(levels, StuckTables(), minRatio: 0);
         if (pick is null)
         {
             _requests.ForEach(request => request.SetResult());
@@ -225,7 +237,7 @@ internal sealed class CompactionScheduler(
         using var compactor = new Compactor(directory.Files, directory.Location, options, pick, levels)
         {
             NextOutput = versions.NextTable,
-            Pace = Pace,
+            Throttle = Throttle,
         };
         var outputs = new List<(int Level, Table Table)>();
         var isDone = false;
@@ -236,7 +248,7 @@ internal sealed class CompactionScheduler(
                 var table = directory.OpenTable(info);
                 outputs.Add((pick.OutputLevel, table));
                 if (table.Damage is not null)
-                    throw new IOException("A table that was just written cannot be read.", table.Damage);
+                    throw new IOException("A newly written table cannot be read back.", table.Damage);
             }
 
             SyncNames();
@@ -248,7 +260,7 @@ internal sealed class CompactionScheduler(
             var kept = isDone ? outputs.Select(output => FileNames.Of(FileKind.Table, output.Table.Info.Number)).ToHashSet() : [];
             outputs.ForEach(output => output.Table.Release());
             if (health.AcceptsCommits)
-                directory.Files.DeleteUnneeded(directory.Location, [.. compactor.FilesBegun.Where(name => !kept.Contains(name))]);
+                directory.Files.DeleteUnneeded(directory.Location, [.. compactor.CreatedFiles.Where(name => !kept.Contains(name))]);
         }
 
         _merges++;
@@ -263,8 +275,8 @@ internal sealed class CompactionScheduler(
     }
 
     /// <summary>
-    /// The system reports a refused sync of the directory once, and perhaps to the wrong caller: the names of other files may be lost with
-    /// it. So this one failure ends all writing.
+    /// The OS reports a failed directory sync only once, possibly to a different caller, and other file names may have been lost with it.
+    /// This is therefore the only compaction I/O error that makes the store read-only.
     /// </summary>
     private void SyncNames()
     {
@@ -272,20 +284,20 @@ internal sealed class CompactionScheduler(
         {
             directory.SyncNames();
         }
-        catch (IOException refusal)
+        catch (IOException error)
         {
-            health.BecomeReadOnly(refusal);
+            health.BecomeReadOnly(error);
             throw;
         }
     }
 
-    /// <summary>Waits for the rate limit, and ends a compaction that has no purpose any more.</summary>
-    private void Pace(long bytes)
+    /// <summary>Waits for the rate limit. Cancels the compaction if the store is closing or read-only.</summary>
+    private void Throttle(long bytes)
     {
         var until = After(_rate.Take(bytes), time);
         while (true)
         {
-            if (_stops || !health.AcceptsCommits)
+            if (_isStopping || !health.AcceptsCommits)
                 throw new OperationCanceledException();
 
             var left = time.GetElapsedTime(time.GetTimestamp(), until);
@@ -302,7 +314,7 @@ internal sealed class CompactionScheduler(
         {
             if (StuckTables().Count == 0)
                 _failure = null;
-            _restsUntil = null;
+            _pausedUntil = null;
         }
     }
 
@@ -311,16 +323,16 @@ internal sealed class CompactionScheduler(
         lock (_gate)
         {
             _failure = failure;
-            if (failure is CorruptionException damage && DamagedInput(pick, damage) is { } number)
+            if (failure is CorruptionException damage && CorruptInput(pick, damage) is { } number)
                 _stuckTables.Add(number);
             else
-                _restsUntil = After(LsmStore.CompactionRetry, time);
+                _pausedUntil = After(LsmStore.CompactionRetry, time);
 
             FailRequests(new CompactionFailedException(failure));
         }
     }
 
-    /// <summary>Damaged tables that a compaction has met and that are still live. REQUIRES: the gate is held.</summary>
+    /// <summary>Corrupt tables that compactions have encountered and that are still live.</summary>
     private HashSet<ulong> StuckTables()
     {
         Debug.Assert(Monitor.IsEntered(_gate));
@@ -329,7 +341,7 @@ internal sealed class CompactionScheduler(
         return _stuckTables;
     }
 
-    private static ulong? DamagedInput(CompactionPick pick, CorruptionException damage) =>
+    private static ulong? CorruptInput(CompactionPick pick, CorruptionException damage) =>
         FileNames.TryParse(Path.GetFileName(damage.File), out var kind, out var number)
         && kind == FileKind.Table
         && pick.Inputs.Any(input => input.Table.Number == number)

@@ -1,16 +1,16 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Merges tables into new ones: of every key its newest row, and nothing that a range drop hides. A deletion goes when no table below can
-/// hold the key; no reader misses what is left out, because readers hold the tables they began with (<see cref="ReadView"/>).
+/// Merges tables into new ones, keeping the newest row of each key unless a range drop hides it. A tombstone is discarded when no lower
+/// table can contain its key. Readers are unaffected, because they hold the tables that they started with (<see cref="ReadView"/>).
 /// </summary>
 /// <remarks>
-/// The outputs are complete and synced, each by itself, when <see cref="Run"/> returns; their names are durable after a sync of the
-/// directory, and they are live after an edit of the manifest. Until then they are files that nobody knows.
+/// Each output is complete and synced when <see cref="Run"/> returns. The names are durable after a directory sync, and the tables become
+/// live with a manifest edit. Until then, nothing references them.
 /// </remarks>
 internal sealed class Compactor : IDisposable
 {
-    /// <summary>Bytes of rows between two looks at the rate limit and at whether to stop.</summary>
+    /// <summary>The number of row bytes between checks of the rate limit and for cancellation.</summary>
     private const int RateLimitBytes = 64 << 10;
 
     private readonly IFileSystem _files;
@@ -24,13 +24,13 @@ internal sealed class Compactor : IDisposable
     private RangeDrops _drops;
     private byte[] _key = new byte[64];
     private int _keyLength = -1;
-    private long _unpaced;
+    private long _unthrottledBytes;
 
-    /// <param name="files">The disk.</param>
+    /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
     /// <param name="options">Sizes, filters and compression.</param>
-    /// <param name="pick">What to merge.</param>
-    /// <param name="levels">The set that the pick was made from; the caller holds it.</param>
+    /// <param name="pick">The inputs and output level.</param>
+    /// <param name="levels">The version that the pick came from. The caller holds a reference to it.</param>
     public Compactor(IFileSystem files, string directory, StorageOptions options, CompactionPick pick, StoreVersion levels)
     {
         _files = files;
@@ -44,21 +44,22 @@ internal sealed class Compactor : IDisposable
     }
 
     /// <summary>
-    /// A number for the next output, and the drops to apply to it. The two are drawn together: a drop with a smaller number is among them.
+    /// Returns the next output's file number and the drops to apply to it. Both are obtained atomically, so every drop with a smaller
+    /// number is included.
     /// </summary>
     public required Func<(ulong Number, RangeDrops Drops)> NextOutput { get; init; }
 
-    /// <summary>Told how many bytes of rows were read; waits for the rate limit, or throws to end the work.</summary>
-    public required Action<long> Pace { get; init; }
+    /// <summary>Receives the number of row bytes read. Waits for the rate limit, or throws to cancel the compaction.</summary>
+    public required Action<long> Throttle { get; init; }
 
-    /// <summary>The files begun so far, the last one possibly unfinished: what to delete after a failure.</summary>
-    public List<string> FilesBegun { get; } = [];
+    /// <summary>The files created so far, to be deleted after a failure. The last one may be incomplete.</summary>
+    public List<string> CreatedFiles { get; } = [];
 
     /// <summary>Size in bytes of all input files that are read.</summary>
     public long InputBytes { get; private set; }
 
-    /// <exception cref="CorruptionException">An input is damaged.</exception>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <exception cref="CorruptionException">An input is corrupt.</exception>
+    /// <exception cref="IOException">An I/O error occurred.</exception>
     public IReadOnlyList<TableInfo> Run()
     {
         var rows = new MergingIterator(Sources());
@@ -72,7 +73,7 @@ internal sealed class Compactor : IDisposable
 
     private List<RowIterator> Sources()
     {
-        // A table all of whose rows are dropped needs no reading; it may even be a damaged one.
+        // Skip tables whose rows are all dropped. They may even be corrupt.
         var alive = _inputs.Where(table => !_drops.HidesAll(table.Info)).Select(table => table.Info.Number).ToHashSet();
         InputBytes = _inputs.Where(table => alive.Contains(table.Info.Number)).Sum(table => table.Info.FileBytes);
         var sources = new List<RowIterator>();
@@ -95,13 +96,13 @@ internal sealed class Compactor : IDisposable
             return;
 
         Remember(row.Key);
-        if (IsGone(row))
+        if (IsObsolete(row))
             return;
 
         if (_writer is null)
         {
             BeginOutput();
-            if (IsGone(row))
+            if (IsObsolete(row))
                 return;
         }
 
@@ -110,10 +111,10 @@ internal sealed class Compactor : IDisposable
             FinishOutput();
     }
 
-    private bool IsGone(RowIterator row) =>
+    private bool IsObsolete(RowIterator row) =>
         _drops.Hides(row.Key, row.Sequence) || (row.Kind == RowKind.Delete && !MayHaveOlderRow(row.Key));
 
-    /// <summary>Tables above the output hold only newer rows, except those of level 0 when one of them is rewritten in place.</summary>
+    /// <summary>Tables above the output hold only newer rows, except when a level 0 table is rewritten in place.</summary>
     private bool MayHaveOlderRow(ReadOnlySpan<byte> key) => _pick.OutputLevel == 0 || _levels.CoversBelow(_pick.OutputLevel, key);
 
     private ReadOnlySpan<byte> Filtered(RowIterator row)
@@ -124,13 +125,13 @@ internal sealed class Compactor : IDisposable
         var value = filter.Filter(row.Key, row.Value);
         return value.Length <= row.Value.Length
             ? value
-            : throw new InvalidOperationException("A compaction filter has made a value longer.");
+            : throw new InvalidOperationException("The compaction filter returned a value that is longer than the original.");
     }
 
     private void BeginOutput()
     {
         (var number, _drops) = NextOutput();
-        FilesBegun.Add(FileNames.Of(FileKind.Table, number));
+        CreatedFiles.Add(FileNames.Of(FileKind.Table, number));
         var smallestSequence = _inputs.Min(table => table.Info.SmallestSequence);
         _writer = new TableWriter(_files, _directory, number, smallestSequence, _options);
     }
@@ -140,7 +141,7 @@ internal sealed class Compactor : IDisposable
         if (_writer is null)
             return;
 
-        // An output that was begun for a row which a drop then took has no row.
+        // The output is empty if it was created for a row that a new range drop then hid.
         if (_writer.LastKey.Length > 0)
             _outputs.Add(_writer.Finish());
         _writer.Dispose();
@@ -149,12 +150,12 @@ internal sealed class Compactor : IDisposable
 
     private void LimitRateBy(int bytes)
     {
-        _unpaced += bytes;
-        if (_unpaced < RateLimitBytes)
+        _unthrottledBytes += bytes;
+        if (_unthrottledBytes < RateLimitBytes)
             return;
 
-        Pace(_unpaced);
-        _unpaced = 0;
+        Throttle(_unthrottledBytes);
+        _unthrottledBytes = 0;
     }
 
     private void Remember(ReadOnlySpan<byte> key)

@@ -1,10 +1,10 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Bytes per second, with a tenth of a second saved up at most. Tells how long to wait and leaves the waiting to the caller. One thread at
-/// a time.
+/// A token bucket for bytes per second, with a burst of a tenth of a second. Returns the delay and leaves the waiting to the caller. Not
+/// thread-safe.
 /// </summary>
-/// <param name="bytesPerSecond">0 is no limit.</param>
+/// <param name="bytesPerSecond">The rate, or 0 for no limit.</param>
 /// <param name="time">The clock.</param>
 internal sealed class RateLimit(long bytesPerSecond, TimeProvider time)
 {
@@ -12,10 +12,10 @@ internal sealed class RateLimit(long bytesPerSecond, TimeProvider time)
 
     private long _since = time.GetTimestamp();
 
-    /// <summary>Seconds of work that are taken and not yet over at <see cref="_since"/>; negative is what was saved up.</summary>
+    /// <summary>The outstanding delay as of <see cref="_since"/>. A negative value is unused burst capacity.</summary>
     private double _owedSeconds = -BurstSeconds;
 
-    /// <summary>Takes bytes; returns how long to wait before going on.</summary>
+    /// <summary>Charges the bytes and returns how long to wait before continuing.</summary>
     public TimeSpan Take(long bytes)
     {
         if (bytesPerSecond == 0)

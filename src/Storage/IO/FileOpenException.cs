@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The system did not open or create a file: too many are open, or the disk did not answer. Nothing that was written before is in doubt, so the same may
-/// be tried again.
+/// The OS could not open or create a file, for example because too many files are open or the disk did not respond. Previously written data
+/// is unaffected, so the operation can be retried.
 /// </summary>
 public sealed class FileOpenException : IOException
 {
-    /// <summary>Wraps what the system said; its message and code stay.</summary>
+    /// <summary>Wraps the OS error and preserves its message and code.</summary>
     public FileOpenException(IOException cause)
         : base(cause.Message, cause) => HResult = cause.HResult;
 }

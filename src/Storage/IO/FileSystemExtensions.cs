@@ -2,7 +2,7 @@ namespace AkkaKv.Storage;
 
 internal static class FileSystemExtensions
 {
-    /// <summary>Reads a file whole; for files with a bound on their size.</summary>
+    /// <summary>Reads a whole file. Use only for files of bounded size.</summary>
     public static byte[] ReadAll(this IFileSystem files, string path)
     {
         using var file = files.OpenRead(path);
@@ -12,8 +12,7 @@ internal static class FileSystemExtensions
     }
 
     /// <summary>
-    /// Deletes files that nothing needs. A refusal does no harm and is not reported: they are ignored by number, and the next open tries
-    /// again.
+    /// Deletes obsolete files. Errors are harmless and ignored: nothing references the files, and the next recovery retries.
     /// </summary>
     public static int DeleteUnneeded(this IFileSystem files, string directory, IReadOnlyCollection<string> names)
     {

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A second name for a file, which the runtime does not offer.</summary>
+/// <summary>Creates hard links, which the runtime does not support.</summary>
 internal static partial class HardLink
 {
     public static void Create(string source, string target)

@@ -1,37 +1,34 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The one seam between the product and the disk. Everything that is kept goes through it, so that tests can drop, tear and
-/// reorder what was not synced, fail any call and fill the disk.
+/// The file system abstraction through which all persistent data passes. Tests use it to drop, tear and reorder unsynced writes, to fail
+/// any call and to simulate a full disk.
 /// </summary>
 /// <remarks>
-/// Durability contract, the one POSIX gives: the bytes of a file survive a power loss once <see cref="IWritableFile.Sync"/> has returned; its name
-/// survives once <see cref="SyncDirectory"/> of its directory has returned, and so does the outcome of <see cref="Rename"/>, <see cref="Link"/> and
-/// <see cref="Delete"/>. Every method throws <see cref="IOException"/> (or a type derived from it) when the system refuses,
-/// <see cref="FileOpenException"/> where a file was not opened or created. Paths are absolute or relative to the current directory, with the
-/// platform's separators.
+/// Durability follows POSIX. A file's content survives a power loss once <see cref="IWritableFile.Sync"/> returns. Its name, and the
+/// effects of <see cref="Rename"/>, <see cref="Link"/> and <see cref="Delete"/>, survive once <see cref="SyncDirectory"/> returns for its
+/// directory. Every method reports OS errors as <see cref="IOException"/> or a derived type, such as <see cref="FileOpenException"/> if a
+/// file cannot be opened or created. Paths are absolute or relative to the current directory, and use the platform's separators.
 /// </remarks>
 public interface IFileSystem
 {
-    /// <summary>Creates a new empty file for appending; throws <see cref="IOException"/> if the name is taken.</summary>
+    /// <summary>Creates an empty file for appending. Throws <see cref="IOException"/> if the file exists.</summary>
     IWritableFile Create(string path);
 
     /// <summary>
-    /// Opens an existing file to be written over from its beginning; throws <see cref="FileNotFoundException"/> if there is none. What it
-    /// holds stays until it is written over: before a <see cref="IWritableFile.Sync"/> a power loss leaves, sector by sector, the old or
-    /// the new.
+    /// Opens an existing file to overwrite it from the start, without truncating it. Throws <see cref="FileNotFoundException"/> if it does
+    /// not exist. After a power loss before <see cref="IWritableFile.Sync"/>, each sector holds either the old or the new data.
     /// </summary>
     IWritableFile Reuse(string path);
 
-    /// <summary>Opens an existing file for positioned reads; throws <see cref="FileNotFoundException"/> if there is none.</summary>
+    /// <summary>Opens a file for positional reads. Throws <see cref="FileNotFoundException"/> if it does not exist.</summary>
     IReadableFile OpenRead(string path);
 
     /// <summary>True if a file of that name exists.</summary>
     bool FileExists(string path);
 
     /// <summary>
-    /// True if an existing file is known to have no other name (no hard link), so that writing over it changes nobody else's file. False where
-    /// the system cannot tell.
+    /// True if the file is known to have no other hard link, so that overwriting it affects no other path. False if the OS cannot tell.
     /// </summary>
     bool HasOneName(string path);
 
@@ -41,25 +38,24 @@ public interface IFileSystem
     /// <summary>Creates a directory and its missing parents, and makes their names durable; does nothing if it exists.</summary>
     void CreateDirectory(string directory);
 
-    /// <summary>Gives a file another name in one step, replacing what had that name. Durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Renames a file atomically, replacing any existing target. Durable after <see cref="SyncDirectory"/>.</summary>
     void Rename(string source, string target);
 
     /// <summary>
-    /// Gives a file a second name (a hard link); both have the same rights to it. Throws <see cref="FileNotFoundException"/> if there is no
-    /// such file and <see cref="IOException"/> if the name is taken, or lies on another file system. Durable after
-    /// <see cref="SyncDirectory"/>.
+    /// Creates a hard link. Throws <see cref="FileNotFoundException"/> if the source does not exist, and <see cref="IOException"/> if the
+    /// target exists or is on another file system. Durable after <see cref="SyncDirectory"/>.
     /// </summary>
     void Link(string source, string target);
 
-    /// <summary>Removes a file; does nothing if there is none. Durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Deletes a file if it exists. Durable after <see cref="SyncDirectory"/>.</summary>
     void Delete(string path);
 
     /// <summary>Makes creations, renames and deletions in this directory durable.</summary>
     void SyncDirectory(string directory);
 
     /// <summary>
-    /// Takes an exclusive lock that lasts until it is disposed or the process ends, however it ends; throws
-    /// <see cref="IOException"/> if another process (or this one) holds it.
+    /// Acquires an exclusive lock that is held until it is disposed or the process exits for any reason. Throws <see cref="IOException"/>
+    /// if this or another process already holds it.
     /// </summary>
     IDisposable Lock(string path);
 }

@@ -2,10 +2,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The file system of this machine.</summary>
+/// <summary>The local file system.</summary>
 public sealed class LocalFileSystem : IFileSystem
 {
-    /// <summary>The only instance: the file system has no state of its own.</summary>
+    /// <summary>The shared, stateless instance.</summary>
     public static LocalFileSystem Instance { get; } = new();
 
     private LocalFileSystem()
@@ -44,24 +44,24 @@ public sealed class LocalFileSystem : IFileSystem
         if (parent is not null)
             CreateDirectory(parent);
 
-        Permitted(() => Directory.CreateDirectory(directory));
+        TranslateAccessDenied(() => Directory.CreateDirectory(directory));
         if (parent is not null)
             SyncDirectory(parent);
     }
 
     /// <inheritdoc/>
-    public void Rename(string source, string target) => Permitted(() => File.Move(source, target, overwrite: true));
+    public void Rename(string source, string target) => TranslateAccessDenied(() => File.Move(source, target, overwrite: true));
 
     /// <inheritdoc/>
     public void Link(string source, string target)
     {
         if (!File.Exists(source))
-            throw new FileNotFoundException($"There is no file {source}.", source);
+            throw new FileNotFoundException($"File {source} does not exist.", source);
         HardLink.Create(source, target);
     }
 
     /// <inheritdoc/>
-    public void Delete(string path) => Permitted(() => File.Delete(path));
+    public void Delete(string path) => TranslateAccessDenied(() => File.Delete(path));
 
     /// <inheritdoc/>
     public void SyncDirectory(string directory)
@@ -73,38 +73,38 @@ public sealed class LocalFileSystem : IFileSystem
     /// <inheritdoc/>
     public IDisposable Lock(string path) => Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
 
-    /// <summary>Opens a file of a store; what is said of its name, that it is taken or that there is none, is no failure to open it.</summary>
+    /// <summary>Wraps errors in <see cref="FileOpenException"/>, except "already exists" and "not found".</summary>
     private static SafeFileHandle OpenFile(string path, FileMode mode, FileAccess access, FileShare share)
     {
         try
         {
             return Open(path, mode, access, share);
         }
-        catch (IOException refusal) when (File.Exists(path) != (mode == FileMode.CreateNew))
+        catch (IOException error) when (File.Exists(path) != (mode == FileMode.CreateNew))
         {
-            throw new FileOpenException(refusal);
+            throw new FileOpenException(error);
         }
     }
 
     private static SafeFileHandle Open(string path, FileMode mode, FileAccess access, FileShare share)
     {
         SafeFileHandle? handle = null;
-        Permitted(() => handle = File.OpenHandle(path, mode, access, share));
+        TranslateAccessDenied(() => handle = File.OpenHandle(path, mode, access, share));
         return handle!;
     }
 
     /// <summary>
-    /// The runtime reports missing rights with an exception that is no <see cref="IOException"/>; the contract wants one.
+    /// Converts the runtime's permission error to the <see cref="IOException"/> that the interface requires.
     /// </summary>
-    private static void Permitted(Action action)
+    private static void TranslateAccessDenied(Action action)
     {
         try
         {
             action();
         }
-        catch (UnauthorizedAccessException refusal)
+        catch (UnauthorizedAccessException error)
         {
-            throw new IOException(refusal.Message, refusal);
+            throw new IOException(error.Message, error);
         }
     }
 

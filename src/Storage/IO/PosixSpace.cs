@@ -3,31 +3,33 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Two calls that the runtime does not offer, on Linux: allocating a file's space, and counting its names.</summary>
+/// <summary>Linux calls that the runtime does not expose: preallocating a file and counting its hard links.</summary>
 internal static partial class PosixSpace
 {
     private const int CurrentDirectory = -100;
     private const uint LinksMask = 4;
 
     /// <summary>
-    /// Makes the file at least so long and gives it the blocks for that. False if the file system cannot or has no room; some blocks may be
-    /// allocated then.
+    /// Extends the file to at least the given size and allocates its blocks. Returns false if the file system is full or does not support
+    /// this; some blocks may have been allocated anyway.
     /// </summary>
     public static bool TryAllocate(SafeFileHandle file, long bytes) =>
         OperatingSystem.IsLinux() && FileAllocate(file, mode: 0, offset: 0, bytes) == 0;
 
-    /// <summary>Hard links of a file; null where nobody can tell.</summary>
+    /// <summary>The file's hard link count, or null if it cannot be determined.</summary>
     public static uint? CountNames(string path)
     {
         try
         {
-            return OperatingSystem.IsLinux() && FileStatus(CurrentDirectory, path, 0, LinksMask, out var status) == 0 && (status.Mask & LinksMask) != 0
+            return OperatingSystem.IsLinux()
+                && FileStatus(CurrentDirectory, path, 0, LinksMask, out var status) == 0
+                && (status.Mask & LinksMask) != 0
                 ? status.Links
                 : null;
         }
         catch (EntryPointNotFoundException)
         {
-            // A C library from before 2018.
+            // C libraries from before 2018 have no statx.
             return null;
         }
     }
@@ -38,7 +40,7 @@ internal static partial class PosixSpace
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int FileStatus(int directory, string path, int flags, uint mask, out Status status);
 
-    /// <summary>What is needed of the system's <c>struct statx</c>.</summary>
+    /// <summary>The fields of <c>struct statx</c> that are used here.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct Status
     {

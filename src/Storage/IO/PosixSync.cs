@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Two calls that the runtime does not offer: syncing a directory, and syncing a file without its time stamps. A failure is never
-/// tried again: the kernel reports it once and then holds the lost pages for clean.
+/// Calls that the runtime does not expose: fsync on a directory, and fdatasync. A failure is never retried, because the kernel reports it
+/// once and then marks the lost pages clean.
 /// </summary>
 internal static partial class PosixSync
 {

@@ -3,8 +3,8 @@ using System.Text;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Takes a file of a store apart: a commit log, a table, a manifest or CURRENT, told apart by their names. Never writes, and takes no lock:
-/// a file that is being written shows as much as was there when it was read.
+/// Decodes a commit log, table, manifest or CURRENT file, which it identifies by name. It never writes or locks, so for a file that is
+/// being written it shows the content at the time of reading.
 /// </summary>
 public sealed class FileInspector
 {
@@ -23,14 +23,14 @@ public sealed class FileInspector
         _show = show;
     }
 
-    /// <summary>Shows a file from its beginning to its end, or to the first damage.</summary>
-    /// <param name="path">The file; its name says what it is.</param>
-    /// <param name="files">The disk.</param>
-    /// <param name="withRows">Every row too, not only the batches and blocks that hold them.</param>
-    /// <param name="show">Called for every entry, in the order of the file (of a table: footer and properties first).</param>
-    /// <exception cref="ArgumentException">The name is not one of a store's files.</exception>
-    /// <exception cref="FileNotFoundException">There is no such file.</exception>
-    /// <exception cref="CorruptionException">The file is damaged; what is before the damage was shown.</exception>
+    /// <summary>Decodes a file up to its end or the first corruption.</summary>
+    /// <param name="path">The file. Its name determines the format.</param>
+    /// <param name="files">The file system.</param>
+    /// <param name="withRows">Whether to report individual rows in addition to batches and blocks.</param>
+    /// <param name="show">Called for every entry in file order, except that a table's footer and properties come first.</param>
+    /// <exception cref="ArgumentException">The name is not a store file name.</exception>
+    /// <exception cref="FileNotFoundException">The file does not exist.</exception>
+    /// <exception cref="CorruptionException">The file is corrupt. The entries before the corruption were reported.</exception>
     public static void Inspect(string path, IFileSystem files, bool withRows, Action<InspectedEntry> show)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
@@ -41,7 +41,7 @@ public sealed class FileInspector
         if (name == FileNames.Current)
             inspector.InspectCurrent();
         else if (!FileNames.TryParse(name, out var kind, out var number))
-            throw new ArgumentException($"{path} is not a file of a store: it is neither CURRENT nor a number with .log, .sst or .manifest.");
+            throw new ArgumentException($"{path} is not a store file. Expected CURRENT or a numbered .log, .sst or .manifest file.");
         else if (kind == FileKind.Table)
             inspector.InspectTable();
         else
@@ -51,7 +51,7 @@ public sealed class FileInspector
     private void InspectCurrent()
     {
         if (CurrentFile.Read(_files, _directory) is not { } manifest)
-            throw new FileNotFoundException($"There is no file {_path}.", _path);
+            throw new FileNotFoundException($"File {_path} does not exist.", _path);
         Show(0, "current", ("manifest", FileNames.Of(FileKind.Manifest, manifest)));
     }
 
@@ -66,9 +66,9 @@ public sealed class FileInspector
             {
                 ShowRecord(record);
             }
-            catch (InvalidDataException how)
+            catch (InvalidDataException error)
             {
-                throw new CorruptionException(_path, record.Offset, how.Message);
+                throw new CorruptionException(_path, record.Offset, error.Message);
             }
         }
 
@@ -114,9 +114,9 @@ public sealed class FileInspector
     private void ShowEdit(long offset, VersionEdit edit)
     {
         var fields = new List<(string, object)>();
-        AddIfThere("next-file", edit.NextFileNumber);
-        AddIfThere("oldest-log", edit.OldestLog);
-        AddIfThere("last-sequence", edit.LastSequence);
+        AddIfPresent("next-file", edit.NextFileNumber);
+        AddIfPresent("oldest-log", edit.OldestLog);
+        AddIfPresent("last-sequence", edit.LastSequence);
         Show(offset, "edit", [.. fields]);
         foreach (var (level, table) in edit.Added)
         {
@@ -135,7 +135,7 @@ public sealed class FileInspector
         foreach (var number in edit.Removed)
             Show(offset, "remove-table", ("number", number));
 
-        void AddIfThere(string name, ulong? number)
+        void AddIfPresent(string name, ulong? number)
         {
             if (number is { } given)
                 fields.Add((name, given));
@@ -166,7 +166,7 @@ public sealed class FileInspector
         }
     }
 
-    /// <summary>The table's smallest sequence is among them.</summary>
+    /// <summary>Reports the properties and returns the table's smallest sequence number.</summary>
     private ulong ShowProperties(IReadableFile file, BlockHandle handle)
     {
         var smallestSequence = 0UL;
@@ -222,13 +222,14 @@ public sealed class FileInspector
         {
             return Varint.Read(entry.Payload, ref position);
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw entry.Block.Malformed(how.Message);
+            throw entry.Block.Malformed(error.Message);
         }
     }
 
-    private void Show(long offset, string kind, params (string Name, object Value)[] fields) => _show(new InspectedEntry(offset, kind, fields));
+    private void Show(long offset, string kind, params (string Name, object Value)[] fields) =>
+        _show(new InspectedEntry(offset, kind, fields));
 
     private static ReadOnlyMemory<byte> Copy(ReadOnlySpan<byte> bytes) => bytes.ToArray();
 }

@@ -1,13 +1,11 @@
 namespace AkkaKv.Storage;
 
-/// <summary>
-/// Reads every byte of a store that nobody has open and says what is wrong where. Never writes.
-/// </summary>
+/// <summary>Reads every byte of a closed store and reports the location of each error. Never writes.</summary>
 /// <remarks>
-/// Checked are: CURRENT and the manifest; that every live table is there with the size, keys and sequences that the manifest names; of every
-/// table all that <see cref="TableVerifier"/> checks; that tables of one level below the first do not overlap; every record of every log that
-/// an opening would replay, and that sequences run without a gap from the tables through all logs. One fault does not end the search: a
-/// table is checked even if the manifest is damaged. Order of work: CURRENT, manifest, tables, logs, the rest of the directory.
+/// The verifier checks, in order: CURRENT; the manifest; that every live table exists, matches the manifest's size, keys and sequence
+/// numbers, and passes <see cref="TableVerifier"/>; that tables do not overlap within any level below 0; every record of every log that
+/// recovery would replay, with no gap in sequence numbers from the tables through the logs; and the remaining files. It continues after an
+/// error, so tables are checked even if the manifest is corrupt.
 /// </remarks>
 public sealed class StoreVerifier
 {
@@ -25,16 +23,16 @@ public sealed class StoreVerifier
 
     /// <summary>Verifies the store in a directory.</summary>
     /// <param name="directory">The store's directory.</param>
-    /// <param name="files">The disk.</param>
-    /// <param name="stop">Ends the work between two blocks.</param>
-    /// <exception cref="IOException">The disk refused, or a process has the store open.</exception>
+    /// <param name="files">The file system.</param>
+    /// <param name="stop">Cancels verification between blocks.</param>
+    /// <exception cref="IOException">An I/O error occurred, or a process has the store open.</exception>
     /// <exception cref="UnsupportedFormatException">A newer release wrote the store.</exception>
     public static VerificationReport Verify(string directory, IFileSystem files, CancellationToken stop = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
         ArgumentNullException.ThrowIfNull(files);
 
-        // Taking a lock that is not there would create its file.
+        // Locking would create the lock file if it does not exist.
         var path = Path.Combine(directory, FileNames.Lock);
         using var directoryLock = files.FileExists(path) ? files.Lock(path) : null;
         return new StoreVerifier(files, directory, stop).Run();
@@ -57,7 +55,7 @@ public sealed class StoreVerifier
                 VerifyTable(table, info: null);
         }
 
-        NoteTheRest(state, manifest);
+        NoteRemainingFiles(state, manifest);
         return _report;
     }
 
@@ -68,14 +66,14 @@ public sealed class StoreVerifier
         {
             var number = CurrentFile.Read(_files, _directory);
             if (number is null)
-                _report.Fault(path, 0, found.Count == 0 ? "there is no store in this directory" : "the file is missing");
+                _report.AddError(path, 0, found.Count == 0 ? "there is no store in this directory" : "the file is missing");
             else
                 Count(path);
             return number;
         }
         catch (CorruptionException damage)
         {
-            _report.Fault(damage);
+            _report.AddError(damage);
             return null;
         }
     }
@@ -85,7 +83,7 @@ public sealed class StoreVerifier
         var path = PathOf(FileNames.Of(FileKind.Manifest, number));
         if (!_files.FileExists(path))
         {
-            _report.Fault(path, 0, "the manifest that CURRENT names is missing");
+            _report.AddError(path, 0, "the manifest that CURRENT names is missing");
             return null;
         }
 
@@ -96,16 +94,16 @@ public sealed class StoreVerifier
             if (cut is not null)
                 NoteCut(cut);
             if ((edits > 1 || cut is not null) && !found.Any(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog))
-                _report.Fault(PathOf(FileNames.Of(FileKind.Log, state.OldestLog)), 0, "no commit log is there, although edits were added");
+                _report.AddError(PathOf(FileNames.Of(FileKind.Log, state.OldestLog)), 0, "the manifest has edits, but no commit log exists");
             foreach (var (_, table) in state.Tables.Where(entry => entry.Table.Number >= state.NextFileNumber))
-                _report.Fault(path, 0, $"table {table.Number} has a number that is not given yet (next is {state.NextFileNumber})");
+                _report.AddError(path, 0, $"table {table.Number} has an unallocated file number (the next is {state.NextFileNumber})");
             foreach (var (_, table) in state.Tables.Where(entry => entry.Table.LargestSequence > state.LastSequence))
-                _report.Fault(path, 0, $"table {table.Number} goes to sequence {table.LargestSequence}, beyond the last, {state.LastSequence}");
+                _report.AddError(path, 0, $"table {table.Number} has sequence {table.LargestSequence}, but the last is {state.LastSequence}");
             return state;
         }
         catch (CorruptionException damage)
         {
-            _report.Fault(damage);
+            _report.AddError(damage);
             return null;
         }
     }
@@ -128,15 +126,15 @@ public sealed class StoreVerifier
         }
         catch (FileNotFoundException)
         {
-            _report.Fault(path, 0, "the table is missing");
+            _report.AddError(path, 0, "the table is missing");
         }
         catch (CorruptionException damage)
         {
-            _report.Fault(damage);
+            _report.AddError(damage);
         }
     }
 
-    /// <summary>In level 0 tables may overlap, the newest counts; below, a key is in one table of a level at most.</summary>
+    /// <summary>Level 0 tables may overlap. In every other level, at most one table covers a key.</summary>
     private void VerifyLevels(ManifestState state)
     {
         foreach (var level in state.Tables.Where(entry => entry.Level > 0).GroupBy(entry => entry.Level))
@@ -146,8 +144,9 @@ public sealed class StoreVerifier
                 .ToList();
             foreach (var (left, right) in tables.Zip(tables.Skip(1)))
             {
+                var path = PathOf(FileNames.Of(FileKind.Table, right.Number));
                 if (left.LargestKey.Span.SequenceCompareTo(right.SmallestKey.Span) >= 0)
-                    _report.Fault(PathOf(FileNames.Of(FileKind.Table, right.Number)), 0, $"overlaps table {left.Number} of level {level.Key}");
+                    _report.AddError(path, 0, $"overlaps table {left.Number} of level {level.Key}");
             }
         }
     }
@@ -155,7 +154,11 @@ public sealed class StoreVerifier
     private void VerifyLogs(ManifestState state, List<(FileKind Kind, ulong Number)> found)
     {
         _report.LastSequence = state.LastSequence;
-        var logs = found.Where(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog).Select(file => file.Number).Order().ToList();
+        var logs = found
+            .Where(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog)
+            .Select(file => file.Number)
+            .Order()
+            .ToList();
         foreach (var number in logs)
         {
             _stop.ThrowIfCancellationRequested();
@@ -165,8 +168,8 @@ public sealed class StoreVerifier
             }
             catch (CorruptionException damage)
             {
-                _report.Fault(damage);
-                return; // The sequence of what follows is not known any more.
+                _report.AddError(damage);
+                return; // The expected sequence number of later logs is now unknown.
             }
         }
     }
@@ -201,24 +204,24 @@ public sealed class StoreVerifier
             while (rows.MoveNext())
                 seen++;
             if (seen != count)
-                throw new InvalidDataException($"the batch has {seen} rows and names {count}");
+                throw new InvalidDataException($"the batch has {seen} rows, but its header declares {count}");
 
             _report.LastSequence += (ulong)count;
             _report.Rows += count;
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw new CorruptionException(log.File, record.Offset, how.Message);
+            throw new CorruptionException(log.File, record.Offset, error.Message);
         }
     }
 
     private void ExpectSequence(LogReader log, long offset, ulong found)
     {
         if (found != _report.LastSequence + 1)
-            throw new CorruptionException(log.File, offset, $"sequence {found} follows {_report.LastSequence}: what lay between is missing");
+            throw new CorruptionException(log.File, offset, $"sequence {found} follows {_report.LastSequence}: rows are missing");
     }
 
-    private void NoteTheRest(ManifestState? state, ulong? manifest)
+    private void NoteRemainingFiles(ManifestState? state, ulong? manifest)
     {
         var live = state?.Tables.Select(entry => entry.Table.Number).ToHashSet();
         foreach (var name in _files.ListFiles(_directory).Order(StringComparer.Ordinal))
@@ -226,12 +229,12 @@ public sealed class StoreVerifier
             if (!FileNames.TryParse(name, out var kind, out var number))
             {
                 if (name is not (FileNames.Current or FileNames.Lock))
-                    _report.Note(PathOf(name), 0, name == FileNames.CurrentDraft ? "a draft of CURRENT that was not finished" : "not a file of a store");
+                    _report.Note(PathOf(name), 0, name == FileNames.CurrentDraft ? "an incomplete update of CURRENT" : "not a store file");
             }
             else if (state is not null && !IsNeeded(kind, number))
             {
-                var what = kind == FileKind.Log ? "nothing needs the log, which may have been kept for its space" : "nothing needs the file";
-                _report.Note(PathOf(name), 0, $"{what}; the next opening deletes it");
+                var what = kind == FileKind.Log ? "an obsolete log, possibly kept for reuse" : "an obsolete file";
+                _report.Note(PathOf(name), 0, $"{what}; it is deleted when the store is next opened");
             }
         }
 
@@ -246,7 +249,7 @@ public sealed class StoreVerifier
     private void NoteCut(CutTail cut) => _report.Note(
         cut.File,
         cut.Offset,
-        $"no record is intact from here on; the {cut.Bytes} bytes hold an append that was interrupted, or what stood there before, and nothing acknowledged");
+        $"the last {cut.Bytes} bytes are an interrupted append or stale data from a recycled log, and contain no acknowledged writes");
 
     private void Count(string path)
     {

@@ -3,9 +3,8 @@ using System.Text;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Reads a table from its first byte to its last: every block's checksum; that the blocks lie one behind the other and nothing between
-/// them; that keys ascend, through all blocks; that each block's separator separates; that the filter admits every key; that the properties
-/// and what the manifest knows are what the rows say.
+/// Reads a whole table and checks that every block's checksum matches, the blocks are contiguous, keys ascend across all blocks, the index
+/// separators are correct, the filter matches every key, and the properties and manifest entry agree with the rows.
 /// </summary>
 internal sealed class TableVerifier
 {
@@ -28,7 +27,7 @@ internal sealed class TableVerifier
         _report = report;
     }
 
-    /// <summary>Rows of the table. Faults go to the report; one that makes going on pointless is thrown.</summary>
+    /// <summary>Returns the table's row count. Adds errors to the report, and throws those that prevent further checks.</summary>
     public static long Verify(IReadableFile file, string path, TableInfo? info, VerificationReport report, CancellationToken stop)
     {
         var verifier = new TableVerifier(file, path, report);
@@ -39,7 +38,7 @@ internal sealed class TableVerifier
     private void Run(TableInfo? info, CancellationToken stop)
     {
         if (info is not null && info.FileBytes != _file.Length)
-            Fault(0, $"the file has {_file.Length} bytes instead of {info.FileBytes}");
+            AddError(0, $"the file has {_file.Length} bytes instead of {info.FileBytes}");
 
         var footer = TableFooter.Read(_file, _path);
         ReadProperties(footer.Properties);
@@ -48,7 +47,7 @@ internal sealed class TableVerifier
             _filter = BlockIO.Read(_file, _path, footer.Filter).Content;
 
         var end = VerifyBlocks(footer.Index, stop);
-        VerifyPlaces(footer, end);
+        VerifyLayout(footer, end);
         VerifyProperties();
         if (info is not null)
             VerifyInfo(info);
@@ -64,14 +63,14 @@ internal sealed class TableVerifier
             {
                 _properties[Encoding.ASCII.GetString(cursor.Key)] = Varint.Read(cursor.Payload, ref position);
             }
-            catch (InvalidDataException how)
+            catch (InvalidDataException error)
             {
-                throw cursor.Block.Malformed(how.Message);
+                throw cursor.Block.Malformed(error.Message);
             }
         }
     }
 
-    /// <summary>Walks the index and every block it names; returns where the last of them ends.</summary>
+    /// <summary>Verifies every block in the index and returns the end offset of the last one.</summary>
     private long VerifyBlocks(BlockHandle index, CancellationToken stop)
     {
         var end = 0L;
@@ -81,7 +80,7 @@ internal sealed class TableVerifier
             stop.ThrowIfCancellationRequested();
             var block = ReadHandle(cursor);
             if (block.Offset != end)
-                Fault(block.Offset, $"the block before ends at {end}");
+                AddError(block.Offset, $"the previous block ends at {end}");
             end = block.Offset + block.TotalBytes;
 
             try
@@ -90,7 +89,7 @@ internal sealed class TableVerifier
             }
             catch (CorruptionException damage)
             {
-                _report.Fault(damage);
+                _report.AddError(damage);
             }
         }
 
@@ -104,9 +103,9 @@ internal sealed class TableVerifier
             var position = 0;
             return new BlockHandle((long)Varint.Read(entry.Payload, ref position), (int)Varint.Read(entry.Payload, ref position));
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw entry.Block.Malformed(how.Message);
+            throw entry.Block.Malformed(error.Message);
         }
     }
 
@@ -115,11 +114,11 @@ internal sealed class TableVerifier
         var rows = new BlockCursor();
         rows.Load(BlockIO.Read(_file, _path, handle));
         if (!rows.IsValid)
-            Fault(handle.Offset, "the block is empty");
+            AddError(handle.Offset, "the block is empty");
         else if (rows.Key.SequenceCompareTo(separator) < 0)
-            Fault(handle.Offset, "the block begins before its separator in the index");
+            AddError(handle.Offset, "the block begins before its separator in the index");
         if (_rows > 0 && separator.SequenceCompareTo(_lastKey) <= 0)
-            Fault(handle.Offset, "the block's separator in the index is not greater than the last key of the block before");
+            AddError(handle.Offset, "the block's separator in the index is not greater than the previous block's last key");
 
         for (; rows.IsValid; rows.MoveNext())
             VerifyRow(rows, handle.Offset);
@@ -130,11 +129,11 @@ internal sealed class TableVerifier
         if (_firstKey is null)
             _firstKey = row.Key.ToArray();
         else if (row.Key.SequenceCompareTo(_lastKey) <= 0)
-            Fault(block, $"row {_rows} of the table is not greater than the one before");
+            AddError(block, $"row {_rows} of the table is not greater than the previous row");
         _lastKey = row.Key.ToArray();
 
         if (!_filter.IsEmpty && !BloomFilter.MayContain(_filter.Span, BloomFilter.Hash(row.Key)))
-            Fault(block, $"the filter denies row {_rows} of the table");
+            AddError(block, $"the Bloom filter does not match row {_rows} of the table");
 
         try
         {
@@ -143,28 +142,28 @@ internal sealed class TableVerifier
             if (kind == RowKind.Delete)
                 _deletes++;
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw row.Block.Malformed(how.Message);
+            throw row.Block.Malformed(error.Message);
         }
 
         _rows++;
     }
 
-    /// <summary>Data, filter, index, properties, footer: all of the file belongs to one of them.</summary>
-    private void VerifyPlaces(TableFooter footer, long end)
+    /// <summary>Checks that the data, filter, index, properties and footer cover the whole file.</summary>
+    private void VerifyLayout(TableFooter footer, long end)
     {
         foreach (var (part, name) in new[] { (footer.Filter, "filter"), (footer.Index, "index"), (footer.Properties, "properties") })
         {
             if (part.Length == 0 && name == "filter")
                 continue;
             if (part.Offset != end)
-                Fault(part.Offset, $"the {name} block begins here, but what is before it ends at {end}");
+                AddError(part.Offset, $"the {name} block starts here, but the previous block ends at {end}");
             end = part.Offset + part.TotalBytes;
         }
 
         if (end + TableFooter.Bytes != _file.Length)
-            Fault(end, "bytes that belong to no block lie before the footer");
+            AddError(end, "there are unexpected bytes before the footer");
     }
 
     private void VerifyProperties()
@@ -176,20 +175,20 @@ internal sealed class TableVerifier
 
         void Expect(string name, ulong counted)
         {
-            if (_properties.TryGetValue(name, out var said) && said != counted)
-                Fault(0, $"the property {name} is {said}, the rows say {counted}");
+            if (_properties.TryGetValue(name, out var stored) && stored != counted)
+                AddError(0, $"the property {name} is {stored}, but the value computed from the rows is {counted}");
         }
     }
 
     private void VerifyInfo(TableInfo info)
     {
         if (_firstKey is null)
-            Fault(0, "the table has no rows");
+            AddError(0, "the table has no rows");
         else if (!info.SmallestKey.Span.SequenceEqual(_firstKey) || !info.LargestKey.Span.SequenceEqual(_lastKey))
-            Fault(0, "the table's first and last key are not those that the manifest names");
+            AddError(0, "the table's key range does not match the manifest");
         if (info.LargestSequence != _largestSequence)
-            Fault(0, $"the table's largest sequence is {_largestSequence}, the manifest names {info.LargestSequence}");
+            AddError(0, $"the table's largest sequence is {_largestSequence}, but the manifest records {info.LargestSequence}");
     }
 
-    private void Fault(long offset, string what) => _report.Fault(_path, offset, what);
+    private void AddError(long offset, string what) => _report.AddError(_path, offset, what);
 }

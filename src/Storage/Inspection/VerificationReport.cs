@@ -1,16 +1,16 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Something about a file of a store, and where in it.</summary>
-/// <param name="File">Path of the file.</param>
-/// <param name="Offset">Where in the file, in bytes; 0 if it is about the file as a whole.</param>
-/// <param name="What">What is there, as a phrase.</param>
+/// <summary>An error or observation at a location in a store file.</summary>
+/// <param name="File">The path of the file.</param>
+/// <param name="Offset">The byte offset, or 0 if the remark applies to the whole file.</param>
+/// <param name="What">A phrase that describes what was found.</param>
 public sealed record FileRemark(string File, long Offset, string What)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{File}, offset {Offset}: {What}";
 }
 
-/// <summary>What <see cref="StoreVerifier"/> has found.</summary>
+/// <summary>The result of <see cref="StoreVerifier"/>.</summary>
 public sealed class VerificationReport
 {
     private readonly List<FileRemark> _faults = [];
@@ -20,15 +20,15 @@ public sealed class VerificationReport
     {
     }
 
-    /// <summary>True if nothing is damaged, missing or contradictory.</summary>
+    /// <summary>True if nothing is corrupt, missing or inconsistent.</summary>
     public bool IsSound => _faults.Count == 0;
 
-    /// <summary>What is wrong, in the order in which it was found.</summary>
+    /// <summary>The errors, in the order found.</summary>
     public IReadOnlyList<FileRemark> Faults => _faults;
 
     /// <summary>
-    /// What is as it should be after a crash but worth knowing: ends of logs that a crash has cut, files that nothing needs. Damage to the very
-    /// last append of a log cannot be told from such an end, so it is found here.
+    /// Conditions that are normal after a crash, such as torn log tails and obsolete files. Corruption of a log's last append is
+    /// indistinguishable from a torn tail, so it is also reported here.
     /// </summary>
     public IReadOnlyList<FileRemark> Notes => _notes;
 
@@ -38,18 +38,18 @@ public sealed class VerificationReport
     /// <summary>Commit logs that were read.</summary>
     public int Logs { get; internal set; }
 
-    /// <summary>Rows in them, deletions and outdated rows included.</summary>
+    /// <summary>The rows in those tables and logs, including tombstones and overwritten rows.</summary>
     public long Rows { get; internal set; }
 
     /// <summary>Bytes that were read and checked.</summary>
     public long Bytes { get; internal set; }
 
-    /// <summary>The last sequence of the store.</summary>
+    /// <summary>The store's last sequence number.</summary>
     public ulong LastSequence { get; internal set; }
 
-    internal void Fault(string file, long offset, string what) => _faults.Add(new FileRemark(file, offset, what));
+    internal void AddError(string file, long offset, string what) => _faults.Add(new FileRemark(file, offset, what));
 
-    internal void Fault(CorruptionException damage) => Fault(damage.File, damage.Offset, damage.What);
+    internal void AddError(CorruptionException damage) => AddError(damage.File, damage.Offset, damage.What);
 
     internal void Note(string file, long offset, string what) => _notes.Add(new FileRemark(file, offset, what));
 }

@@ -1,4 +1,4 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What one source knows of a key: its newest row there.</summary>
+/// <summary>The newest row of a key in one memtable or table.</summary>
 internal readonly record struct FoundRow(ulong Sequence, RowKind Kind, ReadOnlyMemory<byte> Value);

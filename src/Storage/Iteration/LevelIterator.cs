@@ -1,10 +1,10 @@
+using System.Diagnostics;
+
 namespace AkkaKv.Storage;
 
-/// <summary>
-/// Tables that follow each other without overlap, as one source: however many there are, a merge pays for one.
-/// </summary>
-/// <remarks>REQUIRES: the tables are in the order of their keys.</remarks>
-internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drops, bool keepBlocks = true, bool passesDamage = false) : RowIterator
+/// <summary>Concatenates sorted, non-overlapping tables, so that a merging iterator treats a whole level as one source.</summary>
+internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drops, bool keepBlocks = true, bool skipCorrupt = false)
+    : RowIterator
 {
     private int _table = -1;
     private RowIterator? _rows;
@@ -21,6 +21,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     public override void Seek(ReadOnlySpan<byte> key)
     {
+        Debug.Assert(StoreVersion.AreSortedAndDisjoint(tables));
         _table = 0;
         while (_table < tables.Count && tables[_table].Info.LargestKey.Span.SequenceCompareTo(key) < 0)
             _table++;
@@ -30,6 +31,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     public override void SeekBefore(ReadOnlySpan<byte> key)
     {
+        Debug.Assert(StoreVersion.AreSortedAndDisjoint(tables));
         _table = tables.Count - 1;
         while (_table >= 0 && !key.IsEmpty && tables[_table].Info.SmallestKey.Span.SequenceCompareTo(key) >= 0)
             _table--;
@@ -60,7 +62,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     private void Enter(ReadOnlySpan<byte> key)
     {
-        _rows = _table < tables.Count ? tables[_table].Iterate(drops, keepBlocks, passesDamage) : null;
+        _rows = _table < tables.Count ? tables[_table].Iterate(drops, keepBlocks, skipCorrupt) : null;
         _rows?.Seek(key);
     }
 
@@ -75,7 +77,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     private void EnterBackward(ReadOnlySpan<byte> key)
     {
-        _rows = _table >= 0 ? tables[_table].Iterate(drops, keepBlocks, passesDamage) : null;
+        _rows = _table >= 0 ? tables[_table].Iterate(drops, keepBlocks, skipCorrupt) : null;
         _rows?.SeekBefore(key);
     }
 }

@@ -1,14 +1,14 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Several ordered sources as one. Every row of every source is shown; of one key the one with the highest sequence comes first (backward:
-/// last).
+/// Merges sorted sources and returns every row of each. Rows with the same key are ordered by descending sequence number, or the reverse
+/// when iterating backward.
 /// </summary>
 internal sealed class MergingIterator : RowIterator
 {
     private readonly IReadOnlyList<RowIterator> _sources;
 
-    /// <summary>The sources that are not at their end; the heap compares them by the rows they stand on.</summary>
+    /// <summary>The sources that are not exhausted, ordered by their current rows.</summary>
     private readonly PriorityQueue<RowIterator, RowIterator> _heap;
 
     private RowIterator? _front;

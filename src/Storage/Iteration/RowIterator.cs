@@ -1,16 +1,16 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Walks rows in order: keys ascending, and of one key the newest first; or exactly the other way round. What it shows is valid until it
-/// moves. One thread at a time; the holder keeps alive what it walks over.
+/// Iterates over rows by ascending key and then newest first, or in exactly the reverse order. The current row is valid until the iterator
+/// moves. Not thread-safe. The caller must keep the underlying memtables and tables alive.
 /// </summary>
 /// <remarks>
-/// A seek sets the direction: after <see cref="Seek"/> only <see cref="MoveNext"/> may follow, after <see cref="SeekBefore"/> only
-/// <see cref="MovePrevious"/>, until the next seek. That keeps a merge simple, and no scan turns round.
+/// A seek sets the direction until the next seek: only <see cref="MoveNext"/> may follow <see cref="Seek"/>, and only
+/// <see cref="MovePrevious"/> may follow <see cref="SeekBefore"/>. This keeps merging simple, and no scan changes direction.
 /// </remarks>
 internal abstract class RowIterator
 {
-    /// <summary>False before the first seek and beyond the ends; then nothing else may be asked.</summary>
+    /// <summary>False before the first seek and past either end. The other properties must not be read then.</summary>
     public abstract bool IsValid { get; }
 
     public abstract ReadOnlySpan<byte> Key { get; }
@@ -21,10 +21,10 @@ internal abstract class RowIterator
 
     public abstract ReadOnlySpan<byte> Value { get; }
 
-    /// <summary>Goes to the first row whose key is at or after <paramref name="key"/>; an empty key means the very first row.</summary>
+    /// <summary>Moves to the first row at or after <paramref name="key"/>. An empty key selects the first row.</summary>
     public abstract void Seek(ReadOnlySpan<byte> key);
 
-    /// <summary>Goes to the last row whose key is before <paramref name="key"/>; an empty key means the very last row.</summary>
+    /// <summary>Moves to the last row before <paramref name="key"/>. An empty key selects the last row.</summary>
     public abstract void SeekBefore(ReadOnlySpan<byte> key);
 
     public abstract void MoveNext();

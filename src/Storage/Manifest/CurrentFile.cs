@@ -4,13 +4,13 @@ using System.Text;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The file CURRENT: one line of text with the manifest's name and a checksum of it. It is replaced as a whole by renaming a draft over it,
-/// so there is always exactly one current manifest.
+/// The CURRENT file: one line with the manifest's name and its checksum. It is replaced by an atomic rename, so there is always exactly one
+/// current manifest.
 /// </summary>
 internal static class CurrentFile
 {
-    /// <summary>The number of the current manifest, or null if there is no such file.</summary>
-    /// <exception cref="CorruptionException">The file is not what <see cref="Write"/> writes.</exception>
+    /// <summary>Returns the current manifest's number, or null if CURRENT does not exist.</summary>
+    /// <exception cref="CorruptionException">The file is malformed or its checksum does not match.</exception>
     public static ulong? Read(IFileSystem files, string directory)
     {
         var path = Path.Combine(directory, FileNames.Current);
@@ -22,12 +22,12 @@ internal static class CurrentFile
         if (!FileNames.TryParse(name, out var kind, out var number)
             || kind != FileKind.Manifest
             || !line.AsSpan().SequenceEqual(Line(name)))
-            throw new CorruptionException(path, 0, "the file does not name a manifest with its checksum");
+            throw new CorruptionException(path, 0, "the file does not contain a valid manifest name and checksum");
         return number;
     }
 
     /// <summary>
-    /// Makes a manifest the current one. REQUIRES: its content is synced. Syncs the directory before and after the switch.
+    /// Makes a manifest current. The caller must have synced its content. Syncs the directory before and after the switch.
     /// </summary>
     public static void Write(IFileSystem files, string directory, ulong number)
     {
@@ -39,7 +39,7 @@ internal static class CurrentFile
             file.Sync();
         }
 
-        // The names of manifest and tables must not come to the disk later than the one that leads to them.
+        // The names of the manifest and its tables must be durable before CURRENT refers to them.
         files.SyncDirectory(directory);
         files.Rename(draft, Path.Combine(directory, FileNames.Current));
         files.SyncDirectory(directory);

@@ -1,13 +1,13 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The log of version edits that says which tables are live. Its first record is a whole state; each later one is a step. An edit is
-/// durable before anything is done that relies on it, so a torn last edit was never relied on.
+/// The log of version edits that defines the live tables. The first record is a complete state, and each later record is a delta. An edit
+/// is durable before anything depends on it, so a torn last edit is safe to discard.
 /// </summary>
 /// <remarks>
-/// Damage to a last edit that <i>was</i> durable looks like a torn one. It does no harm unnoticed: what the edit made superfluous is
-/// deleted after it, so without the edit either everything is still there, or the gap shows (a missing table; a first log that begins
-/// after the sequence at which the tables end).
+/// Corruption of a last edit that <i>was</i> durable looks like a torn write, but cannot cause silent data loss. Files that an edit makes
+/// obsolete are deleted only after it. Without the edit, either they all still exist or recovery detects the gap: a missing table, or a
+/// first log that starts after the tables' last sequence number.
 /// </remarks>
 internal sealed class Manifest : IDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class Manifest : IDisposable
     private LogWriter _writer;
     private ulong _number;
 
-    /// <summary>Size of the file when it held only the state it begins with.</summary>
+    /// <summary>The file's size when it contained only the initial state.</summary>
     private long _stateBytes;
 
     private Manifest(IFileSystem files, string directory, ulong number, ManifestState state)
@@ -29,18 +29,18 @@ internal sealed class Manifest : IDisposable
         _stateBytes = _writer.Bytes;
     }
 
-    /// <summary>What the manifest says with all its edits.</summary>
+    /// <summary>The state after applying all edits.</summary>
     public ManifestState State { get; }
 
-    /// <summary>Bytes that edits have added to the state the file begins with, and that a rotation would save.</summary>
+    /// <summary>The bytes appended since the initial state, which a rotation would reclaim.</summary>
     public long EditBytes => _writer.Bytes - _stateBytes;
 
     /// <summary>Reads the manifest that CURRENT names.</summary>
-    /// <param name="files">The disk.</param>
+    /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
     /// <param name="number">The manifest's number, from CURRENT.</param>
-    /// <param name="edits">Edits found, the first state included.</param>
-    /// <param name="cut">The end that was cut, if one was.</param>
+    /// <param name="edits">The number of edits read, including the initial state.</param>
+    /// <param name="cut">The discarded tail, if any.</param>
     public static ManifestState Load(IFileSystem files, string directory, ulong number, out int edits, out CutTail? cut)
     {
         var reader = new LogReader(files, directory, FileKind.Manifest, number, isNewest: true);
@@ -52,9 +52,9 @@ internal sealed class Manifest : IDisposable
             {
                 state.Apply(VersionEdit.Decode(record.Body));
             }
-            catch (InvalidDataException how)
+            catch (InvalidDataException error)
             {
-                throw new CorruptionException(reader.File, record.Offset, how.Message);
+                throw new CorruptionException(reader.File, record.Offset, error.Message);
             }
 
             edits++;
@@ -62,22 +62,22 @@ internal sealed class Manifest : IDisposable
 
         cut = reader.Cut;
         if (edits == 0)
-            throw new CorruptionException(reader.File, cut?.Offset ?? 0, "the manifest holds no state, although CURRENT names it");
+            throw new CorruptionException(reader.File, cut?.Offset ?? 0, "the current manifest contains no valid records");
         return state;
     }
 
     /// <summary>
-    /// Writes a new manifest that begins with a state, and makes it the current one. Everything in the directory that the state relies on
-    /// is durable with it, names included.
+    /// Writes a new manifest with an initial state and makes it current. The names of all files that the state references become durable
+    /// with it.
     /// </summary>
     public static Manifest Create(IFileSystem files, string directory, ulong number, ManifestState state) =>
         new(files, directory, number, state);
 
     /// <summary>
-    /// Adds an edit and returns when it is durable. Drops that the edit has finished go with it. After a failure the manifest is not to be
-    /// written again.
+    /// Appends an edit and returns once it is durable. Range drops that the edit makes obsolete are removed in the same record. The
+    /// manifest must not be written again after a failure.
     /// </summary>
-    /// <returns>Numbers of the drops that have gone.</returns>
+    /// <returns>The numbers of the removed range drops.</returns>
     public IReadOnlyList<ulong> Append(VersionEdit edit)
     {
         State.Apply(edit);
@@ -94,7 +94,7 @@ internal sealed class Manifest : IDisposable
     }
 
     /// <summary>
-    /// Goes on in a new manifest that begins with the present state, and deletes this one. A crash leaves either.
+    /// Switches to a new manifest that starts with the current state, and deletes the old one. After a crash, one of the two is current.
     /// </summary>
     public void Rotate(ulong number)
     {

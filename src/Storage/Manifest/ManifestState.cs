@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What a manifest says once all its edits are applied.</summary>
+/// <summary>The result of applying all of a manifest's edits.</summary>
 internal sealed class ManifestState
 {
     private readonly SortedDictionary<ulong, (int Level, TableInfo Table)> _tables = [];
@@ -12,10 +12,10 @@ internal sealed class ManifestState
 
     public ulong LastSequence { get; private set; }
 
-    /// <summary>The live tables, in the order of their numbers.</summary>
+    /// <summary>The live tables, ordered by number.</summary>
     public IEnumerable<(int Level, TableInfo Table)> Tables => _tables.Values;
 
-    /// <summary>The range drops that are to be applied, in the order of their numbers.</summary>
+    /// <summary>The pending range drops, ordered by number.</summary>
     public IEnumerable<RangeDrop> Drops => _drops.Values;
 
     public void Apply(VersionEdit edit)
@@ -34,7 +34,7 @@ internal sealed class ManifestState
     }
 
     /// <summary>
-    /// Drops that take nothing any more: all rows they could take have left the logs, and no table that may hold one is left.
+    /// Range drops that are obsolete: every row that they could hide has been flushed, and no live table can contain one.
     /// </summary>
     public List<ulong> FinishedDrops() =>
         [.. Drops.Where(IsFinished).Select(drop => drop.Number)];
@@ -42,7 +42,7 @@ internal sealed class ManifestState
     private bool IsFinished(RangeDrop drop) =>
         drop.Sequence <= LastSequence && !_tables.Values.Any(entry => drop.MayConcern(entry.Table));
 
-    /// <summary>The one edit that leads from nothing to this state.</summary>
+    /// <summary>Returns a single edit that produces this state from an empty one.</summary>
     public VersionEdit ToEdit() => new()
     {
         NextFileNumber = NextFileNumber,

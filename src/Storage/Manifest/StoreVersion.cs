@@ -4,17 +4,16 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A version: the live tables, and the range drops that are to be applied to them. Immutable. Readers hold the set through a view; a new
-/// set shares the tables that stay.
+/// An immutable version: the live tables and the range drops that apply to them. Readers hold it through a view. Successive versions share
+/// their unchanged tables.
 /// </summary>
 /// <remarks>
-/// Level 0 holds what memtables became: its tables may overlap and are asked the newest first. In every other level the tables are in the
-/// order of their keys and do not overlap, so at most one of a level can hold a key. Of two rows of one key the one in the higher place
-/// (level 0 first) is newer.
+/// Level 0 holds flushed memtables. Its tables may overlap and are searched newest first. In every other level, the tables are sorted and
+/// disjoint, so at most one can contain a key. If a key appears in two levels, the row in the lower-numbered level is newer.
 /// </remarks>
 internal sealed class StoreVersion : RefCounted
 {
-    /// <summary>Levels of a store, level 0 included.</summary>
+    /// <summary>The number of levels, including level 0.</summary>
     public const int LevelCount = 7;
 
     public const int LastLevel = LevelCount - 1;
@@ -30,7 +29,7 @@ internal sealed class StoreVersion : RefCounted
             [.. byLevel[0].OrderByDescending(table => table.Info.LargestSequence)],
             .. Enumerable.Range(1, LastLevel).Select(level => byLevel[level].Order(BySmallestKey).ToImmutableArray()),
         ];
-        Debug.Assert(_levels[1..].All(AreApart));
+        Debug.Assert(_levels[1..].All(level => AreSortedAndDisjoint(level)));
         Drops = drops;
         foreach (var table in Tables)
             table.Acquire();
@@ -49,15 +48,15 @@ internal sealed class StoreVersion : RefCounted
 
     public ImmutableArray<Table> this[int level] => _levels[level];
 
-    /// <summary>The next set.</summary>
+    /// <summary>Returns the next version.</summary>
     public StoreVersion With(IReadOnlyCollection<ulong> removed, IEnumerable<(int Level, Table Table)> added, RangeDrops drops) =>
         new(Entries.Where(entry => !removed.Contains(entry.Table.Info.Number)).Concat(added), drops);
 
-    /// <summary>What the picker needs to know: the tables of every level.</summary>
+    /// <summary>The table metadata of every level, for the compaction picker.</summary>
     public ImmutableArray<ImmutableArray<TableInfo>> Infos() =>
         [.. _levels.Select(level => level.Select(table => table.Info).ToImmutableArray())];
 
-    /// <summary>What filters and cached blocks tell of the newest row of a key.</summary>
+    /// <summary>Looks up a key's newest row using only filters and cached blocks.</summary>
     public MemoryRow GetFromMemory(ReadOnlySpan<byte> key)
     {
         var hash = BloomFilter.Hash(key);
@@ -69,7 +68,9 @@ internal sealed class StoreVersion : RefCounted
 
         for (var level = 1; level < LevelCount; level++)
         {
-            if (FindIn(level, key) is { } table && MayContain(table, key, hash) && table.TryGetCached(key, out var row) is not false and var isFound)
+            if (FindIn(level, key) is { } table
+                && MayContain(table, key, hash)
+                && table.TryGetCached(key, out var row) is not false and var isFound)
                 return Known(key, isFound, row);
         }
 
@@ -77,8 +78,8 @@ internal sealed class StoreVersion : RefCounted
     }
 
     /// <summary>
-    /// The newest row of the key, to which <see cref="Drops"/> are still to be applied. A damaged table on the way is an error, not a
-    /// reason to ask the next.
+    /// Finds a key's newest row. The caller must still apply <see cref="Drops"/>. A corrupt table causes an error; the search never falls
+    /// back to an older table.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, out FoundRow row)
     {
@@ -100,12 +101,12 @@ internal sealed class StoreVersion : RefCounted
     }
 
     /// <summary>
-    /// Whether a table of the level has none below it: then it is not merged again until newer rows of its keys arrive. Never of level 0,
-    /// whose tables are merged soon.
+    /// Whether all lower levels are empty, so that this level's tables are not compacted again until newer rows overlap them. Always false
+    /// for level 0, whose tables are compacted soon.
     /// </summary>
     public bool IsLast(int level) => level > 0 && _levels[(level + 1)..].All(tables => tables.IsEmpty);
 
-    /// <summary>Whether a table below a level covers the key, and so may hold an older row of it.</summary>
+    /// <summary>Whether a table below the level covers the key and so may contain an older row for it.</summary>
     public bool CoversBelow(int level, ReadOnlySpan<byte> key)
     {
         for (var below = level + 1; below < LevelCount; below++)
@@ -123,12 +124,11 @@ internal sealed class StoreVersion : RefCounted
             table.Release();
     }
 
-    /// <summary>A table all of whose rows up to its newest are dropped at this key has nothing to say about it.</summary>
+    /// <summary>Also false if a range drop hides the key up to the table's largest sequence number.</summary>
     public bool MayContain(Table table, ReadOnlySpan<byte> key, ulong hash) =>
         table.MayContain(key, hash) && !Drops.Hides(key, table.Info.LargestSequence);
 
-    /// <summary>Whether tables that are in the order of their keys do not overlap.</summary>
-    private static bool AreApart(ImmutableArray<Table> tables) =>
+    public static bool AreSortedAndDisjoint(IReadOnlyList<Table> tables) =>
         tables.Zip(tables.Skip(1)).All(pair => pair.First.Info.LargestKey.Span.SequenceCompareTo(pair.Second.Info.SmallestKey.Span) < 0);
 
     private MemoryRow Known(ReadOnlySpan<byte> key, bool? isFound, FoundRow row) =>
@@ -136,7 +136,7 @@ internal sealed class StoreVersion : RefCounted
         : Drops.Apply(key, row) is { Kind: RowKind.Put } put ? new MemoryRow(MemoryLookup.Found, put.Value)
         : new MemoryRow(MemoryLookup.Absent, default);
 
-    /// <summary>The only table of a level but the first that can hold the key.</summary>
+    /// <summary>The only table in a level other than 0 that can contain the key.</summary>
     private Table? FindIn(int level, ReadOnlySpan<byte> key)
     {
         var tables = _levels[level];

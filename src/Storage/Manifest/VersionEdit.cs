@@ -3,11 +3,11 @@ using System.Buffers;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// One step from one set of live tables to the next. It takes effect as a whole, because it is one record of the manifest.
+/// The delta between two versions. It is atomic, because it is a single manifest record.
 /// </summary>
 internal sealed record VersionEdit
 {
-    /// <summary>What follows in an encoded edit. The numbers are on disk: never change one.</summary>
+    /// <summary>The field tags of an encoded edit. These values are stored on disk and must never change.</summary>
     private enum Field : byte
     {
         NextFileNumber = 1,
@@ -19,24 +19,23 @@ internal sealed record VersionEdit
         RemovedDrop = 7,
     }
 
-    /// <summary>No file has this number or a higher one, except those that were created since.</summary>
+    /// <summary>All files that existed when the edit was written have smaller numbers.</summary>
     public ulong? NextFileNumber { get; init; }
 
-    /// <summary>Logs with smaller numbers hold nothing that is not in tables.</summary>
+    /// <summary>Logs with smaller numbers are fully flushed.</summary>
     public ulong? OldestLog { get; init; }
 
-    /// <summary>Every row up to this sequence is in tables.</summary>
+    /// <summary>Every row up to this sequence number is flushed.</summary>
     public ulong? LastSequence { get; init; }
 
     public IReadOnlyList<(int Level, TableInfo Table)> Added { get; init; } = [];
 
-    /// <summary>Numbers of tables that are live no more.</summary>
+    /// <summary>The numbers of tables that are no longer live.</summary>
     public IReadOnlyList<ulong> Removed { get; init; } = [];
 
-    /// <summary>Ranges whose rows are gone from now on.</summary>
     public IReadOnlyList<RangeDrop> AddedDrops { get; init; } = [];
 
-    /// <summary>Numbers of drops that no row needs any more.</summary>
+    /// <summary>The numbers of range drops that no longer hide any row.</summary>
     public IReadOnlyList<ulong> RemovedDrops { get; init; } = [];
 
     public byte[] Encode()
@@ -123,7 +122,7 @@ internal sealed record VersionEdit
                     removedDrops.Add(Varint.Read(source, ref position));
                     break;
                 default:
-                    throw new InvalidDataException($"field {(byte)field} of a version edit is not known");
+                    throw new InvalidDataException($"unknown field {(byte)field} in a version edit");
             }
         }
 
@@ -142,7 +141,7 @@ internal sealed record VersionEdit
     private static int DecodeLevel(ReadOnlySpan<byte> source, ref int position)
     {
         var level = Varint.Read(source, ref position);
-        return level < StoreVersion.LevelCount ? (int)level : throw new InvalidDataException($"there is no level {level}");
+        return level < StoreVersion.LevelCount ? (int)level : throw new InvalidDataException($"level {level} is out of range");
     }
 
     private static RangeDrop DecodeDrop(ReadOnlySpan<byte> source, ref int position) => new(

@@ -5,23 +5,24 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The current version of the store, and the only way to the next one. A version is the set of live tables (<see cref="StoreVersion"/>);
-/// readers hold it together with the memtables that are newer than its tables (<see cref="ReadView"/>).
+/// Owns the store's current version and installs new ones. A version is the set of live tables (<see cref="StoreVersion"/>). Readers hold
+/// it together with the unflushed memtables (<see cref="ReadView"/>).
 /// </summary>
 /// <remarks>
-/// <para><b>A new version</b> comes from a flush, a compaction, a move or a range drop, and always in this order:</para>
+/// <para><b>A new version</b> results from a flush, a compaction, a trivial move or a range drop, and is installed in this order:</para>
 /// <code>
 /// under the edit lock:
-///     look at the current version: is the step still possible?
-///     append the edit to the manifest and sync it          after a failure: no more writes
-///     under the gate: replace the view, and wake the threads that wait for a change
-/// when the last reader of a removed table has gone: delete its file
+///     check that the edit still applies to the current version
+///     append the edit to the manifest and sync it          on failure: become read-only
+///     under the gate: replace the view and wake waiting threads
+/// when the last reader releases a removed table: delete its file
 /// </code>
-/// <para>The manifest is ahead of the view for a moment and never behind it, so no reader ever sees what a crash could take back.</para>
-/// <para><b>Two locks</b>, because an edit waits for the disk. The edit lock gives manifest and view the same order, and is held while the
-/// manifest is synced. The gate is held only for the replacement, so a commit that begins a new memtable does not wait for a sync that is
-/// not its own. The edit lock is taken first.</para>
-/// <para><b>Reads</b> take neither: they lease the view (<see cref="Lease"/>), which stays whole until the last lease is given back.</para>
+/// <para>The manifest is briefly ahead of the view and never behind it, so readers never see a change that a crash could undo.</para>
+/// <para><b>Two locks</b> are used, because an edit waits for the disk. The edit lock orders changes to the manifest and the view, and is
+/// held during the manifest sync. The gate is held only to replace the view, so a commit that switches memtables does not wait for an
+/// unrelated sync. The edit lock is acquired first.</para>
+/// <para><b>Reads</b> take neither lock. They lease the view (<see cref="Lease"/>), which stays valid until its last lease is
+/// released.</para>
 /// </remarks>
 internal sealed class VersionSet : IDisposable
 {
@@ -35,8 +36,8 @@ internal sealed class VersionSet : IDisposable
     private readonly Manifest? _manifest;
 
     /// <summary>
-    /// Tables that are not live and that no reader holds: their files can go. Filled by whichever thread gives the last lease back, emptied
-    /// by the compaction thread.
+    /// Tables that are no longer live or in use, so their files can be deleted. Filled by the thread that releases the last lease, and
+    /// drained by the compaction thread.
     /// </summary>
     private readonly ConcurrentQueue<ulong> _obsoleteTables = new();
 
@@ -59,23 +60,38 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// For the store's own threads. The view may be replaced at any time; its open memtable only by the log thread, its last immutable one
-    /// only by the flush thread, its tables only under the edit lock. REQUIRES: the store is not closed.
+    /// The current view, for the store's own threads. The view may be replaced at any time, but only the log thread replaces the active
+    /// memtable, only the flush thread removes the oldest immutable memtable, and the tables change only under the edit lock.
     /// </summary>
-    public ReadView Current => _current!;
+    public ReadView Current
+    {
+        get
+        {
+            Debug.Assert(!IsClosed);
+            return _current!;
+        }
+    }
 
     public bool IsClosed => _current is null;
 
-    /// <summary>The last row that readers see.</summary>
+    /// <summary>The highest sequence number visible to readers.</summary>
     public ulong VisibleSequence => Volatile.Read(ref _visibleSequence);
 
     public bool HasObsoleteTables => !_obsoleteTables.IsEmpty;
 
-    /// <summary>REQUIRES: the gate is held, so that the view keeps its parts.</summary>
-    public TableStatistics Statistics => _current?.Statistics() ?? new TableStatistics();
+    public TableStatistics Statistics
+    {
+        get
+        {
+            // The gate prevents the view from being retired while it is read.
+            Debug.Assert(Monitor.IsEntered(_gate));
+            return _current?.Statistics() ?? new TableStatistics();
+        }
+    }
 
     /// <summary>
-    /// The current view, to be released, and the sequence up to which its rows count. The order matters, see <see cref="ReadView"/>.
+    /// Leases the current view and then reads its snapshot sequence number. The order matters; see <see cref="ReadView"/>. The caller must
+    /// release the lease.
     /// </summary>
     public ReadLease Lease(out ulong snapshot)
     {
@@ -84,7 +100,7 @@ internal sealed class VersionSet : IDisposable
         return lease;
     }
 
-    /// <summary>The first half of a read's beginning; between it and the second half anything may happen.</summary>
+    /// <summary>The first step of <see cref="Lease"/>. The store may change arbitrarily before the second step.</summary>
     public ReadLease LeaseView()
     {
         while (true)
@@ -97,18 +113,18 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// The second half: a view that a drop has replaced meanwhile shows nothing from after the drop, see <see cref="RangeDrops"/>.
+    /// The second step. A view that a range drop has since replaced shows no rows written after the drop; see <see cref="RangeDrops"/>.
     /// </summary>
     public ulong NewestSequenceOf(ReadView view) => Math.Min(Volatile.Read(ref _visibleSequence), view.Levels.Drops.Horizon);
 
-    /// <summary>On the log thread: shows readers the rows up to a sequence. REQUIRES: the rows are in the open memtable.</summary>
+    /// <summary>Makes the active memtable's rows visible up to a sequence number. Called on the log thread.</summary>
     public void Publish(ulong sequence)
     {
         Debug.Assert(sequence > _visibleSequence && sequence == Current.Open.LastSequence);
         Volatile.Write(ref _visibleSequence, sequence);
     }
 
-    /// <summary>On the log thread: the open memtable becomes immutable, and the next one takes the writes.</summary>
+    /// <summary>Makes the active memtable immutable and directs writes to the next one. Called on the log thread.</summary>
     public void BeginMemtable(Memtable next)
     {
         lock (_gate)
@@ -120,9 +136,9 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// On the flush thread: a table takes the place of the oldest immutable memtable. Of one whose rows were all dropped there is none.
+    /// Replaces the oldest immutable memtable with its table, which is null if all its rows were dropped. Called on the flush thread.
     /// </summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     public void ReplaceMemtable(Memtable memtable, Table? table)
     {
         lock (_editLock)
@@ -144,10 +160,10 @@ internal sealed class VersionSet : IDisposable
         }
     }
 
-    /// <summary>On the compaction thread: the outputs of a compaction take the place of its inputs.</summary>
+    /// <summary>Replaces a compaction's inputs with its outputs. Called on the compaction thread.</summary>
     /// <exception cref="OperationCanceledException">
-    /// The store has stopped writing, or a range drop has removed an input. The drop may be forgotten by now, so what was made of that
-    /// input must not come to life.
+    /// The store is read-only, or a range drop has removed an input. The drop itself may already be gone from the manifest, so installing
+    /// the outputs could resurrect dropped rows.
     /// </exception>
     public void ReplaceTables(IReadOnlyCollection<ulong> inputs, IReadOnlyList<(int Level, Table Table)> outputs)
     {
@@ -169,7 +185,8 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// On the compaction thread: the tables stay; only the manifest says another level. Throws as <see cref="ReplaceTables"/>.
+    /// Changes the tables' level in the manifest without rewriting them. Called on the compaction thread. Throws the same exceptions as
+    /// <see cref="ReplaceTables"/>.
     /// </summary>
     public void MoveTables(IReadOnlyCollection<ulong> numbers, int level)
     {
@@ -181,10 +198,10 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// On the log thread, so between two groups: the drop takes exactly what is readable by now, or what of it is not newer than a
-    /// sequence. REQUIRES: what is readable is durable.
+    /// Drops the currently visible rows of a range, up to a sequence number. Called on the log thread between groups, after the caller has
+    /// synced all visible rows.
     /// </summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     public void DropRange(byte[] from, byte[] until, ulong upToSequence)
     {
         lock (_editLock)
@@ -205,8 +222,8 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>
-    /// A number for a table, and the drops to apply to its rows. Under the edit lock, so that the number of a drop is smaller exactly if
-    /// the drop is among these.
+    /// Allocates a table number and returns the drops to apply to the table's rows. The edit lock ensures that these are exactly the drops
+    /// with smaller numbers.
     /// </summary>
     public (ulong Number, RangeDrops Drops) NextTable()
     {
@@ -214,7 +231,7 @@ internal sealed class VersionSet : IDisposable
             return (_directory.NewFileNumber(), Current.Levels.Drops);
     }
 
-    /// <summary>On the compaction thread, so that neither commits nor reads wait for the deletion of large files.</summary>
+    /// <summary>Runs on the compaction thread, so that commits and reads never wait for large files to be deleted.</summary>
     public void DeleteObsoleteTables()
     {
         var numbers = new List<ulong>();
@@ -223,7 +240,7 @@ internal sealed class VersionSet : IDisposable
         _directory.Delete(FileKind.Table, numbers);
     }
 
-    /// <summary>Reads that hold a view go on. REQUIRES: the store's threads have ended.</summary>
+    /// <summary>Call only after the store's threads have exited. Reads that hold a view continue.</summary>
     public void Dispose()
     {
         ReadView view;
@@ -233,10 +250,10 @@ internal sealed class VersionSet : IDisposable
         _manifest?.Dispose();
     }
 
-    /// <summary>Makes an edit durable and shows it. REQUIRES: the edit lock is held.</summary>
-    /// <param name="edit">The step.</param>
-    /// <param name="added">The tables that it adds, open.</param>
-    /// <param name="flushed">The memtable whose rows are in them, if the edit is a flush.</param>
+    /// <summary>Makes an edit durable and then visible.</summary>
+    /// <param name="edit">The edit.</param>
+    /// <param name="added">The open tables that it adds.</param>
+    /// <param name="flushed">The flushed memtable, if the edit is a flush.</param>
     private void Apply(VersionEdit edit, IReadOnlyList<(int Level, Table Table)> added, Memtable? flushed = null)
     {
         Debug.Assert(Monitor.IsEntered(_editLock) && !Monitor.IsEntered(_gate));
@@ -255,8 +272,8 @@ internal sealed class VersionSet : IDisposable
         }
     }
 
-    /// <summary>After a failure nobody knows what the manifest says, so the store writes nothing more.</summary>
-    /// <returns>Numbers of the range drops that no table needs any more.</returns>
+    /// <summary>A failure leaves the manifest's content unknown, so it makes the store read-only.</summary>
+    /// <returns>The numbers of the range drops that became obsolete.</returns>
     private IReadOnlyList<ulong> Append(VersionEdit edit)
     {
         try
@@ -264,8 +281,8 @@ internal sealed class VersionSet : IDisposable
             var finished = _manifest!.Append(edit);
             if (edit.AddedDrops.Count > 0)
             {
-                // Damage to a last edit looks like a torn one. What other edits say is also shown by the files that they made or deleted; a
-                // drop leaves no other trace, so it is never the last.
+                // A corrupt last edit looks like a torn one. The loss of other edits is detectable from the files that they created or
+                // deleted, but a drop leaves no other trace, so it must never be the last edit.
                 _manifest.Append(new VersionEdit());
             }
 
@@ -280,7 +297,6 @@ internal sealed class VersionSet : IDisposable
         }
     }
 
-    /// <summary>REQUIRES: the gate is held.</summary>
     private void ReplaceView(Memtable open, ImmutableArray<Memtable> immutable, StoreVersion levels)
     {
         Debug.Assert(Monitor.IsEntered(_gate));
@@ -297,7 +313,7 @@ internal sealed class VersionSet : IDisposable
             return Current.Immutable is [.., var next, _] ? next.LogNumber : Current.Open.LogNumber;
     }
 
-    /// <summary>A table has left the live ones: once its last reader is gone, its file goes.</summary>
+    /// <summary>Schedules a removed table's file for deletion once its last reader releases it.</summary>
     private void DeleteWhenUnused(Table table) => table.WhenUnused = unused =>
     {
         _obsoleteTables.Enqueue(unused.Info.Number);

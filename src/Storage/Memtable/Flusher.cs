@@ -2,32 +2,31 @@ using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Turns immutable memtables into tables of level 0, one after the other, on the flush thread.</summary>
+/// <summary>Writes immutable memtables to level 0 tables, one at a time, on the flush thread.</summary>
 /// <remarks>
 /// <para><b>Outline:</b></para>
 /// <code>
 /// until the store closes, for the oldest immutable memtable:
-///     write the newest row of every key to a table, sync it and its name
-///     let the keeper of notes keep what the log says
-///     replace the memtable by the table                            VersionSet
-///     give the log back                                            LogRecycler
-///     complete the requests that waited for this memtable
+///     write the newest row of every key to a table, and sync the file and the directory
+///     ask the note keeper to persist its state
+///     replace the memtable with the table                          VersionSet
+///     retire the log                                               LogRecycler
+///     complete the requests waiting for this memtable
 /// </code>
-/// <para><b>Oldest first</b>, so that the rows that tables hold always end where the first log begins: a missing log shows as a gap.
-/// And so one number in the manifest, that of the oldest log, says which logs are needed.</para>
-/// <para><b>A thread of its own</b>, not that of compactions: a flush behind a compaction of gigabytes would stall every writer.</para>
-/// <para><b>At a close</b> memtables are not flushed. Their rows are durable in their logs, and the next opening reads them from
-/// there.</para>
+/// <para><b>Oldest first.</b> The flushed rows always end where the first log starts, so a missing log appears as a gap, and the manifest
+/// needs only the oldest log's number to identify the live logs.</para>
+/// <para><b>A dedicated thread.</b> A flush queued behind a multi-gigabyte compaction would stall every writer.</para>
+/// <para><b>No flush on close.</b> The rows are durable in their logs, and recovery replays them.</para>
 /// </remarks>
 internal sealed class Flusher(StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, LogRecycler logs)
 {
     private readonly object _gate = health.Gate;
 
-    /// <summary>Flushes that are waited for, each by the newest log that it covers. Guarded by the gate.</summary>
+    /// <summary>Pending flush requests, each with the newest log that it covers. Guarded by the gate.</summary>
     private readonly List<(ulong Log, Commit Request)> _requests = [];
 
     /// <summary>Guarded by the gate.</summary>
-    private bool _stops;
+    private bool _isStopping;
 
     /// <summary>Written by the flush thread, read by any.</summary>
     private long _flushes;
@@ -39,8 +38,8 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
 
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
-    /// <summary>On the log thread: the request succeeds once all memtables that are immutable by now are in tables.</summary>
-    /// <exception cref="StorageReadOnlyException">The store has stopped writing.</exception>
+    /// <summary>Completes the request once all currently immutable memtables are flushed. Called on the log thread.</summary>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     public void Await(Commit request)
     {
         lock (_gate)
@@ -56,7 +55,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         request.Succeed(versions.VisibleSequence);
     }
 
-    /// <summary>The flush thread.</summary>
+    /// <summary>The body of the flush thread.</summary>
     public void Run()
     {
         while (WaitForMemtable() is { } memtable)
@@ -73,19 +72,19 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         }
     }
 
-    /// <summary>Lets the flush thread end after the memtable it is at.</summary>
+    /// <summary>Stops the flush thread after its current memtable.</summary>
     public void Stop()
     {
         lock (_gate)
         {
-            _stops = true;
+            _isStopping = true;
             Monitor.PulseAll(_gate);
         }
 
         Fail(new ObjectDisposedException(nameof(LsmStore)));
     }
 
-    /// <summary>Fails the requests that wait for a flush.</summary>
+    /// <summary>Fails all pending flush requests.</summary>
     public void Fail(Exception failure)
     {
         foreach (var request in TakeRequests(upToLog: ulong.MaxValue))
@@ -93,17 +92,17 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     }
 
     /// <summary>
-    /// Writes the newest row of every key of a memtable, unless a range drop hides it. Older rows are asked for only by readers of older
-    /// snapshots, and they hold the memtable itself.
+    /// Writes the newest row of every key in a memtable, unless a range drop hides it. Only readers of older snapshots need older rows, and
+    /// they hold the memtable itself.
     /// </summary>
-    /// <param name="files">The disk.</param>
-    /// <param name="directory">Where the table goes.</param>
-    /// <param name="number">Its number.</param>
-    /// <param name="memtable">May still take rows, if they are newer than the last sequence.</param>
-    /// <param name="drops">Those that are older than the number.</param>
-    /// <param name="options">Blocks, filters and compression.</param>
-    /// <param name="lastSequence">Newer rows are left out.</param>
-    /// <returns>Null if no row was left, and no file was written.</returns>
+    /// <param name="files">The file system.</param>
+    /// <param name="directory">The directory for the table.</param>
+    /// <param name="number">The table's file number.</param>
+    /// <param name="memtable">May still receive rows newer than <paramref name="lastSequence"/>.</param>
+    /// <param name="drops">The range drops with numbers below <paramref name="number"/>.</param>
+    /// <param name="options">Block, filter and compression options.</param>
+    /// <param name="lastSequence">Newer rows are skipped.</param>
+    /// <returns>Null if no rows remain, in which case no file is written.</returns>
     public static TableInfo? WriteTable(
         IFileSystem files,
         string directory,
@@ -119,7 +118,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
             var rows = memtable.Iterate();
             for (rows.Seek([]); rows.IsValid; rows.MoveNext())
             {
-                // Of a key whose newest row is hidden all rows are.
+                // If a key's newest row is hidden, so are all its older rows.
                 if (rows.Sequence > lastSequence
                     || (writer is not null && rows.Key.SequenceEqual(writer.LastKey))
                     || drops.Hides(rows.Key, rows.Sequence))
@@ -141,9 +140,9 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     {
         lock (_gate)
         {
-            while (!_stops && (!health.AcceptsCommits || versions.Current.Immutable.IsEmpty))
+            while (!_isStopping && (!health.AcceptsCommits || versions.Current.Immutable.IsEmpty))
                 Monitor.Wait(_gate);
-            return _stops ? null : versions.Current.Immutable[^1];
+            return _isStopping ? null : versions.Current.Immutable[^1];
         }
     }
 
@@ -159,7 +158,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
             if (table?.Damage is { } damage)
                 throw damage;
 
-            // The log may be gone from the next edit on, and the notes with it.
+            // The next edit allows the log, and the notes in it, to be discarded.
             options.NoteKeeper?.Keep();
             versions.ReplaceMemtable(memtable, table);
         }

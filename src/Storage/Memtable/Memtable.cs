@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The rows of one commit log, in memory and in order. The log thread adds rows; readers see those up to the sequence they ask for.
-/// The arena is freed when the last view that shows the memtable is gone.
+/// The rows of one commit log, sorted in memory. The log thread adds rows, and readers see those up to their snapshot. The arena is freed
+/// when the last view that references the memtable is released.
 /// </summary>
 internal sealed class Memtable : RefCounted
 {
@@ -12,7 +12,7 @@ internal sealed class Memtable : RefCounted
     private readonly SkipList _rows;
 
     /// <param name="logNumber">The log that holds the same rows.</param>
-    /// <param name="limitBytes">The size at which the memtable will be closed; a hint for the size of its chunks.</param>
+    /// <param name="limitBytes">The size at which the memtable becomes immutable. Used to choose the arena's chunk size.</param>
     public Memtable(ulong logNumber, long limitBytes)
     {
         LogNumber = logNumber;
@@ -24,14 +24,14 @@ internal sealed class Memtable : RefCounted
 
     public long UsedBytes => _arena.UsedBytes;
 
-    /// <summary>0 while empty; owned by the writing thread until the memtable is immutable, as is <see cref="LastSequence"/>.</summary>
+    /// <summary>0 while empty. Like <see cref="LastSequence"/>, owned by the writer until the memtable is immutable.</summary>
     public ulong FirstSequence { get; private set; }
 
     public ulong LastSequence { get; private set; }
 
     public bool IsEmpty => FirstSequence == 0;
 
-    /// <summary>Adds the rows of a batch, numbered from <paramref name="firstSequence"/>; returns how many they were.</summary>
+    /// <summary>Adds a batch's rows, numbered from <paramref name="firstSequence"/>, and returns their count.</summary>
     public int Add(ulong firstSequence, BatchRows rows)
     {
         var count = 0;
@@ -46,12 +46,12 @@ internal sealed class Memtable : RefCounted
         return count;
     }
 
-    /// <summary>The same for a whole batch, in an order that is cheaper.</summary>
+    /// <summary>Adds a whole batch, sorting it first if that is faster.</summary>
     public void Add(ulong firstSequence, WriteBatch batch, BatchOrder order) =>
         Add(firstSequence, batch.Rows, batch.Count, order.Sort(batch));
 
-    /// <summary>The same for a batch that was read.</summary>
-    /// <exception cref="InvalidDataException">The bytes are not so many rows.</exception>
+    /// <summary>Adds a batch read from the log.</summary>
+    /// <exception cref="InvalidDataException">The bytes do not encode <paramref name="count"/> rows.</exception>
     public void Add(ulong firstSequence, ReadOnlySpan<byte> batch, int count, BatchOrder order) =>
         Add(firstSequence, batch, count, order.Sort(batch, count));
 
@@ -60,7 +60,7 @@ internal sealed class Memtable : RefCounted
         if (order.IsEmpty)
         {
             if (Add(firstSequence, new BatchRows(batch)) != count)
-                throw new InvalidDataException("the batch has not the number of rows that it names");
+                throw new InvalidDataException("the batch's row count does not match its header");
             return;
         }
 
@@ -85,26 +85,26 @@ internal sealed class Memtable : RefCounted
     }
 
     /// <summary>
-    /// The same for several keys at once: fills in the rows that are null and in this memtable. At most <see cref="SkipList.LaneCount"/> keys,
-    /// and as many rows.
+    /// Looks up at most <see cref="SkipList.LaneCount"/> keys together. Fills in each element of <paramref name="rows"/> that is still null
+    /// and whose key is in this memtable.
     /// </summary>
     public unsafe void TryGet(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
     {
-        Span<int> places = stackalloc int[SkipList.LaneCount];
+        Span<int> indexes = stackalloc int[SkipList.LaneCount];
         Span<nint> nodes = stackalloc nint[SkipList.LaneCount];
-        var open = 0;
-        for (var place = 0; place < keys.Length; place++)
+        var pending = 0;
+        for (var index = 0; index < keys.Length; index++)
         {
-            if (rows[place] is null)
-                places[open++] = place;
+            if (rows[index] is null)
+                indexes[pending++] = index;
         }
 
-        _rows.FindAtOrAfter(keys, places[..open], snapshot, nodes);
-        for (var i = 0; i < open; i++)
+        _rows.FindAtOrAfter(keys, indexes[..pending], snapshot, nodes);
+        for (var i = 0; i < pending; i++)
         {
             var node = (byte*)nodes[i];
-            if (node != null && SkipList.Key(node).SequenceEqual(keys[places[i]].Span))
-                rows[places[i]] = new FoundRow(SkipList.Sequence(node), SkipList.Kind(node), SkipList.Value(node).ToArray());
+            if (node != null && SkipList.Key(node).SequenceEqual(keys[indexes[i]].Span))
+                rows[indexes[i]] = new FoundRow(SkipList.Sequence(node), SkipList.Kind(node), SkipList.Value(node).ToArray());
         }
     }
 
@@ -134,7 +134,7 @@ internal sealed class Memtable : RefCounted
 
         public override void MoveNext() => _node = SkipList.Next(_node);
 
-        /// <summary>Nodes have no links backward: that costs a search, and saves every insertion a word and a store.</summary>
+        /// <summary>Nodes have no back pointers. Moving backward costs a search, but every insertion saves a word and a write.</summary>
         public override void MovePrevious() => _node = rows.FindLastBefore(Key, Sequence);
     }
 }

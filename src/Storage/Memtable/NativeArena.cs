@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Memory outside the garbage-collected heap, handed out in ascending pieces and freed as a whole. A memtable of millions of rows is
-/// a few dozen chunks that the collector never looks at.
+/// A bump allocator for unmanaged memory that is freed all at once. A memtable with millions of rows occupies a few dozen chunks that the
+/// garbage collector never scans.
 /// </summary>
-/// <remarks>One thread allocates; what it handed out may be read by all until <see cref="Free"/>.</remarks>
+/// <remarks>One thread allocates. Any thread may read the allocations until <see cref="Free"/>.</remarks>
 internal sealed unsafe class NativeArena
 {
     private const int Alignment = 8;
@@ -18,16 +18,16 @@ internal sealed unsafe class NativeArena
 
     public NativeArena(int chunkBytes) => _chunkBytes = chunkBytes;
 
-    /// <summary>Bytes handed out so far.</summary>
+    /// <summary>The bytes allocated so far.</summary>
     public long UsedBytes { get; private set; }
 
-    /// <summary>Uninitialised bytes at an address that is a multiple of 8.</summary>
+    /// <summary>Returns uninitialized, 8-byte aligned memory.</summary>
     public byte* Allocate(long bytes)
     {
         bytes = (bytes + Alignment - 1) & -Alignment;
         UsedBytes += bytes;
 
-        // A piece that would waste much of a chunk gets one of its own, and the current chunk stays current.
+        // An allocation that would waste much of a chunk gets a dedicated one, and the current chunk remains in use.
         if (bytes > _left && bytes > _chunkBytes / 4)
             return NewChunk(bytes);
 
@@ -43,7 +43,7 @@ internal sealed unsafe class NativeArena
         return piece;
     }
 
-    /// <summary>REQUIRES: nobody reads any piece any more.</summary>
+    /// <summary>Call only when no reader can access the memory anymore.</summary>
     public void Free()
     {
         foreach (var chunk in _chunks)

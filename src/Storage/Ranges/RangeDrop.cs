@@ -1,23 +1,23 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Rows of [From, Until) that are not newer than a sequence are gone; an empty <paramref name="Until"/> is no bound.</summary>
-/// <param name="Number">Drawn from the counter of files: a table with a higher number was written with this drop applied.</param>
-/// <param name="Sequence">The newest row that the drop takes.</param>
-/// <param name="From">The first key.</param>
-/// <param name="Until">The first key that stays.</param>
+/// <summary>A range tombstone. It hides the rows in [From, Until) up to a sequence number.</summary>
+/// <param name="Number">Allocated from the file counter. A table with a higher number was written with this drop applied.</param>
+/// <param name="Sequence">The highest sequence number that the drop hides.</param>
+/// <param name="From">The inclusive lower bound.</param>
+/// <param name="Until">The exclusive upper bound, or empty for none.</param>
 internal sealed record RangeDrop(ulong Number, ulong Sequence, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)
 {
     public bool Hides(ReadOnlySpan<byte> key, ulong sequence) => sequence <= Sequence && Covers(key);
 
-    /// <summary>Whether no row of the table is left.</summary>
+    /// <summary>Whether the drop hides every row of the table.</summary>
     public bool HidesAll(TableInfo table) =>
         table.LargestSequence <= Sequence && Covers(table.SmallestKey.Span) && Covers(table.LargestKey.Span);
 
-    /// <summary>Whether no row of [from, until) up to a sequence is left; until is not empty.</summary>
+    /// <summary>Whether the drop hides every row in [from, until) up to a sequence number. The upper bound must not be empty.</summary>
     public bool HidesAll(ulong largestSequence, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
         largestSequence <= Sequence && Covers(from) && (Until.IsEmpty || until.SequenceCompareTo(Until.Span) <= 0);
 
-    /// <summary>Whether the table may hold rows that the drop has taken.</summary>
+    /// <summary>Whether the table may contain rows that the drop hides.</summary>
     public bool MayConcern(TableInfo table) =>
         table.Number < Number && table.SmallestSequence <= Sequence && table.Overlaps(From.Span, Until.Span);
 

@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The rows of a source as reads must take them: those that a range drop hides are shown as deletions.</summary>
+/// <summary>Applies range drops to a source by presenting hidden rows as tombstones.</summary>
 internal sealed class RangeDropIterator(RowIterator rows, RangeDrops drops) : RowIterator
 {
     public override bool IsValid => rows.IsValid;

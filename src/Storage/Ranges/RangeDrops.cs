@@ -3,13 +3,13 @@ using System.Collections.Immutable;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The range drops that reads have to apply: those whose rows may still be in memory or in tables. Immutable but for the horizon.
+/// The range drops that reads must apply, because their rows may still be in memtables or tables. Immutable except for the horizon.
 /// </summary>
 /// <remarks>
-/// <b>Horizon.</b> A reader takes a view first and the visible sequence second. A view from before a drop together with a sequence from
-/// after it would show a state that never was: rows that the drop took beside rows that were written behind it. So a drop ends the horizon of
-/// all views that do not know it: they show nothing newer than what was synced when it was made, however late their reader asks. The log thread ends the
-/// horizon before it publishes a later sequence, so whoever sees such a sequence sees the horizon too.
+/// <b>Horizon.</b> A reader takes the view first and the visible sequence number second. Combining a view from before a drop with a
+/// sequence number from after it would show a state that never existed: dropped rows alongside rows written after the drop. A drop
+/// therefore caps the horizon of all older views at the sequence number that was synced when the drop ran. The log thread sets the cap
+/// before it publishes a later sequence number, so a reader that sees the later number also sees the cap.
 /// </remarks>
 internal sealed class RangeDrops
 {
@@ -28,17 +28,17 @@ internal sealed class RangeDrops
 
     public ImmutableArray<RangeDrop> All => _drops;
 
-    /// <summary>The newest sequence that a view with these drops may show. Read it after the visible sequence.</summary>
+    /// <summary>The highest sequence number that a view with these drops may show. Read it after the visible sequence number.</summary>
     public ulong Horizon => Volatile.Read(ref _end.Sequence);
 
-    /// <summary>These and one more; ends the horizon of those who do not know it at the last row that is readable now.</summary>
+    /// <summary>Returns a set with one more drop, and caps the horizon of the views that lack it.</summary>
     public RangeDrops With(RangeDrop drop, ulong horizon)
     {
         Volatile.Write(ref _end.Sequence, horizon);
         return new RangeDrops(_drops.Add(drop), new HorizonEnd());
     }
 
-    /// <summary>These without some that no row needs any more; the horizon stays shared.</summary>
+    /// <summary>Returns a set without the given obsolete drops. The horizon remains shared.</summary>
     public RangeDrops Without(IReadOnlyCollection<ulong> numbers) =>
         numbers.Count == 0 ? this : new RangeDrops(_drops.RemoveAll(drop => numbers.Contains(drop.Number)), _end);
 
@@ -53,7 +53,7 @@ internal sealed class RangeDrops
         return false;
     }
 
-    /// <summary>Whether nothing is left of the rows of [from, until) of a table whose newest row is known; until is not empty.</summary>
+    /// <summary>Whether one drop hides every row in [from, until) up to a sequence number. The upper bound must not be empty.</summary>
     public bool HidesAll(ulong largestSequence, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
         foreach (var drop in _drops)
@@ -67,7 +67,7 @@ internal sealed class RangeDrops
 
     public bool HidesAll(TableInfo table) => _drops.Any(drop => drop.HidesAll(table));
 
-    /// <summary>The row as reads must take it: a hidden one is a deletion, because every older one is hidden with it.</summary>
+    /// <summary>Turns a hidden row into a tombstone, because all older rows of its key are hidden too.</summary>
     public FoundRow Apply(ReadOnlySpan<byte> key, FoundRow row) =>
         Hides(key, row.Sequence) ? new FoundRow(row.Sequence, RowKind.Delete, default) : row;
 

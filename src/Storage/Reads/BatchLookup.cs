@@ -1,44 +1,44 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Looks many keys up at once. The keys are sorted, then every source from the newest to the oldest is asked for those that are still open
-/// and in its range; neighbours in one block share its reading, whether a cache keeps it or not.
+/// Looks up many keys together. It sorts the keys, then searches each source from newest to oldest for the unresolved keys in its range.
+/// Keys in the same block share one read, whether or not the block is cached.
 /// </summary>
 internal static class BatchLookup
 {
-    /// <summary>The values in the order of the keys, null where there is no row.</summary>
+    /// <summary>Returns the values in the same order as the keys, with null for each key that does not exist.</summary>
     public static ReadOnlyMemory<byte>?[] Get(ReadView view, ulong snapshot, IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
         var values = new ReadOnlyMemory<byte>?[keys.Count];
-        var open = new List<Lookup>(keys.Count);
+        var pending = new List<Lookup>(keys.Count);
         for (var i = 0; i < keys.Count; i++)
         {
             if (!view.TryGetFromMemtables(keys[i].Span, snapshot, out var row))
-                open.Add(new Lookup(keys[i], i, BloomFilter.Hash(keys[i].Span)));
+                pending.Add(new Lookup(keys[i], i, BloomFilter.Hash(keys[i].Span)));
             else if (row.Kind == RowKind.Put)
                 values[i] = row.Value;
         }
 
-        open.Sort(static (one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span));
+        pending.Sort(static (one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span));
         foreach (var table in view.Levels.Tables)
         {
-            if (open.Count == 0)
+            if (pending.Count == 0)
                 break;
-            GetFromTable(view.Levels, table, open, values);
+            GetFromTable(view.Levels, table, pending, values);
         }
 
         return values;
     }
 
-    private static void GetFromTable(StoreVersion levels, Table table, List<Lookup> open, ReadOnlyMemory<byte>?[] values)
+    private static void GetFromTable(StoreVersion levels, Table table, List<Lookup> pending, ReadOnlyMemory<byte>?[] values)
     {
-        var first = FirstAtOrAfter(open, table.Info.SmallestKey.Span);
+        var first = FirstAtOrAfter(pending, table.Info.SmallestKey.Span);
         var kept = first;
         var last = default(Table.LastBlock);
         var next = first;
-        for (; next < open.Count && table.Info.Covers(open[next].Key.Span); next++)
+        for (; next < pending.Count && table.Info.Covers(pending[next].Key.Span); next++)
         {
-            var lookup = open[next];
+            var lookup = pending[next];
             if (levels.MayContain(table, lookup.Key.Span, lookup.Hash) && table.TryGet(lookup.Key.Span, ref last, out var row))
             {
                 row = levels.Drops.Apply(lookup.Key.Span, row);
@@ -46,11 +46,11 @@ internal static class BatchLookup
             }
             else
             {
-                open[kept++] = lookup;
+                pending[kept++] = lookup;
             }
         }
 
-        open.RemoveRange(kept, next - kept);
+        pending.RemoveRange(kept, next - kept);
     }
 
     private static int FirstAtOrAfter(List<Lookup> sorted, ReadOnlySpan<byte> key)

@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Keeps a view alive from <see cref="ReadView.TryLease"/> until its one <see cref="Release"/>, on any thread.</summary>
+/// <summary>Keeps a view alive from <see cref="ReadView.TryLease"/> until <see cref="Release"/> is called, once, on any thread.</summary>
 internal readonly struct ReadLease(ReadView view, int stripe)
 {
     public ReadView View => view;

@@ -3,21 +3,20 @@ using System.Collections.Immutable;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Everything a read needs, fixed at one moment: the memtable that takes writes, the immutable ones that wait for their flush, and the
-/// tables. A change of any part makes a new view. A reader that holds an old view goes on reading what it shows; memory and files go with
-/// the last holder.
+/// Everything that a read needs, like RocksDB's SuperVersion: the active memtable, the immutable memtables and the tables. Any change
+/// creates a new view. A reader can keep using an old view, whose memory and files are released with its last lease.
 /// </summary>
 /// <remarks>
-/// <b>Snapshots are views.</b> A reader takes the view first and the visible sequence second. So no table or immutable memtable in the view
-/// holds a row newer than the sequence, and the rows of the open memtable that are newer are skipped by their number. That is why a
-/// flush keeps only the newest row of a key, and why a compaction needs to know nothing of readers. Taking them the other way round would
-/// lose rows: the view could be younger than the sequence, and the row that the sequence asks for already dropped.
+/// <b>Snapshots are views.</b> A reader takes the view first and the visible sequence number second. No table or immutable memtable in the
+/// view then holds a newer row, and newer rows in the active memtable are skipped by sequence number. This is why a flush can keep only the
+/// newest row of a key, and why compaction need not track readers. The opposite order would lose rows: the view could be newer than the
+/// sequence number, and the row visible at that number might already have been discarded.
 /// </remarks>
 internal sealed class ReadView
 {
     private readonly StripedCount _readers = new();
 
-    /// <summary>Takes a reference to every part.</summary>
+    /// <summary>Acquires a reference to each memtable and to the version.</summary>
     public ReadView(Memtable open, ImmutableArray<Memtable> immutable, StoreVersion levels)
     {
         Open = open;
@@ -30,10 +29,10 @@ internal sealed class ReadView
         levels.Acquire();
     }
 
-    /// <summary>The memtable that takes writes.</summary>
+    /// <summary>The active memtable, which receives writes.</summary>
     public Memtable Open { get; }
 
-    /// <summary>Memtables that wait for their flush, the newest first.</summary>
+    /// <summary>The memtables waiting to be flushed, newest first.</summary>
     public ImmutableArray<Memtable> Immutable { get; }
 
     public StoreVersion Levels { get; }
@@ -50,7 +49,7 @@ internal sealed class ReadView
     }
 
     /// <summary>
-    /// The same for up to <see cref="SkipList.LaneCount"/> keys at once; fills in as many rows, null where memory has none.
+    /// Looks up at most <see cref="SkipList.LaneCount"/> keys together. A row is null if no memtable contains its key.
     /// </summary>
     public void TryGetFromMemtables(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
     {
@@ -59,10 +58,10 @@ internal sealed class ReadView
         foreach (var memtable in Immutable)
             memtable.TryGet(keys, snapshot, rows);
 
-        for (var place = 0; place < keys.Length; place++)
+        for (var index = 0; index < keys.Length; index++)
         {
-            if (rows[place] is { } row)
-                rows[place] = Levels.Drops.Apply(keys[place].Span, row);
+            if (rows[index] is { } row)
+                rows[index] = Levels.Drops.Apply(keys[index].Span, row);
         }
     }
 
@@ -83,13 +82,13 @@ internal sealed class ReadView
         return TryGet(key, snapshot, out var row) && row.Kind == RowKind.Put ? row.Value : default(ReadOnlyMemory<byte>?);
     }
 
-    /// <summary>All rows of all sources that can have keys in [from, until), with the range drops applied.</summary>
-    public RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, passesDamage: false);
+    /// <summary>Iterates over every source that overlaps [from, until), with range drops applied.</summary>
+    public RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, skipCorrupt: false);
 
-    /// <summary>The same without what is damaged: of a key an older row may come first.</summary>
-    public RowIterator IterateReadable(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, passesDamage: true);
+    /// <summary>Iterates while skipping corrupt blocks and tables, so a key's first row may not be its newest.</summary>
+    public RowIterator IterateReadable(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, skipCorrupt: true);
 
-    private RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool passesDamage)
+    private RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool skipCorrupt)
     {
         var sources = new List<RowIterator> { Open.Iterate() };
         foreach (var memtable in Immutable)
@@ -104,16 +103,16 @@ internal sealed class ReadView
             }
 
             if (level == 0)
-                sources.AddRange(tables.Select(table => table.Iterate(Levels.Drops, passesDamage: passesDamage)));
+                sources.AddRange(tables.Select(table => table.Iterate(Levels.Drops, skipCorrupt: skipCorrupt)));
             else if (tables.Count > 0)
-                sources.Add(new LevelIterator(tables, Levels.Drops, passesDamage: passesDamage));
+                sources.Add(new LevelIterator(tables, Levels.Drops, skipCorrupt: skipCorrupt));
         }
 
         var rows = sources is [var only] ? only : new MergingIterator(sources);
         return Levels.Drops.All.IsEmpty ? rows : new RangeDropIterator(rows, Levels.Drops);
     }
 
-    /// <summary>REQUIRES: the view keeps its parts meanwhile.</summary>
+    /// <summary>The caller must keep the view alive during the call.</summary>
     public TableStatistics Statistics()
     {
         var levels = Levels.Infos();
@@ -128,7 +127,7 @@ internal sealed class ReadView
         };
     }
 
-    /// <summary>False once the view was replaced: look up its successor.</summary>
+    /// <summary>Returns false if the view has been replaced. The caller then retries with the new view.</summary>
     public bool TryLease(out ReadLease lease)
     {
         var admitted = _readers.TryEnter(out var stripe);
@@ -145,14 +144,14 @@ internal sealed class ReadView
             ReleaseParts();
     }
 
-    /// <summary>Called once by the store, when the view is no longer the current one; its parts go with the last reader.</summary>
+    /// <summary>Called once, when the view stops being current. Its references are released with the last lease.</summary>
     public void Retire()
     {
         if (_readers.Retire())
             ReleaseParts();
     }
 
-    /// <summary>On whichever thread was last (a finalizer's too), so it must not throw.</summary>
+    /// <summary>Runs on the thread that releases last, possibly the finalizer thread, so it must not throw.</summary>
     private void ReleaseParts()
     {
         Open.Release();

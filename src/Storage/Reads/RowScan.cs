@@ -3,9 +3,9 @@ using System.Collections;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The rows of a range as a snapshot shows them: of every key its newest row up to the snapshot, unless that deletes it. Holds the snapshot
-/// from the beginning, so it can be enumerated once; the snapshot is given back at the end of the enumeration, or by its own finalizer if
-/// there never was one.
+/// Scans a range in a snapshot, returning each key's newest visible row unless it is a tombstone. The scan holds the snapshot from
+/// creation, so it can be enumerated only once. The snapshot is released when the enumeration ends, or by its finalizer if the scan is
+/// never enumerated.
 /// </summary>
 internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
 {
@@ -18,7 +18,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
     private byte[] _key = [];
     private bool _taken;
 
-    /// <summary>Takes over one reference to the snapshot.</summary>
+    /// <summary>Takes ownership of one reference to the snapshot.</summary>
     public RowScan(Snapshot snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction)
     {
         _snapshot = snapshot;
@@ -35,7 +35,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
     public IEnumerator<StorageRow> GetEnumerator()
     {
         if (_taken)
-            throw new InvalidOperationException("A scan shows one moment and is enumerated once; call Scan again for another.");
+            throw new InvalidOperationException("A scan can be enumerated only once. Call Scan again to start a new one.");
         _taken = true;
         return this;
     }
@@ -53,7 +53,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
         if (!found)
             Dispose();
 
-        // The rows lie in native memory that the snapshot's finalizer may free.
+        // The rows are in native memory that the snapshot's finalizer could free.
         GC.KeepAlive(snapshot);
         return found;
     }
@@ -71,7 +71,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
             _rows.SeekBefore(_until.Span);
     }
 
-    /// <summary>Of a key's rows the newest come first: the first that is visible counts, the rest is passed over.</summary>
+    /// <summary>A key's newest row comes first, so the first visible row wins and the rest are skipped.</summary>
     private bool FindNext()
     {
         var rows = _rows!;
@@ -96,24 +96,24 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
         return false;
     }
 
-    /// <summary>Of a key's rows the newest come last: the last that is visible counts, and then the key is behind.</summary>
+    /// <summary>A key's newest row comes last, so the last visible row wins.</summary>
     private bool FindPrevious()
     {
         var rows = _rows!;
         while (rows.IsValid && rows.Key.SequenceCompareTo(_from.Span) >= 0)
         {
             var key = Remember(rows.Key);
-            var isThere = false;
+            var exists = false;
             for (; rows.IsValid && rows.Key.SequenceEqual(key); rows.MovePrevious())
             {
                 if (rows.Sequence > _sequence)
                     continue;
-                isThere = rows.Kind == RowKind.Put;
-                if (isThere)
+                exists = rows.Kind == RowKind.Put;
+                if (exists)
                     Current = Copy(rows);
             }
 
-            if (isThere)
+            if (exists)
                 return true;
         }
 
@@ -126,7 +126,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
             _rows.MoveNext();
     }
 
-    /// <summary>A copy of a key that stays while the iterator moves, until the next call.</summary>
+    /// <summary>Copies a key so that it survives iterator movement. The copy is valid until the next call.</summary>
     private ReadOnlySpan<byte> Remember(ReadOnlySpan<byte> key)
     {
         if (key.Length > _key.Length)

@@ -1,15 +1,15 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A view held for longer than one call, and the sequence up to which its rows count. The taker has one reference, every scan of it one
-/// more; the view is given back with the last, or by the finalizer if somebody forgot.
+/// A long-lived view and its sequence number. The creator holds one reference, and each scan holds another. The view is released with the
+/// last reference, or by a finalizer if the snapshot is leaked.
 /// </summary>
 internal sealed class Snapshot : RefCounted, ISnapshot
 {
     private readonly HeldLease _held;
     private int _disposed;
 
-    /// <summary>Takes over the lease.</summary>
+    /// <summary>Takes ownership of the lease.</summary>
     public Snapshot(ReadLease lease, ulong sequence)
     {
         _held = new HeldLease(lease);
@@ -19,7 +19,7 @@ internal sealed class Snapshot : RefCounted, ISnapshot
     /// <inheritdoc/>
     public ulong Sequence { get; }
 
-    /// <summary>REQUIRES: the caller holds a reference, and keeps this object alive while it reads.</summary>
+    /// <summary>The caller must hold a reference and keep this object reachable while it reads.</summary>
     public ReadView View => _held.View;
 
     public ReadOnlyMemory<byte>? Get(ReadOnlySpan<byte> key)

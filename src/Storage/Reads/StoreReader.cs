@@ -1,13 +1,14 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The reads of a store: each leases the current view, asks it, and gives it back. Any thread, no lock.</summary>
+/// <summary>The read path. Each read leases the current view, searches it and releases it. Thread-safe and lock-free.</summary>
 /// <remarks>
-/// <para>What a read sees is decided by its first two steps: the view, then the visible sequence. <see cref="ReadView"/> says why in this
-/// order, and why flushes and compactions need to know nothing of readers.</para>
-/// <para>A lease costs two steps on a counter of the reader's own core (<see cref="StripedCount"/>). One counter for all cores would cost
-/// more than a lookup in the memtable.</para>
+/// <para>A read's snapshot is fixed by taking the view and then the visible sequence number. <see cref="ReadView"/> explains the order, and
+/// why flushes and compactions need not track readers.</para>
+/// <para>A lease costs two atomic operations on a per-core counter (<see cref="StripedCount"/>). A counter shared by all cores would cost
+/// more than a memtable lookup.</para>
 /// </remarks>
 internal sealed class StoreReader(VersionSet versions)
 {
@@ -57,9 +58,9 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
-    /// <summary>REQUIRES: as many rows as keys, at least.</summary>
     public void TryGetFromMemory(ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<MemoryRow> rows)
     {
+        Debug.Assert(rows.Length >= keys.Length);
         var found = new FoundRows();
         var lease = versions.Lease(out var snapshot);
         try
@@ -94,7 +95,7 @@ internal sealed class StoreReader(VersionSet versions)
         byte[] key = [];
         for (rows.Seek(from.Span); rows.IsValid && (until.IsEmpty || rows.Key.SequenceCompareTo(until.Span) < 0); rows.MoveNext())
         {
-            // One of a key's rows tells that it may have one; which is the newest, and whether it can be read, only a lookup says.
+            // Any row makes the key a candidate. Only a lookup can tell whether its newest row is readable.
             if (key.Length > 0 && rows.Key.SequenceEqual(key)) continue;
             key = rows.Key.ToArray();
             if (IsReadable(snapshot, key)) yield return key;

@@ -3,18 +3,18 @@ using System.Numerics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Counts the holders of something that every read holds for a moment. One word that all cores change would cost more than the read, so each
-/// core has its own, a cache line apart; a holder gives back where it took.
+/// A reference count for an object that every read holds briefly. A single contended word would cost more than the read, so each core has
+/// its own counter on a separate cache line. A holder decrements the same stripe that it incremented.
 /// </summary>
 /// <remarks>
-/// Only the owner ends it (<see cref="Retire"/>), once, and then whoever finds all counts at zero is the last. Why nobody is missed:
-/// a holder counts itself and then looks whether the end has come; the owner announces the end and then looks at the counts; both steps are
-/// full fences, so at least one of the two sees the other. And a holder that was admitted has been counted since before the end, so
-/// no look at the counts after the end finds zero while it is there. Who comes too late counts itself for an instant, and takes it back.
+/// The owner calls <see cref="Retire"/> once. After that, the thread that finds all counters at zero is the last holder. No holder is
+/// missed: a holder increments and then checks the retired flag, the owner sets the flag and then checks the counters, and both use full
+/// fences, so at least one sees the other. An admitted holder was counted before retirement, so no later check finds zero while it is
+/// active. A holder that arrives too late increments briefly and then decrements.
 /// </remarks>
 internal sealed class StripedCount
 {
-    /// <summary>128 bytes: a line and its neighbour, which processors fetch together.</summary>
+    /// <summary>128 bytes: two adjacent cache lines, which CPUs prefetch together.</summary>
     private const int WordsPerStripe = 16;
 
     private const int StripeLimit = 64;
@@ -26,7 +26,7 @@ internal sealed class StripedCount
     private int _retired;
     private int _ended;
 
-    /// <summary>True if it has not ended; then <paramref name="stripe"/> is to be given to <see cref="Leave"/>.</summary>
+    /// <summary>Returns false if retired. In either case, the caller must pass the stripe to <see cref="Leave"/>.</summary>
     public bool TryEnter(out int stripe)
     {
         stripe = Thread.GetCurrentProcessorId() & (Stripes - 1);
@@ -35,8 +35,8 @@ internal sealed class StripedCount
     }
 
     /// <summary>
-    /// Takes back one <see cref="TryEnter"/>, also one that was refused. True for exactly one call of this and <see cref="Retire"/>: that
-    /// caller is the last, and frees.
+    /// Undoes one <see cref="TryEnter"/>, even one that returned false. Exactly one call to this method or <see cref="Retire"/> returns
+    /// true, and that caller frees the object.
     /// </summary>
     public bool Leave(int stripe)
     {
@@ -44,7 +44,7 @@ internal sealed class StripedCount
         return Volatile.Read(ref _retired) != 0 && IsLast();
     }
 
-    /// <summary>Admits nobody from now on. Called once.</summary>
+    /// <summary>Rejects all future holders. Called once.</summary>
     public bool Retire()
     {
         Interlocked.Exchange(ref _retired, 1);
@@ -62,6 +62,6 @@ internal sealed class StripedCount
         return Interlocked.Exchange(ref _ended, 1) == 0;
     }
 
-    /// <summary>The first line is left to the array's length.</summary>
+    /// <summary>The first stripe is skipped, because it shares a cache line with the array's length.</summary>
     private ref long Count(int stripe) => ref _counts[(stripe + 1) * WordsPerStripe];
 }

@@ -2,14 +2,14 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The verified content of a block, and where it came from, for whoever finds it malformed all the same. Immutable.</summary>
+/// <summary>A block's verified content, with its location for error reporting. Immutable.</summary>
 internal sealed class Block
 {
     private readonly byte[] _content;
 
-    /// <param name="file">Path of the file.</param>
-    /// <param name="offset">Where in the file the block begins.</param>
-    /// <param name="content">The block's own from now on.</param>
+    /// <param name="file">The path of the file.</param>
+    /// <param name="offset">The block's offset in the file.</param>
+    /// <param name="content">The content. The block takes ownership of the array.</param>
     public Block(string file, long offset, byte[] content)
     {
         File = file;
@@ -27,8 +27,8 @@ internal sealed class Block
 
     public int Length => _content.Length;
 
-    /// <summary>The number of restart points; they and their number end the content and fit in it.</summary>
-    /// <exception cref="CorruptionException">They do not.</exception>
+    /// <summary>The number of restart points. The content ends with their offsets and this count.</summary>
+    /// <exception cref="CorruptionException">The restart array does not fit in the block.</exception>
     public int RestartCount
     {
         get
@@ -38,6 +38,6 @@ internal sealed class Block
         }
     }
 
-    /// <summary>What to throw when the content makes no sense.</summary>
-    public CorruptionException Malformed(string how) => new(File, Offset, how);
+    /// <summary>Creates the exception for content that has a valid checksum but cannot be parsed.</summary>
+    public CorruptionException Malformed(string error) => new(File, Offset, error);
 }

@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Builds the content of a block: entries of a key and a payload in ascending order of keys. A key leaves out what it shares with the key
-/// before it, except at the restart points, whose offsets end the block so that a reader can search by halves.
+/// Builds a block of key and payload entries in ascending key order. Each key omits the prefix that it shares with the previous key, except
+/// at restart points. The block ends with the restart offsets, which allow binary search.
 /// </summary>
 internal sealed class BlockBuilder
 {
@@ -24,9 +25,10 @@ internal sealed class BlockBuilder
 
     public ReadOnlySpan<byte> LastKey => _lastKey.AsSpan(0, _lastKeyLength);
 
-    /// <summary>Adds an entry whose payload is the two parts in sequence. REQUIRES: the key is greater than the last one.</summary>
+    /// <summary>Adds an entry whose payload is the concatenation of the two parts.</summary>
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload, ReadOnlySpan<byte> payloadTail = default)
     {
+        Debug.Assert(Count == 0 || key.SequenceCompareTo(LastKey) > 0);
         var shared = 0;
         if (Count % _restartInterval == 0)
             _restarts.Add(Bytes);
@@ -48,7 +50,7 @@ internal sealed class BlockBuilder
         Count++;
     }
 
-    /// <summary>Ends the block; the content is valid until <see cref="Clear"/>.</summary>
+    /// <summary>Completes the block. The result is valid until <see cref="Clear"/>.</summary>
     public ReadOnlySpan<byte> Finish()
     {
         _restarts.Add(_restarts.Count);

@@ -3,26 +3,25 @@ using BitFaster.Caching.Lru;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The verified, decompressed data blocks that were used last, shared by all tables of a store and bounded in bytes.
+/// Caches recently used data blocks, verified and decompressed. Shared by all of a store's tables and bounded in bytes.
 /// </summary>
 /// <remarks>
-/// <para>The order of eviction is that of <see cref="ConcurrentLru{K,V}"/> of BitFaster.Caching: queues for hot, warm and cold entries in
-/// the manner of 2Q (Johnson and Shasha, 1994). A hit sets a mark and takes no lock, and blocks that a scan touches once go before those
-/// that are asked for again. That type bounds a number of entries, and so does every other type of that library. Its bound is set to as many
-/// blocks as fit if they have the size that the options ask for, so it does nearly all of the work; the bytes are counted here, and who
-/// adds the block that is too much removes a share of the coldest. A share, because the library counts its entries one by one
-/// to trim, be it one or many.</para>
-/// <para>A block is known by the number of its file and its offset. Numbers are not used twice while a store is open, so a block
-/// of a deleted table cannot be taken for another; it is not asked for any more and leaves by itself.</para>
+/// <para>Eviction follows <see cref="ConcurrentLru{K,V}"/> from BitFaster.Caching, which has hot, warm and cold queues like 2Q (Johnson and
+/// Shasha, 1994). A hit sets a flag without locking, and blocks that a scan touches once are evicted before frequently used ones. The
+/// library bounds only the number of entries. That bound is set to the number of nominal-size blocks that fit, so the library performs
+/// nearly all evictions. Bytes are counted here, and the thread that exceeds the limit evicts a fraction of the coldest entries. It evicts
+/// many at once because every trim counts all the entries.</para>
+/// <para>The cache key is the file number and offset. File numbers are never reused, so a deleted table's blocks cannot be mistaken for
+/// others, and they age out.</para>
 /// </remarks>
 internal sealed class BlockCache
 {
-    /// <summary>What an entry costs besides the content: array, block, the library's node, dictionary and queue.</summary>
+    /// <summary>The overhead of an entry: the array, the block, and the library's node, dictionary and queue entries.</summary>
     public const int EntryBytes = 208;
 
     private const int EntryCountLimit = 1 << 26;
 
-    /// <summary>One part in so many is removed at once.</summary>
+    /// <summary>Each trim evicts the entry count divided by this number.</summary>
     private const int TrimmedShare = 32;
 
     private readonly ConcurrentLru<Key, Block>? _blocks;
@@ -32,15 +31,15 @@ internal sealed class BlockCache
     private long _pinnedBytes;
     private long _misses;
 
-    /// <param name="limitBytes">Bytes of blocks and their entries; 0 keeps nothing.</param>
-    /// <param name="blockBytes">How large a block is by the options of the writer.</param>
+    /// <param name="limitBytes">The capacity, including entry overhead. 0 disables the cache.</param>
+    /// <param name="blockBytes">The configured block size.</param>
     public BlockCache(long limitBytes, int blockBytes)
     {
         LimitBytes = limitBytes;
         if (limitBytes == 0)
             return;
 
-        // A block ends with the row that fills it, so it is a little larger than the options say.
+        // A block ends with the row that fills it, so it is slightly larger than the configured size.
         var entries = limitBytes / (blockBytes + blockBytes / 32 + EntryBytes);
         _blocks = new ConcurrentLru<Key, Block>((int)Math.Clamp(entries, 16, EntryCountLimit));
         _blocks.Events.Value!.ItemRemoved += (_, removed) =>
@@ -54,7 +53,7 @@ internal sealed class BlockCache
 
     public long UsedBytes => Math.Max(0, Interlocked.Read(ref _usedBytes));
 
-    /// <summary>Bytes of index and filter of all open tables; not part of <see cref="UsedBytes"/>.</summary>
+    /// <summary>The size of all open tables' indexes and filters. Not included in <see cref="UsedBytes"/>.</summary>
     public long PinnedBytes => Interlocked.Read(ref _pinnedBytes);
 
     public long Hits => _blocks?.Metrics.Value!.Hits ?? 0;
@@ -72,18 +71,18 @@ internal sealed class BlockCache
         return null;
     }
 
-    /// <summary>The same for who does not read the block if it is not here: that is no miss.</summary>
+    /// <summary>Looks up a block without counting a miss, for callers that will not read it from disk.</summary>
     public Block? TryFind(ulong file, long offset) =>
         _blocks is not null && _blocks.TryGet(new Key(file, offset), out var block) ? block : null;
 
-    /// <summary>Keeps a verified block, unless it is larger than the cache or another thread was first.</summary>
+    /// <summary>Caches a verified block, unless it is larger than the cache or another thread has already added it.</summary>
     public void Add(ulong file, Block block)
     {
         var cost = Cost(block);
         if (_blocks is null || cost > LimitBytes)
             return;
 
-        // Counted first, so that the library's removal of the same block never comes before.
+        // Count first, so that the eviction callback for this block cannot run before the increment.
         Interlocked.Increment(ref _count);
         var used = Interlocked.Add(ref _usedBytes, cost);
         if (!ReferenceEquals(_blocks.GetOrAdd(new Key(file, block.Offset), static (_, added) => added, block), block))
@@ -97,7 +96,7 @@ internal sealed class BlockCache
         }
     }
 
-    /// <summary>Counts what a table pins while it is open; a negative number when it is closed.</summary>
+    /// <summary>Accounts for the memory that an open table pins. The amount is negative when the table closes.</summary>
     public void Pin(long bytes) => Interlocked.Add(ref _pinnedBytes, bytes);
 
     private void Trim()
@@ -113,7 +112,7 @@ internal sealed class BlockCache
 
     private readonly record struct Key(ulong File, long Offset)
     {
-        /// <summary>Blocks of a file lie some KiB apart, so the low bits of an offset alone would say little.</summary>
+        /// <summary>Mixes all bits, because block offsets are several KiB apart and their low bits alone hash poorly.</summary>
         public override int GetHashCode() => (int)(((File * 0x9E37_79B9_7F4A_7C15) ^ (ulong)Offset) * 0xC2B2_AE3D_27D4_EB4F >> 32);
     }
 }

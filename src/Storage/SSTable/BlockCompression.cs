@@ -1,14 +1,14 @@
 namespace AkkaKv.Storage;
 
-/// <summary>How the content of a table's block is stored. The numbers are on disk: never change one.</summary>
+/// <summary>The compression of a table block. These values are stored on disk and must never change.</summary>
 public enum BlockCompression : byte
 {
-    /// <summary>As it is.</summary>
+    /// <summary>No compression.</summary>
     None = 0,
 
     /// <summary>LZ4, the block format without a frame.</summary>
     Lz4 = 1,
 
-    /// <summary>Zstandard, one frame. Smaller than LZ4, and several times the work to write and to read.</summary>
+    /// <summary>Zstandard, as one frame. Smaller than LZ4, but uses several times more CPU to write and read.</summary>
     Zstd = 2,
 }

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Walks the entries of one block. Throws <see cref="CorruptionException"/> where the content is not what a builder makes.
+/// Iterates over a block's entries. Throws <see cref="CorruptionException"/> on malformed content.
 /// </summary>
 internal sealed class BlockCursor
 {
@@ -11,10 +11,10 @@ internal sealed class BlockCursor
     private int _restartCount;
     private int _entriesEnd;
 
-    /// <summary>Where the current entry begins.</summary>
+    /// <summary>The offset of the current entry.</summary>
     private int _current;
 
-    /// <summary>Where the entry after it begins.</summary>
+    /// <summary>The offset of the next entry.</summary>
     private int _next;
 
     private byte[] _key = new byte[64];
@@ -22,7 +22,7 @@ internal sealed class BlockCursor
     private int _payloadStart;
     private int _payloadLength;
 
-    /// <summary>The block it was turned to last.</summary>
+    /// <summary>The most recently loaded block.</summary>
     public Block Block => _block;
 
     public bool IsValid { get; private set; }
@@ -33,7 +33,7 @@ internal sealed class BlockCursor
 
     private ReadOnlySpan<byte> Content => _block.Span;
 
-    /// <summary>Turns to a block and stands on its first entry.</summary>
+    /// <summary>Loads a block and moves to its first entry.</summary>
     public void Load(Block block)
     {
         _block = block;
@@ -42,7 +42,7 @@ internal sealed class BlockCursor
         MoveTo(0);
     }
 
-    /// <summary>Goes to the first entry at or after a key.</summary>
+    /// <summary>Moves to the first entry at or after a key.</summary>
     public void Seek(ReadOnlySpan<byte> key)
     {
         // The last restart point at or before the key lies in [low, high).
@@ -62,7 +62,7 @@ internal sealed class BlockCursor
             MoveNext();
     }
 
-    /// <summary>Goes to the last entry before a key; an empty key means the very last entry.</summary>
+    /// <summary>Moves to the last entry before a key. An empty key selects the last entry.</summary>
     public void SeekBefore(ReadOnlySpan<byte> key)
     {
         // The last restart point before the key lies in [low, high).
@@ -77,7 +77,7 @@ internal sealed class BlockCursor
                 high = middle;
         }
 
-        // Entries cannot be read backward, so the walk goes one too far, and then again to the one before.
+        // Entries cannot be decoded backward, so scan one entry too far and then rescan to its predecessor.
         var start = _restartCount == 0 ? 0 : RestartOffset(low);
         var last = -1;
         for (MoveTo(start); IsValid && (key.IsEmpty || Key.SequenceCompareTo(key) < 0); MoveNext())
@@ -85,7 +85,7 @@ internal sealed class BlockCursor
         WalkTo(start, last);
     }
 
-    /// <summary>Goes to the entry before, by way of the last restart point before the current one.</summary>
+    /// <summary>Moves to the previous entry by scanning from the preceding restart point.</summary>
     public void MovePrevious()
     {
         var (low, high) = (0, _restartCount);
@@ -115,9 +115,9 @@ internal sealed class BlockCursor
         {
             Decode(Content[.._entriesEnd]);
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw _block.Malformed(how.Message);
+            throw _block.Malformed(error.Message);
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class BlockCursor
         var payload = Varint.Read(entries, ref _next);
         var left = (ulong)(entries.Length - _next);
         if (shared > (ulong)_keyLength || unshared > left || payload > left - unshared)
-            throw new InvalidDataException("an entry is cut short");
+            throw new InvalidDataException("an entry is truncated");
 
         _keyLength = (int)(shared + unshared);
         if (_keyLength > _key.Length)
@@ -140,7 +140,7 @@ internal sealed class BlockCursor
         _next = _payloadStart + _payloadLength;
     }
 
-    /// <summary>Goes to the entry that begins at an offset; nowhere if that is negative.</summary>
+    /// <summary>Moves to the entry at an offset. A negative offset invalidates the cursor.</summary>
     private void WalkTo(int restart, int offset)
     {
         IsValid = false;

@@ -1,14 +1,15 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.IO.Hashing;
 using K4os.Compression.LZ4;
 
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A block between file and memory: content, a byte that names its compression, and an XxHash3 of both, seeded with the block's offset so
-/// that a block read from the wrong place does not pass. The checksum is of what is stored, so nothing is decompressed that was not
-/// verified; the decompression checks its bounds all the same.
+/// Reads and writes blocks. A stored block is its content, a compression type byte, and an XxHash3 of both. The hash is seeded with the
+/// block's offset, so a block read from the wrong position fails verification. It covers the stored bytes, so only verified data is
+/// decompressed; decompression still checks its bounds.
 /// </summary>
 internal static class BlockIO
 {
@@ -16,18 +17,18 @@ internal static class BlockIO
     private const int ChecksumBytes = 8;
 
     /// <summary>
-    /// A compressed byte gives at most so many bytes of content; a length beyond that is a lie and not worth its memory. LZ4 cannot do
-    /// more; zstd could, so what it shrinks further is left to LZ4.
+    /// The maximum compression ratio. A larger declared length is treated as corruption and never allocated. LZ4 cannot exceed this ratio.
+    /// Zstd can, so such content is stored with LZ4 instead.
     /// </summary>
-    private const int LimitRatio = 255;
+    private const int MaxRatio = 255;
 
     /// <summary>
-    /// Writes content and trailer and returns the bytes of the content as stored. Compressed content is stored only if that saves an eighth.
-    /// REQUIRES: room for the content and the trailer.
+    /// Writes the content and trailer, and returns the content's stored size. Compression is used only if it saves at least an eighth.
     /// </summary>
     public static int Write(
         Span<byte> target, ReadOnlySpan<byte> content, long offset, BlockCompression compression, int zstdLevel = ZstdBlocks.DefaultLevel)
     {
+        Debug.Assert(target.Length >= content.Length + TrailerBytes);
         var length = 0;
         if (compression == BlockCompression.Zstd)
             length = Compress(content, target, compression, zstdLevel);
@@ -47,13 +48,13 @@ internal static class BlockIO
     }
 
     /// <summary>Reads a block, verifies it and decompresses it.</summary>
-    /// <exception cref="CorruptionException">The checksum does not match, the file ends too early, or the content cannot be decompressed.</exception>
+    /// <exception cref="CorruptionException">The block is truncated, fails its checksum or cannot be decompressed.</exception>
     public static Block Read(IReadableFile file, string path, BlockHandle handle)
     {
         if (handle.Offset < 0 || handle.Length < 0 || handle.Length > file.Length - handle.Offset - TrailerBytes)
             throw new CorruptionException(path, handle.Offset, "the file ends within the block");
 
-        // Most blocks that are read are kept, and most are compressed: what is read is scratch then, what comes out has its exact size.
+        // Most blocks are compressed and then cached, so read into a pooled buffer and allocate the result at its exact size.
         var scratch = ArrayPool<byte>.Shared.Rent(handle.TotalBytes);
         try
         {
@@ -79,7 +80,7 @@ internal static class BlockIO
         }
     }
 
-    /// <summary>How a block is stored. REQUIRES: <see cref="Read"/> has verified it.</summary>
+    /// <summary>Returns a block's compression type. The caller must have verified the block with <see cref="Read"/>.</summary>
     public static BlockCompression CompressionOf(IReadableFile file, BlockHandle handle)
     {
         Span<byte> compression = stackalloc byte[1];
@@ -87,7 +88,7 @@ internal static class BlockIO
         return (BlockCompression)compression[0];
     }
 
-    /// <summary>Bytes written, or 0 if they would not be an eighth fewer than those of the content, or too few to be believed.</summary>
+    /// <summary>Returns the bytes written, or 0 if compression saves less than an eighth or exceeds the maximum ratio.</summary>
     private static int Compress(ReadOnlySpan<byte> content, Span<byte> target, BlockCompression compression, int zstdLevel)
     {
         Span<byte> prefix = stackalloc byte[Varint.MaxBytes];
@@ -100,7 +101,7 @@ internal static class BlockIO
         var length = compression == BlockCompression.Zstd
             ? ZstdBlocks.Encode(content, target[prefixBytes..limit], zstdLevel)
             : LZ4Codec.Encode(content, target[prefixBytes..limit]);
-        return length > 0 && content.Length <= (long)length * LimitRatio ? prefixBytes + length : 0;
+        return length > 0 && content.Length <= (long)length * MaxRatio ? prefixBytes + length : 0;
     }
 
     private static byte[] Decompress(ReadOnlySpan<byte> stored, BlockCompression compression, string path, long offset)
@@ -110,19 +111,21 @@ internal static class BlockIO
             var position = 0;
             var length = Varint.Read(stored, ref position);
             var compressed = stored[position..];
-            if (length > (ulong)compressed.Length * LimitRatio || length > (ulong)Array.MaxLength)
-                throw new InvalidDataException("the compressed block states a length that it cannot have");
+            if (length > (ulong)compressed.Length * MaxRatio || length > (ulong)Array.MaxLength)
+                throw new InvalidDataException("the compressed block declares an impossible length");
 
             var content = GC.AllocateUninitializedArray<byte>((int)length);
-            var written = compression == BlockCompression.Zstd ? ZstdBlocks.Decode(compressed, content) : LZ4Codec.Decode(compressed, content);
+            var written = compression == BlockCompression.Zstd
+                ? ZstdBlocks.Decode(compressed, content)
+                : LZ4Codec.Decode(compressed, content);
             if (written != content.Length)
-                throw new InvalidDataException("the compressed block does not give the bytes that it states");
+                throw new InvalidDataException("the block does not decompress to its declared length");
             return content;
         }
-        catch (Exception how) when (how is not OutOfMemoryException)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // Whatever the library thinks of such bytes: they are not what was written.
-            throw new CorruptionException(path, offset, how is InvalidDataException ? how.Message : "the block cannot be decompressed");
+            // Any exception from the codec means that these are not the bytes that were written.
+            throw new CorruptionException(path, offset, error is InvalidDataException ? error.Message : "the block cannot be decompressed");
         }
     }
 

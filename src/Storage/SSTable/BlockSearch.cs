@@ -3,25 +3,25 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Looks one key up in a block, without an allocation and without ever putting a key together.</summary>
+/// <summary>Finds one key in a block without allocating or reconstructing keys.</summary>
 /// <remarks>
-/// Restart points carry whole keys, so halving compares in place. From the last restart point that is not behind the key, entries are met in
-/// order, and it is enough to know how many bytes the entry before has in common with the key. An entry that shares more than that with
-/// its predecessor differs from the key where the predecessor did: it is before the key, unread. One that shares less has
-/// grown where they agreed: it is behind the key. Only one that shares exactly as much is compared, from there on.
+/// Restart points store full keys, so the binary search compares in place. The linear scan starts at the last restart point at or before
+/// the target, and tracks only how many bytes the previous entry shares with the target. An entry that shares more bytes with its
+/// predecessor differs from the target at the same position, so it sorts before the target and is skipped. An entry that shares fewer sorts
+/// after the target. Only an entry that shares exactly that many is compared, starting at that position.
 /// </remarks>
 internal static class BlockSearch
 {
-    /// <exception cref="CorruptionException">The content is not what a builder makes.</exception>
+    /// <exception cref="CorruptionException">The block is malformed.</exception>
     public static bool TryFind(Block block, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> payload)
     {
         try
         {
             return Search(block.Span, block.RestartCount, key, out payload);
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw block.Malformed(how.Message);
+            throw block.Malformed(error.Message);
         }
     }
 
@@ -57,7 +57,7 @@ internal static class BlockSearch
         {
             var entry = ReadEntry(entries, ref position);
             if (entry.Shared > keyLength)
-                throw new InvalidDataException("an entry shares more than there is");
+                throw new InvalidDataException("an entry's shared prefix is longer than the previous key");
             keyLength = entry.Shared + entry.Rest.Length;
 
             if (entry.Shared < matched)
@@ -88,7 +88,7 @@ internal static class BlockSearch
     private static ReadOnlySpan<byte> KeyAt(ReadOnlySpan<byte> entries, int position)
     {
         var entry = ReadEntry(entries, ref position);
-        return entry.Shared == 0 ? entry.Rest : throw new InvalidDataException("the entry at a restart point has no whole key");
+        return entry.Shared == 0 ? entry.Rest : throw new InvalidDataException("the entry at a restart point does not have a full key");
     }
 
     private static int Restart(ReadOnlySpan<byte> restarts, int index) => BinaryPrimitives.ReadInt32LittleEndian(restarts[(4 * index)..]);
@@ -102,14 +102,14 @@ internal static class BlockSearch
         var payload = ReadNumber(entries, ref position);
         var left = (ulong)(entries.Length - position);
         if (unshared > left || payload > left - unshared || shared > int.MaxValue / 2)
-            throw new InvalidDataException("an entry is cut short");
+            throw new InvalidDataException("an entry is truncated");
 
         var rest = entries.Slice(position, (int)unshared);
         position += (int)unshared;
         return new Entry((int)shared, rest, (int)payload);
     }
 
-    /// <summary>Most numbers have one byte.</summary>
+    /// <summary>Has a fast path for one-byte varints, which are the most common.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadNumber(ReadOnlySpan<byte> source, scoped ref int position)
     {

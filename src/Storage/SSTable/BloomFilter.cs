@@ -3,9 +3,9 @@ using System.IO.Hashing;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A Bloom filter (1970) whose bits for one key all lie in one cache line of 64 bytes, so that a lookup misses the cache once (the blocked
-/// variant of Putze, Sanders and Singler, 2007). The high bits of the key's XxHash3 choose the line; a second mix of the hash is
-/// cut in up to seven pieces of nine bits, each naming one of the line's 512 bits.
+/// A blocked Bloom filter (Putze, Sanders and Singler, 2007). All bits for a key are in one 64-byte cache line, so a lookup causes one
+/// cache miss. The high bits of the key's XxHash3 select the line. A remix of the hash is split into up to seven 9-bit probes, each
+/// selecting one of the line's 512 bits.
 /// </summary>
 internal static class BloomFilter
 {
@@ -18,7 +18,7 @@ internal static class BloomFilter
     /// <summary>The filter's bytes: its lines, then one byte with the number of probes.</summary>
     public static byte[] Build(IReadOnlyCollection<ulong> hashes, int bitsPerKey)
     {
-        // ln 2 times the bits per key sets half of the bits, which is the best that a plain filter can do.
+        // A probe count of ln 2 times the bits per key sets half of the bits, which is optimal for a standard filter.
         var probes = Math.Clamp((int)Math.Round(bitsPerKey * 0.69), 1, MaxProbes);
         var lines = Math.Max(1, (hashes.Count * (long)bitsPerKey + LineBytes * 8 - 1) / (LineBytes * 8));
         var filter = new byte[lines * LineBytes + 1];
@@ -35,7 +35,7 @@ internal static class BloomFilter
         return filter;
     }
 
-    /// <summary>False only if no key of this hash was put in.</summary>
+    /// <summary>False only if no key with this hash was added.</summary>
     public static bool MayContain(ReadOnlySpan<byte> filter, ulong hash)
     {
         var line = filter.Slice(Line(filter, hash), LineBytes);

@@ -3,18 +3,19 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// An open table: its file, index and filter. Immutable, and shared by every level set that lists it; the file is closed when none does.
+/// An open SSTable: its file, index and filter. Immutable and shared by every version that lists it. The file is closed when the last of
+/// those versions is released.
 /// </summary>
 /// <remarks>
-/// A table whose index, filter, properties or footer cannot be read stays in its place all the same: whoever needs a key in its range gets
-/// the <see cref="CorruptionException"/>, because the rows that older tables hold for that key may be outdated.
+/// A table whose index, filter, properties or footer is unreadable remains in place. Reads in its key range throw
+/// <see cref="CorruptionException"/>, because older tables may hold stale rows for those keys.
 /// </remarks>
 internal sealed class Table : RefCounted
 {
-    /// <summary>Damaged blocks that are told one by one; of a table with more the whole is.</summary>
+    /// <summary>The number of corrupt blocks reported individually. Beyond this, the whole table is reported.</summary>
     public const int DamagedBlockLimit = 64;
 
-    /// <summary>What reads have found damaged, by block. Guarded by itself.</summary>
+    /// <summary>The corrupt blocks found so far, by block index. Also serves as its own lock.</summary>
     private readonly SortedDictionary<int, DamagedRange> _damagedBlocks = [];
 
     private readonly BlockCache _cache;
@@ -44,15 +45,15 @@ internal sealed class Table : RefCounted
 
     public TableInfo Info { get; }
 
-    /// <summary>What makes the table unreadable as a whole; null for a healthy one.</summary>
+    /// <summary>The error that makes the whole table unreadable, or null if the table is healthy.</summary>
     public CorruptionException? Damage { get; }
 
-    /// <summary>Called when nobody reads the table any more; set once it is no longer live, so that its file can go.</summary>
+    /// <summary>Called after the last reference is released. Set once the table is obsolete, to delete its file.</summary>
     public Action<Table>? WhenUnused { get; set; }
 
     private long PinnedBytes => _filter.Length + (_index?.AllocatedBytes ?? 0);
 
-    /// <summary>Opens a table that the manifest lists. Damage is kept for the readers; only errors of the system are thrown.</summary>
+    /// <summary>Opens a table listed in the manifest. Corruption is stored in <see cref="Damage"/>; I/O errors are thrown.</summary>
     public static Table Open(IFileSystem files, string directory, TableInfo info, BlockCache cache)
     {
         var path = Path.Combine(directory, FileNames.Of(FileKind.Table, info.Number));
@@ -90,7 +91,7 @@ internal sealed class Table : RefCounted
     }
 
     /// <summary>
-    /// The keys that cannot be read, as far as opening and reads have found: at most <see cref="DamagedBlockLimit"/> ranges, in their order.
+    /// The key ranges known to be unreadable, in key order. Returns at most <see cref="DamagedBlockLimit"/> ranges.
     /// </summary>
     public IReadOnlyList<DamagedRange> DamagedRanges()
     {
@@ -103,23 +104,23 @@ internal sealed class Table : RefCounted
                 return [.. _damagedBlocks.Values];
 
             var first = _damagedBlocks.Values.First();
-            return [first with { What = "more than a few blocks are damaged", From = Info.SmallestKey, Until = Info.EndKey }];
+            return [first with { What = "many blocks are corrupt", From = Info.SmallestKey, Until = Info.EndKey }];
         }
     }
 
-    /// <summary>False only if the table holds no row of the key; touches no disk.</summary>
+    /// <summary>False only if the table has no row for the key. Performs no disk I/O.</summary>
     public bool MayContain(ReadOnlySpan<byte> key, ulong hash) =>
         Info.Covers(key) && (_filter.IsEmpty || BloomFilter.MayContain(_filter.Span, hash));
 
-    /// <summary>Reads the table's row of a key.</summary>
-    /// <exception cref="CorruptionException">The block that would hold it, or the table, is damaged.</exception>
+    /// <summary>Reads the table's row for a key.</summary>
+    /// <exception cref="CorruptionException">The table, or the block that would contain the key, is corrupt.</exception>
     public bool TryGet(ReadOnlySpan<byte> key, out FoundRow row)
     {
         var last = default(LastBlock);
         return TryGet(key, ref last, out row);
     }
 
-    /// <summary>The same for keys one after the other: what is remembered in <paramref name="last"/> is not fetched again.</summary>
+    /// <summary>Reads a row as part of a series of lookups, reusing the block in <paramref name="last"/> if possible.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, ref LastBlock last, out FoundRow row)
     {
         row = default;
@@ -133,12 +134,12 @@ internal sealed class Table : RefCounted
         }
         catch (CorruptionException damage)
         {
-            Note(damage, index);
+            RecordCorruption(damage, index);
             throw;
         }
     }
 
-    /// <summary>Looks a key up without touching the disk: null if its block is not in the cache, or damaged, and only a read can tell.</summary>
+    /// <summary>Looks up a key without disk I/O. Returns null if its block is uncached or corrupt.</summary>
     public bool? TryGetCached(ReadOnlySpan<byte> key, out FoundRow row)
     {
         row = default;
@@ -151,18 +152,18 @@ internal sealed class Table : RefCounted
         }
         catch (CorruptionException)
         {
-            // Whoever reads it takes note.
+            // The caller's fallback read records the corruption.
             return null;
         }
     }
 
-    /// <param name="drops">Blocks of which these leave nothing are passed over unread: one may be damaged, and dropped for that.</param>
-    /// <param name="keepBlocks">Whether the cache keeps what is read. A merge of tables says no: it reads everything, and once.</param>
-    /// <param name="passesDamage">True if damaged blocks are passed over, too, instead of being an error.</param>
-    public RowIterator Iterate(RangeDrops? drops = null, bool keepBlocks = true, bool passesDamage = false) =>
-        new TableIterator(this, drops, keepBlocks, passesDamage);
+    /// <param name="drops">Fully hidden blocks are skipped unread, because they may have been dropped for being corrupt.</param>
+    /// <param name="keepBlocks">Whether to fill the block cache. False for compactions, which read everything once.</param>
+    /// <param name="passesDamage">Whether to skip corrupt blocks instead of throwing.</param>
+    public RowIterator Iterate(RangeDrops? drops = null, bool keepBlocks = true, bool skipCorrupt = false) =>
+        new TableIterator(this, drops, keepBlocks, skipCorrupt);
 
-    /// <summary>About how many bytes of the file hold rows of [from, until), to the block; touches no disk.</summary>
+    /// <summary>Estimates the file bytes that hold [from, until), with block granularity. Performs no disk I/O.</summary>
     public long ApproximateBytes(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
         if (_index is null || !Info.Overlaps(from, until))
@@ -192,7 +193,7 @@ internal sealed class Table : RefCounted
         return true;
     }
 
-    /// <summary>A data block from the cache, or from the file by way of it.</summary>
+    /// <summary>Reads a data block through the cache.</summary>
     private Block ReadBlock(int block, bool keep = true)
     {
         var handle = _index![block];
@@ -214,8 +215,8 @@ internal sealed class Table : RefCounted
             throw new CorruptionException(Damage.File, Damage.Offset, Damage.What).WithRange(Info.SmallestKey, Info.EndKey);
     }
 
-    /// <summary>Names the keys of a damaged data block, and remembers them.</summary>
-    private void Note(CorruptionException damage, int block)
+    /// <summary>Attaches a corrupt block's key range to the exception and records it.</summary>
+    private void RecordCorruption(CorruptionException damage, int block)
     {
         damage.WithRange(StartOf(block), EndOf(block));
         lock (_damagedBlocks)
@@ -235,26 +236,26 @@ internal sealed class Table : RefCounted
         {
             return TableRow.ReadTag(payload, Info.SmallestSequence, out valueStart);
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw block.Malformed(how.Message);
+            throw block.Malformed(error.Message);
         }
     }
 
-    /// <summary>The block of this table that a series of lookups used last; none at the beginning.</summary>
+    /// <summary>The block that a series of lookups used last. Initially empty.</summary>
     internal readonly record struct LastBlock(int Index, Block? Block);
 
-    /// <summary>Reads one block after the other, each when the iterator comes to it.</summary>
-    private sealed class TableIterator(Table table, RangeDrops? drops, bool keepBlocks, bool passesDamage) : RowIterator
+    /// <summary>Reads blocks lazily as it reaches them.</summary>
+    private sealed class TableIterator(Table table, RangeDrops? drops, bool keepBlocks, bool skipCorrupt) : RowIterator
     {
         private readonly BlockCursor _cursor = new();
         private int _block;
-        private bool _isBeyond = true;
+        private bool _isExhausted = true;
         private int _valueStart;
         private ulong _sequence;
         private RowKind _kind;
 
-        public override bool IsValid => !_isBeyond && _cursor.IsValid;
+        public override bool IsValid => !_isExhausted && _cursor.IsValid;
 
         public override ReadOnlySpan<byte> Key => _cursor.Key;
 
@@ -266,24 +267,24 @@ internal sealed class Table : RefCounted
 
         public override void Seek(ReadOnlySpan<byte> key)
         {
-            _isBeyond = true;
-            if (IsPassedOver())
+            _isExhausted = true;
+            if (IsSkipped())
                 return;
             var first = _block = table._index!.Find(key);
             Enter(forward: true);
-            if (!_isBeyond && _block == first)
+            if (!_isExhausted && _block == first)
                 SeekInBlock(key);
             Settle();
         }
 
         public override void SeekBefore(ReadOnlySpan<byte> key)
         {
-            _isBeyond = true;
-            if (IsPassedOver())
+            _isExhausted = true;
+            if (IsSkipped())
                 return;
             var first = _block = key.IsEmpty ? table._index!.Count - 1 : table._index!.Find(key);
             Enter(forward: false);
-            if (!_isBeyond)
+            if (!_isExhausted)
                 SeekBeforeInBlock(_block == first ? key : []);
             SettleBackward();
         }
@@ -296,7 +297,7 @@ internal sealed class Table : RefCounted
             }
             catch (CorruptionException damage)
             {
-                Pass(damage, forward: true);
+                SkipOrThrow(damage, forward: true);
             }
 
             Settle();
@@ -310,16 +311,16 @@ internal sealed class Table : RefCounted
             }
             catch (CorruptionException damage)
             {
-                Pass(damage, forward: false);
+                SkipOrThrow(damage, forward: false);
             }
 
             SettleBackward();
         }
 
-        /// <summary>Goes on to the next block where one has ended.</summary>
+        /// <summary>Advances to the next block if the current one is exhausted.</summary>
         private void Settle()
         {
-            while (!_isBeyond)
+            while (!_isExhausted)
             {
                 if (!_cursor.IsValid)
                 {
@@ -335,13 +336,13 @@ internal sealed class Table : RefCounted
 
         private void SettleBackward()
         {
-            while (!_isBeyond)
+            while (!_isExhausted)
             {
                 if (!_cursor.IsValid)
                 {
                     _block--;
                     Enter(forward: false);
-                    if (!_isBeyond)
+                    if (!_isExhausted)
                         SeekBeforeInBlock([]);
                 }
                 else if (TryDecodeTag(forward: false))
@@ -351,7 +352,7 @@ internal sealed class Table : RefCounted
             }
         }
 
-        /// <summary>Loads the block, or the next one that is to be read; the cursor stands on its first row.</summary>
+        /// <summary>Loads the current block, or the next one that is not skipped, and moves to its first row.</summary>
         private void Enter(bool forward)
         {
             for (; _block >= 0 && _block < table._index!.Count; _block += forward ? 1 : -1)
@@ -361,18 +362,18 @@ internal sealed class Table : RefCounted
                 try
                 {
                     _cursor.Load(table.ReadBlock(_block, keepBlocks));
-                    _isBeyond = false;
+                    _isExhausted = false;
                     return;
                 }
                 catch (CorruptionException damage)
                 {
-                    table.Note(damage, _block);
-                    if (!passesDamage)
+                    table.RecordCorruption(damage, _block);
+                    if (!skipCorrupt)
                         throw;
                 }
             }
 
-            _isBeyond = true;
+            _isExhausted = true;
         }
 
         private void SeekInBlock(ReadOnlySpan<byte> key)
@@ -383,7 +384,7 @@ internal sealed class Table : RefCounted
             }
             catch (CorruptionException damage)
             {
-                Pass(damage, forward: true);
+                SkipOrThrow(damage, forward: true);
             }
         }
 
@@ -395,7 +396,7 @@ internal sealed class Table : RefCounted
             }
             catch (CorruptionException damage)
             {
-                Pass(damage, forward: false);
+                SkipOrThrow(damage, forward: false);
             }
         }
 
@@ -408,32 +409,33 @@ internal sealed class Table : RefCounted
             }
             catch (CorruptionException damage)
             {
-                Pass(damage, forward);
+                SkipOrThrow(damage, forward);
                 return false;
             }
         }
 
-        /// <summary>Leaves a block in which damage has shown only by its rows, or throws.</summary>
-        private void Pass(CorruptionException damage, bool forward)
+        /// <summary>Handles corruption found while decoding rows: skips the block or throws.</summary>
+        private void SkipOrThrow(CorruptionException damage, bool forward)
         {
-            table.Note(damage, _block);
-            if (!passesDamage)
+            table.RecordCorruption(damage, _block);
+            if (!skipCorrupt)
                 throw damage;
             _block += forward ? 1 : -1;
             Enter(forward);
-            if (!forward && !_isBeyond)
+            if (!forward && !_isExhausted)
                 SeekBeforeInBlock([]);
         }
 
-        private bool IsPassedOver()
+        private bool IsSkipped()
         {
-            if (table.Damage is not null && passesDamage)
+            if (table.Damage is not null && skipCorrupt)
                 return true;
             table.ThrowIfDamaged();
             return false;
         }
 
         private bool IsDropped() =>
-            drops is { All.IsEmpty: false } && drops.HidesAll(table.Info.LargestSequence, table.StartOf(_block).Span, table.EndOf(_block).Span);
+            drops is { All.IsEmpty: false }
+            && drops.HidesAll(table.Info.LargestSequence, table.StartOf(_block).Span, table.EndOf(_block).Span);
     }
 }

@@ -3,9 +3,9 @@ using System.IO.Hashing;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The last bytes of a table: where its other parts are, and what it is.</summary>
+/// <summary>The last bytes of a table: the locations of its metadata blocks, its format version and its magic number.</summary>
 /// <param name="Index">The index block.</param>
-/// <param name="Filter">The filter block; of length 0 if there is none.</param>
+/// <param name="Filter">The filter block, with length 0 if there is none.</param>
 /// <param name="Properties">The properties block.</param>
 internal readonly record struct TableFooter(BlockHandle Index, BlockHandle Filter, BlockHandle Properties)
 {

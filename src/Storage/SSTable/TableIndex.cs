@@ -3,24 +3,23 @@ using System.Buffers.Binary;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The index of a table in memory: of every data block its place and a key that separates it from the block before. The separator is the
-/// shortest prefix of the block's first key that is greater than every earlier key, so a key lives in the last block whose separator is
-/// not greater than it.
+/// A table's in-memory index: each data block's location and separator. The separator is the shortest prefix of the block's first key that
+/// is greater than every earlier key, so a key can only be in the last block whose separator is not greater than it.
 /// </summary>
 internal sealed class TableIndex
 {
     private readonly byte[] _separators;
     private readonly int[] _separatorEnds;
 
-    /// <summary>Where each block begins and, as one more, where the last one ends: nothing lies between blocks.</summary>
+    /// <summary>The start offset of each block, followed by the end offset of the last. Blocks are contiguous.</summary>
     private readonly long[] _offsets;
 
-    /// <summary>Bytes that all separators but the first, which is empty, have in common.</summary>
+    /// <summary>The length of the prefix shared by all separators except the first, which is empty.</summary>
     private readonly int _commonBytes;
 
     /// <summary>
-    /// The eight bytes of each separator behind the common ones, filled up with zeros, as a number that sorts as they do. Halving looks at
-    /// these, one next to the other, and at a separator itself only where two are alike.
+    /// The eight bytes of each separator after the common prefix, zero-padded and stored as an integer with the same sort order. The binary
+    /// search uses this dense array and reads a full separator only to break a tie.
     /// </summary>
     private readonly ulong[] _prefixes;
 
@@ -54,7 +53,7 @@ internal sealed class TableIndex
         index.Add(separator, payload[..length]);
     }
 
-    /// <exception cref="CorruptionException">The blocks do not follow each other.</exception>
+    /// <exception cref="CorruptionException">The data blocks are not contiguous.</exception>
     public static TableIndex Parse(Block index)
     {
         var separators = new MemoryStream();
@@ -69,14 +68,14 @@ internal sealed class TableIndex
             var offset = (long)Varint.Read(cursor.Payload, ref position);
             var length = Varint.Read(cursor.Payload, ref position);
             if (offset != offsets[^1] || length > int.MaxValue)
-                throw index.Malformed("a data block does not begin where the one before ends");
+                throw index.Malformed("a data block does not start where the previous one ends");
             offsets.Add(offset + (long)length + BlockIO.TrailerBytes);
         }
 
         return new TableIndex(separators.ToArray(), [.. ends], [.. offsets]);
     }
 
-    /// <summary>The only block that can hold the key; 0 for a key before all.</summary>
+    /// <summary>The only block that can contain the key, or 0 if the key precedes all blocks.</summary>
     public int Find(ReadOnlySpan<byte> key)
     {
         var (low, high) = (0, Count);
@@ -101,7 +100,7 @@ internal sealed class TableIndex
         return low;
     }
 
-    /// <summary>The separator of a block: no key in it is smaller, and every key of the blocks before is. Empty for the first block.</summary>
+    /// <summary>A block's separator: a lower bound for its keys that exceeds all earlier keys. Empty for the first block.</summary>
     public ReadOnlySpan<byte> Start(int block) => Separator(block);
 
     private static ulong Prefix(ReadOnlySpan<byte> key)

@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What the manifest knows of a table, enough to leave it out of a search without touching it.</summary>
+/// <summary>A table's manifest entry, which is enough to exclude the table from a search without reading it.</summary>
 internal sealed record TableInfo
 {
     public required ulong Number { get; init; }
@@ -8,7 +8,7 @@ internal sealed record TableInfo
     /// <summary>Size of the file in bytes.</summary>
     public required long FileBytes { get; init; }
 
-    /// <summary>Sequence of the oldest row that the table's sources held; rows store their sequence relative to it.</summary>
+    /// <summary>The smallest sequence number in the table's sources. Rows store their sequence number relative to it.</summary>
     public required ulong SmallestSequence { get; init; }
 
     public required ulong LargestSequence { get; init; }
@@ -17,13 +17,13 @@ internal sealed record TableInfo
 
     public required ReadOnlyMemory<byte> LargestKey { get; init; }
 
-    /// <summary>Rows of all kinds; 0 if unknown. The table itself tells it, not the manifest.</summary>
+    /// <summary>The row count including tombstones, or 0 if unknown. Read from the table's properties, not the manifest.</summary>
     public ulong Rows { get; init; }
 
-    /// <summary>Deletions among them.</summary>
+    /// <summary>The number of tombstones.</summary>
     public ulong Deletes { get; init; }
 
-    /// <summary>The first key behind the table: bounds that end with it take in the largest key.</summary>
+    /// <summary>The table's exclusive upper bound: the immediate successor of its largest key.</summary>
     public ReadOnlyMemory<byte> EndKey => (byte[])[.. LargestKey.Span, 0];
 
     public bool Covers(ReadOnlySpan<byte> key) =>
@@ -33,7 +33,7 @@ internal sealed record TableInfo
     public bool Overlaps(TableInfo other) =>
         SmallestKey.Span.SequenceCompareTo(other.LargestKey.Span) <= 0 && other.SmallestKey.Span.SequenceCompareTo(LargestKey.Span) <= 0;
 
-    /// <summary>Whether any key of [from, until) can be in the table; an empty bound is none.</summary>
+    /// <summary>Whether the table's key range overlaps [from, until). An empty bound means unbounded.</summary>
     public bool Overlaps(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
         LargestKey.Span.SequenceCompareTo(from) >= 0 && (until.IsEmpty || SmallestKey.Span.SequenceCompareTo(until) < 0);
 }

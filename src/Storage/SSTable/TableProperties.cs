@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
-/// <summary>What the store itself uses of a table's properties; one that is not there counts 0.</summary>
-/// <param name="Rows">Rows of all kinds.</param>
-/// <param name="Deletes">Deletions among them.</param>
+/// <summary>The table properties that the store uses. A missing property reads as 0.</summary>
+/// <param name="Rows">The row count, including tombstones.</param>
+/// <param name="Deletes">The number of tombstones.</param>
 internal readonly record struct TableProperties(ulong Rows, ulong Deletes)
 {
     /// <exception cref="CorruptionException">The block is malformed.</exception>
@@ -28,9 +28,9 @@ internal readonly record struct TableProperties(ulong Rows, ulong Deletes)
             var position = 0;
             return Varint.Read(entry.Payload, ref position);
         }
-        catch (InvalidDataException how)
+        catch (InvalidDataException error)
         {
-            throw entry.Block.Malformed(how.Message);
+            throw entry.Block.Malformed(error.Message);
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The payload of a data block's entry: a varint of twice the row's sequence relative to the table's smallest, plus one if the row is a
-/// deletion; then the value.
+/// The payload of a data block entry: a varint tag followed by the value. The tag is twice the row's sequence number relative to the
+/// table's smallest, plus one for a tombstone.
 /// </summary>
 internal static class TableRow
 {

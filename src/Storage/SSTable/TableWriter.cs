@@ -1,15 +1,16 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Text;
 
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Writes a table: data blocks, then filter, index, properties and footer. A table holds a key at most once, so a search in it needs no
-/// sequence; the sequences are kept for those who merge tables.
+/// Writes an SSTable: data blocks, then the filter, index, properties and footer. A table contains each key at most once, so a lookup needs
+/// no sequence number. Sequence numbers are stored for merging and for range drops.
 /// </summary>
 internal sealed class TableWriter : IDisposable
 {
-    /// <summary>Blocks are gathered to this size before they go to the system.</summary>
+    /// <summary>Blocks are buffered up to this size before they are written to the OS.</summary>
     private const int BufferBytes = 256 << 10;
 
     private readonly IWritableFile _file;
@@ -25,11 +26,11 @@ internal sealed class TableWriter : IDisposable
     private ulong _largestSequence;
     private ulong _deletes;
 
-    /// <param name="files">The disk.</param>
+    /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
     /// <param name="number">The number of the file to create.</param>
-    /// <param name="smallestSequence">No row to come has a smaller one.</param>
-    /// <param name="options">Sizes of blocks and filter.</param>
+    /// <param name="smallestSequence">A lower bound for the sequence numbers of all rows to be added.</param>
+    /// <param name="options">Block, filter and compression options.</param>
     public TableWriter(IFileSystem files, string directory, ulong number, ulong smallestSequence, StorageOptions options)
     {
         _file = files.Create(Path.Combine(directory, FileNames.Of(FileKind.Table, number)));
@@ -47,9 +48,9 @@ internal sealed class TableWriter : IDisposable
 
     private long Offset => _file.Length + _buffer.WrittenCount;
 
-    /// <summary>Adds a row. REQUIRES: the key is greater than the last one.</summary>
     public void Add(ReadOnlySpan<byte> key, ulong sequence, RowKind kind, ReadOnlySpan<byte> value)
     {
+        Debug.Assert(key.SequenceCompareTo(LastKey) > 0);
         if (_hashes.Count == 0)
             _smallestKey = key.ToArray();
         else if (_block.Count == 0)
@@ -66,16 +67,19 @@ internal sealed class TableWriter : IDisposable
             FinishDataBlock();
     }
 
-    /// <summary>Completes and syncs the file; its name is durable after a sync of the directory. REQUIRES: a row was added.</summary>
+    /// <summary>Completes and syncs the file. Its name is durable after a directory sync.</summary>
     public TableInfo Finish()
     {
+        Debug.Assert(_hashes.Count > 0);
         var largestKey = LastKey.ToArray();
         if (_block.Count > 0)
             FinishDataBlock();
 
         var footer = new TableFooter
         {
-            Filter = _options.BloomBitsPerKey == 0 ? default : WriteBlock(BloomFilter.Build(_hashes, _options.BloomBitsPerKey), BlockCompression.None),
+            Filter = _options.BloomBitsPerKey == 0
+                ? default
+                : WriteBlock(BloomFilter.Build(_hashes, _options.BloomBitsPerKey), BlockCompression.None),
             Index = WriteBlock(_index.Finish(), _options.Compression),
             Properties = WriteBlock(Properties(), BlockCompression.None),
         };

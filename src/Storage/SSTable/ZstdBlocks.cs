@@ -3,74 +3,74 @@ using ZstdSharp;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Blocks as zstd frames. A context is memory of the library's own, some hundred kilobytes, and dear to make: as many as there are
-/// processors are kept for the next block, whatever thread that is on. More are made when more threads ask at once, and freed when they
-/// come back; so is one whose work failed.
+/// Encodes and decodes blocks as zstd frames. A context holds several hundred kilobytes of native memory and is expensive to create, so one
+/// per CPU is pooled for use by any thread. Additional contexts are created on demand and disposed after use, as is a context whose
+/// operation failed.
 /// </summary>
 internal static class ZstdBlocks
 {
-    /// <summary>Where the library's authors put theirs.</summary>
+    /// <summary>The zstd library's default.</summary>
     public const int DefaultLevel = 3;
 
-    /// <summary>Beyond it the library asks for "ultra": more memory for windows that no block fills.</summary>
+    /// <summary>Higher ("ultra") levels use more memory for windows larger than any block.</summary>
     public const int LimitLevel = 19;
 
     private static readonly Compressor?[] IdleCompressors = new Compressor?[Environment.ProcessorCount];
     private static readonly Decompressor?[] IdleDecompressors = new Decompressor?[Environment.ProcessorCount];
 
-    /// <summary>Bytes written, or 0 if the target has no room for them.</summary>
+    /// <summary>Returns the bytes written, or 0 if the target is too small.</summary>
     public static int Encode(ReadOnlySpan<byte> content, Span<byte> target, int level)
     {
         var compressor = Rent(IdleCompressors) ?? new Compressor(level);
-        var isSound = false;
+        var isReusable = false;
         try
         {
             if (compressor.Level != level)
                 compressor.Level = level;
             var fits = compressor.TryWrap(content, target, out var length);
-            isSound = true;
+            isReusable = true;
             return fits ? length : 0;
         }
         finally
         {
-            Return(IdleCompressors, compressor, isSound);
+            Return(IdleCompressors, compressor, isReusable);
         }
     }
 
-    /// <summary>Bytes written. Allocates nothing: frames that state large windows need none when they are read in one go.</summary>
-    /// <exception cref="ZstdException">These bytes are no frame, or one that does not fit.</exception>
+    /// <summary>Returns the bytes written. Single-pass decoding allocates nothing, even if the frame declares a large window.</summary>
+    /// <exception cref="ZstdException">The frame is invalid, or its content does not fit.</exception>
     public static int Decode(ReadOnlySpan<byte> frame, Span<byte> content)
     {
         var decompressor = Rent(IdleDecompressors) ?? new Decompressor();
-        var isSound = false;
+        var isReusable = false;
         try
         {
             var length = decompressor.Unwrap(frame, content);
-            isSound = true;
+            isReusable = true;
             return length;
         }
         finally
         {
-            Return(IdleDecompressors, decompressor, isSound);
+            Return(IdleDecompressors, decompressor, isReusable);
         }
     }
 
     private static T? Rent<T>(T?[] idle) where T : class
     {
-        for (var place = 0; place < idle.Length; place++)
+        for (var slot = 0; slot < idle.Length; slot++)
         {
-            if (Volatile.Read(ref idle[place]) is not null && Interlocked.Exchange(ref idle[place], null) is { } context)
+            if (Volatile.Read(ref idle[slot]) is not null && Interlocked.Exchange(ref idle[slot], null) is { } context)
                 return context;
         }
 
         return null;
     }
 
-    private static void Return<T>(T?[] idle, T context, bool isSound) where T : class, IDisposable
+    private static void Return<T>(T?[] idle, T context, bool isReusable) where T : class, IDisposable
     {
-        for (var place = 0; isSound && place < idle.Length; place++)
+        for (var slot = 0; isReusable && slot < idle.Length; slot++)
         {
-            if (Volatile.Read(ref idle[place]) is null && Interlocked.CompareExchange(ref idle[place], context, null) is null)
+            if (Volatile.Read(ref idle[slot]) is null && Interlocked.CompareExchange(ref idle[slot], context, null) is null)
                 return;
         }
 

@@ -2,105 +2,106 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What a store has done since it was opened (counts, times) and how large its parts are at this moment (sizes).</summary>
-/// <remarks>Each number is right by itself; numbers that change meanwhile may be of slightly different moments.</remarks>
+/// <summary>A store's cumulative counters and durations since it was opened, and its current sizes.</summary>
+/// <remarks>Each value is accurate on its own, but the values may be sampled at slightly different times.</remarks>
 public sealed record StorageStatistics
 {
-    /// <summary>The way of commits into the log.</summary>
+    /// <summary>Commit and log statistics.</summary>
     public required CommitStatistics Commits { get; init; }
 
-    /// <summary>The way of rows from memory to the last level.</summary>
+    /// <summary>Flush and compaction statistics.</summary>
     public required CompactionStatistics Compaction { get; init; }
 
-    /// <summary>Where the rows are.</summary>
+    /// <summary>Memtable and SSTable sizes.</summary>
     public required TableStatistics Tables { get; init; }
 
-    /// <summary>What reads keep in memory.</summary>
+    /// <summary>Block cache statistics.</summary>
     public required CacheStatistics Cache { get; init; }
 
-    /// <summary>Bytes written to disk for every byte of the commit log; 0 before the first.</summary>
+    /// <summary>Total bytes written to disk per commit log byte, or 0 before the first write.</summary>
     public double WriteAmplification => Commits.LogBytesWritten == 0
         ? 0
         : (double)(Commits.LogBytesWritten + Compaction.FlushBytesWritten + Compaction.BytesWritten) / Commits.LogBytesWritten;
 }
 
-/// <summary>Commits, the log, and what held them up.</summary>
+/// <summary>Statistics for commits, the commit log and write throttling.</summary>
 public sealed record CommitStatistics
 {
     /// <summary>Bytes appended to commit logs.</summary>
     public long LogBytesWritten { get; init; }
 
-    /// <summary>Syncs of the commit log that made rows durable, or the seal at its end.</summary>
+    /// <summary>Commit log syncs that made rows or a seal record durable.</summary>
     public long Syncs { get; init; }
 
-    /// <summary>Time that these syncs took, the appends before them included.</summary>
+    /// <summary>Total time spent in those syncs, including the appends that they performed.</summary>
     public TimeSpan SyncTime { get; init; }
 
-    /// <summary>Bytes that wait in the queue, see <see cref="StorageOptions.CommitQueueLimitBytes"/>.</summary>
+    /// <summary>The size of the queued requests. See <see cref="StorageOptions.CommitQueueLimitBytes"/>.</summary>
     public long QueuedBytes { get; init; }
 
-    /// <summary>Commits and other requests that the full queue has refused.</summary>
+    /// <summary>Commits and other requests rejected because the queue was full.</summary>
     public long Refusals { get; init; }
 
-    /// <summary>Times that commits were slowed, because flushes or merges fell behind.</summary>
+    /// <summary>The number of write slowdowns caused by pending flushes or compactions.</summary>
     public long Slowdowns { get; init; }
 
-    /// <summary>Time that commits were slowed.</summary>
+    /// <summary>Total time spent in write slowdowns.</summary>
     public TimeSpan SlowedTime { get; init; }
 
-    /// <summary>Whether commits wait now until a flush or a merge has ended.</summary>
+    /// <summary>Whether commits are currently stalled, waiting for a flush or compaction.</summary>
     public bool IsStalled { get; init; }
 
-    /// <summary>Times that commits had to wait so.</summary>
+    /// <summary>The number of write stalls.</summary>
     public long Stalls { get; init; }
 
-    /// <summary>Time that commits waited so; a wait counts when it is over.</summary>
+    /// <summary>Total time spent in write stalls. A stall is added when it ends.</summary>
     public TimeSpan StalledTime { get; init; }
 }
 
-/// <summary>Flushes and merges.</summary>
+/// <summary>Statistics for flushes and compactions.</summary>
 public sealed record CompactionStatistics
 {
-    /// <summary>Memtables that became tables.</summary>
+    /// <summary>The number of memtables flushed.</summary>
     public long Flushes { get; init; }
 
-    /// <summary>Bytes of the tables that memtables became.</summary>
+    /// <summary>Bytes written by flushes.</summary>
     public long FlushBytesWritten { get; init; }
 
-    /// <summary>Merges of tables.</summary>
+    /// <summary>The number of compactions that rewrote tables.</summary>
     public long Merges { get; init; }
 
-    /// <summary>Changes of level without a merge, counted by change and not by table.</summary>
+    /// <summary>The number of trivial moves, which change the level of one or more tables without rewriting them.</summary>
     public long Moves { get; init; }
 
-    /// <summary>Bytes of the tables that were read by merges.</summary>
+    /// <summary>Bytes read by compactions.</summary>
     public long BytesRead { get; init; }
 
-    /// <summary>Bytes of the tables that merges wrote.</summary>
+    /// <summary>Bytes written by compactions.</summary>
     public long BytesWritten { get; init; }
 
     /// <summary>
-    /// Why merging has stopped, or null if it has not: an error of the disk (it is tried again after
-    /// <see cref="LsmStore.CompactionRetry"/>), an error of the filter, or the last damage found. Commits and reads go on.
+    /// The error that stopped compaction, or null. It is an I/O error (retried after <see cref="LsmStore.CompactionRetry"/>), a compaction
+    /// filter error or the most recent corruption. Commits and reads continue.
     /// </summary>
     public Exception? Failure { get; init; }
 
     /// <summary>
-    /// Damaged tables, by path: merging leaves them and what depends on them in place until they are dropped or the store is opened again.
+    /// The paths of corrupt tables. Compaction skips them, and the tables that depend on them, until they are dropped or the store is
+    /// reopened.
     /// </summary>
     public IReadOnlyList<string> StuckTables { get; init; } = [];
 }
 
-/// <summary>Memtables and tables. Of a closed store all are 0.</summary>
+/// <summary>Memtable and SSTable sizes. All are 0 for a closed store.</summary>
 public sealed record TableStatistics
 {
-    /// <summary>Bytes of the memtable that takes writes.</summary>
+    /// <summary>The size of the active memtable, in bytes.</summary>
     public long MemtableBytes { get; init; }
 
-    /// <summary>Memtables that wait for their flush.</summary>
+    /// <summary>The number of immutable memtables waiting to be flushed.</summary>
     public int ClosedMemtables { get; init; }
 
-    /// <summary>Bytes of the memtables that wait for their flush.</summary>
+    /// <summary>The size of the immutable memtables, in bytes.</summary>
     public long ClosedMemtableBytes { get; init; }
 
     /// <summary>Live tables of every level, level 0 first.</summary>
@@ -109,11 +110,11 @@ public sealed record TableStatistics
     /// <summary>Bytes of the live tables of every level, level 0 first.</summary>
     public ImmutableArray<long> BytesPerLevel { get; init; } = [];
 
-    /// <summary>Dropped ranges of which some table or memtable still holds hidden rows.</summary>
+    /// <summary>The number of range drops whose hidden rows may still be in a table or memtable.</summary>
     public int PendingRangeDrops { get; init; }
 }
 
-/// <summary>What a store holds in memory for its reads, and how well that serves them.</summary>
+/// <summary>The block cache's memory use and hit counts.</summary>
 public sealed record CacheStatistics
 {
     /// <summary>Bytes of data blocks in the block cache, at most <see cref="StorageOptions.BlockCacheBytes"/>.</summary>
@@ -122,9 +123,9 @@ public sealed record CacheStatistics
     /// <summary>Bytes of indexes and filters, which stay in memory while their table is open and are not part of the cache.</summary>
     public long PinnedBytes { get; init; }
 
-    /// <summary>Blocks that were asked for and found in the cache.</summary>
+    /// <summary>Block lookups served from the cache.</summary>
     public long Hits { get; init; }
 
-    /// <summary>Blocks that were asked for and had to be read from a file.</summary>
+    /// <summary>Block lookups that required a file read.</summary>
     public long Misses { get; init; }
 }
