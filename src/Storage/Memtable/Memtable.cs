@@ -11,6 +11,9 @@ internal sealed class Memtable : RefCounted
     private readonly NativeArena _arena;
     private readonly SkipList _rows;
 
+    /// <summary>Created for the first sorted batch, because its fingers take space in the arena.</summary>
+    private SortedInserter? _sortedInserter;
+
     /// <param name="logNumber">The log that holds the same rows.</param>
     /// <param name="limitBytes">The size at which the memtable becomes immutable. Used to choose the arena's chunk size.</param>
     public Memtable(ulong logNumber, long limitBytes)
@@ -64,7 +67,7 @@ internal sealed class Memtable : RefCounted
             return;
         }
 
-        _rows.InsertSorted(batch, order, firstSequence);
+        (_sortedInserter ??= new SortedInserter(_rows)).Insert(batch, order, firstSequence);
         LastSequence = firstSequence + (ulong)count - 1;
         if (FirstSequence == 0)
             FirstSequence = firstSequence;
@@ -74,24 +77,24 @@ internal sealed class Memtable : RefCounted
     public unsafe bool TryGet(ReadOnlySpan<byte> key, ulong snapshot, out FoundRow row)
     {
         var node = _rows.FindAtOrAfter(key, snapshot);
-        if (node == null || !SkipList.Key(node).SequenceEqual(key))
+        if (node == null || !SkipListNode.Key(node).SequenceEqual(key))
         {
             row = default;
             return false;
         }
 
-        row = new FoundRow(SkipList.Sequence(node), SkipList.Kind(node), SkipList.Value(node).ToArray());
+        row = new FoundRow(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node).ToArray());
         return true;
     }
 
     /// <summary>
-    /// Looks up at most <see cref="SkipList.LaneCount"/> keys together. Fills in each element of <paramref name="rows"/> that is still null
+    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. Fills in each element of <paramref name="rows"/> that is still null
     /// and whose key is in this memtable.
     /// </summary>
     public unsafe void TryGet(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
     {
-        Span<int> indexes = stackalloc int[SkipList.LaneCount];
-        Span<nint> nodes = stackalloc nint[SkipList.LaneCount];
+        Span<int> indexes = stackalloc int[InterleavedSearch.Width];
+        Span<nint> nodes = stackalloc nint[InterleavedSearch.Width];
         var pending = 0;
         for (var index = 0; index < keys.Length; index++)
         {
@@ -99,12 +102,12 @@ internal sealed class Memtable : RefCounted
                 indexes[pending++] = index;
         }
 
-        _rows.FindAtOrAfter(keys, indexes[..pending], snapshot, nodes);
+        InterleavedSearch.FindAtOrAfter(_rows, keys, indexes[..pending], snapshot, nodes);
         for (var i = 0; i < pending; i++)
         {
             var node = (byte*)nodes[i];
-            if (node != null && SkipList.Key(node).SequenceEqual(keys[indexes[i]].Span))
-                rows[indexes[i]] = new FoundRow(SkipList.Sequence(node), SkipList.Kind(node), SkipList.Value(node).ToArray());
+            if (node != null && SkipListNode.Key(node).SequenceEqual(keys[indexes[i]].Span))
+                rows[indexes[i]] = new FoundRow(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node).ToArray());
         }
     }
 
@@ -118,13 +121,13 @@ internal sealed class Memtable : RefCounted
 
         public override bool IsValid => _node != null;
 
-        public override ReadOnlySpan<byte> Key => SkipList.Key(_node);
+        public override ReadOnlySpan<byte> Key => SkipListNode.Key(_node);
 
-        public override ulong Sequence => SkipList.Sequence(_node);
+        public override ulong Sequence => SkipListNode.Sequence(_node);
 
-        public override RowKind Kind => SkipList.Kind(_node);
+        public override RowKind Kind => SkipListNode.Kind(_node);
 
-        public override ReadOnlySpan<byte> Value => SkipList.Value(_node);
+        public override ReadOnlySpan<byte> Value => SkipListNode.Value(_node);
 
         public override void Seek(ReadOnlySpan<byte> key) =>
             _node = key.IsEmpty ? rows.First() : rows.FindAtOrAfter(key, SkipList.MaxSequence);
@@ -132,7 +135,7 @@ internal sealed class Memtable : RefCounted
         public override void SeekBefore(ReadOnlySpan<byte> key) =>
             _node = key.IsEmpty ? rows.Last() : rows.FindLastBefore(key, SkipList.MaxSequence);
 
-        public override void MoveNext() => _node = SkipList.Next(_node);
+        public override void MoveNext() => _node = SkipListNode.Next(_node);
 
         /// <summary>Nodes have no back pointers. Moving backward costs a search, but every insertion saves a word and a write.</summary>
         public override void MovePrevious() => _node = rows.FindLastBefore(Key, Sequence);

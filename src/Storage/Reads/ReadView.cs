@@ -49,7 +49,7 @@ internal sealed class ReadView
     }
 
     /// <summary>
-    /// Looks up at most <see cref="SkipList.LaneCount"/> keys together. A row is null if no memtable contains its key.
+    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. A row is null if no memtable contains its key.
     /// </summary>
     public void TryGetFromMemtables(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
     {

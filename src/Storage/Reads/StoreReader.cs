@@ -65,9 +65,9 @@ internal sealed class StoreReader(VersionSet versions)
         var lease = versions.Lease(out var snapshot);
         try
         {
-            for (var start = 0; start < keys.Length; start += SkipList.LaneCount)
+            for (var start = 0; start < keys.Length; start += InterleavedSearch.Width)
             {
-                var group = keys[start..Math.Min(start + SkipList.LaneCount, keys.Length)];
+                var group = keys[start..Math.Min(start + InterleavedSearch.Width, keys.Length)];
                 lease.View.TryGetFromMemtables(group, snapshot, found);
                 for (var i = 0; i < group.Length; i++)
                 {
@@ -152,7 +152,7 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
-    [InlineArray(SkipList.LaneCount)]
+    [InlineArray(InterleavedSearch.Width)]
     private struct FoundRows
     {
         private FoundRow? _first;

@@ -51,7 +51,7 @@ public sealed class SkipListTests
     /// <summary>Keys shorter and longer than a word, that agree in their first words or not, more than there are lanes.</summary>
     [Fact]
     public void Many_keys_should_be_found_as_each_of_them_is() => Gen.Select(
-        Gen.String[Gen.Char["ab"], 1, 12].Array[0, 60], Gen.String[Gen.Char["ab"], 1, 12].Array[1, SkipList.LaneCount], Gen.Int[0, 12], Gen.ULong[0, 70])
+        Gen.String[Gen.Char["ab"], 1, 12].Array[0, 60], Gen.String[Gen.Char["ab"], 1, 12].Array[1, InterleavedSearch.Width], Gen.Int[0, 12], Gen.ULong[0, 70])
         .Sample((held, asked, prefix, snapshot) =>
     {
         var memtable = Fill([.. held.Select(key => (new string('p', prefix) + key, false, key))]);
