@@ -33,8 +33,8 @@ internal sealed class CommitLog : IDisposable
     /// </summary>
     private readonly Companion? _syncer;
 
-    /// <summary>The timestamp of the oldest unsynced append, or 0 if everything is synced.</summary>
-    private long _unsyncedSince;
+    /// <summary>The timestamp of the oldest unsynced append, or null if everything is synced.</summary>
+    private long? _unsyncedSince;
 
     private ulong _writtenSequence;
 
@@ -80,9 +80,9 @@ internal sealed class CommitLog : IDisposable
     {
         get
         {
-            if (_unsyncedSince == 0)
+            if (_unsyncedSince is not { } since)
                 return Timeout.InfiniteTimeSpan;
-            var left = _options.SyncInterval - Stopwatch.GetElapsedTime(_unsyncedSince);
+            var left = _options.SyncInterval - _time.GetElapsedTime(since);
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -108,8 +108,8 @@ internal sealed class CommitLog : IDisposable
         else
         {
             // A failed log is never synced again, so schedule the sync only after the append succeeds.
-            var since = _unsyncedSince == 0 ? Stopwatch.GetTimestamp() : _unsyncedSince;
-            _unsyncedSince = 0;
+            var since = _unsyncedSince ?? _time.GetTimestamp();
+            _unsyncedSince = null;
             _writer.Append();
             _writtenSequence = last;
             _unsyncedSince = since;
@@ -124,10 +124,10 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Syncs the commits that were acknowledged but are not yet durable, if any.</summary>
     public void Sync()
     {
-        if (_unsyncedSince == 0)
+        if (_unsyncedSince is null)
             return;
 
-        _unsyncedSince = 0;
+        _unsyncedSince = null;
         SyncFile();
         Volatile.Write(ref _syncedSequence, _writtenSequence);
     }
@@ -135,7 +135,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Seals the current file, switches to a new one and returns its number.</summary>
     public ulong BeginNext()
     {
-        _unsyncedSince = 0;
+        _unsyncedSince = null;
         _writer!.Add(LogRecordKind.Sealed, []);
         SyncFile();
         Volatile.Write(ref _syncedSequence, _writtenSequence);

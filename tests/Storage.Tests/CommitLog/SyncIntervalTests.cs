@@ -1,8 +1,9 @@
 using AkkaKv.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Syncing at intervals: acknowledged after the append, durable in time, honest about what is.</summary>
+/// <summary>With a sync interval, a commit is acknowledged after the append and becomes durable within the interval.</summary>
 public sealed class SyncIntervalTests
 {
     private static readonly StorageOptions Seldom = new() { SyncInterval = TimeSpan.FromMinutes(1) };
@@ -38,16 +39,38 @@ public sealed class SyncIntervalTests
         await store.PutAsync("a", "1");
 
         await synced.Task.WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.True(SpinWait.SpinUntil(() => store.SyncedSequence == 1, TimeSpan.FromSeconds(30)), "synced, and not said");
+        Assert.True(
+            SpinWait.SpinUntil(() => store.SyncedSequence == 1, TimeSpan.FromSeconds(30)),
+            "the log was synced, but SyncedSequence did not advance");
     }
 
     [Fact]
-    public async Task Log_should_be_synced_within_the_interval_while_commits_never_pause()
+    public async Task Log_should_be_synced_once_per_interval_while_commits_never_pause()
     {
-        var files = new FaultInjectionFileSystem();
-        await using var store = Rows.Open(files, Often);
-        while (store.SyncedSequence < 100)
-            await Task.WhenAll(Enumerable.Range(0, 20).Select(row => store.PutAsync($"{row}", "value")));
+        const int Commits = 7;
+        var time = new FakeTimeProvider();
+        await using var store = LsmStore.Open(Rows.Directory, Seldom, new FaultInjectionFileSystem(), time);
+        var syncedAtAcknowledgment = new List<ulong>();
+        var done = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var batch = new WriteBatch();
+        batch.Put("key"u8, "value"u8);
+
+        store.Commit(batch, OnCommitted);
+
+        // Each commit takes a third of the interval, so a sync follows commits 3 and 6.
+        Assert.Null(await done.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal([0UL, 0, 0, 3, 3, 3, 6], syncedAtAcknowledgment);
+
+        // Runs on the log thread and queues the next commit, so the queue is never idle and the idle timeout cannot cause a sync.
+        void OnCommitted(Exception? error)
+        {
+            syncedAtAcknowledgment.Add(store.SyncedSequence);
+            time.Advance(Seldom.SyncInterval / 3);
+            if (error is null && syncedAtAcknowledgment.Count < Commits)
+                store.Commit(batch, OnCommitted);
+            else
+                done.SetResult(error);
+        }
     }
 
     [Fact]
@@ -76,7 +99,9 @@ public sealed class SyncIntervalTests
 
         await store.PutAsync("a", "1");
 
-        Assert.True(SpinWait.SpinUntil(() => !store.State.AcceptsCommits, TimeSpan.FromSeconds(30)), "the store takes commits behind a failed sync");
+        Assert.True(
+            SpinWait.SpinUntil(() => !store.State.AcceptsCommits, TimeSpan.FromSeconds(30)),
+            "the store still accepts commits after a failed sync");
         await Assert.ThrowsAsync<StorageReadOnlyException>(() => store.PutAsync("b", "2"));
         await store.DisposeAsync();
         Assert.Equal(1, syncs);
