@@ -106,7 +106,7 @@ internal sealed class StoreOpener
 
         // Edits are appended only while a log is open, so a log must exist.
         if ((edits > 1 || cut is not null) && !found.Any(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog))
-            throw Gap(FileNames.Of(FileKind.Log, state.OldestLog), 0, "the manifest has edits, but no commit log exists");
+            throw Gap(FileNames.Of(FileKind.Log, state.OldestLog), 0, "the commit log is missing");
         return state;
     }
 

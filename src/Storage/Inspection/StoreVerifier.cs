@@ -94,11 +94,11 @@ public sealed class StoreVerifier
             if (cut is not null)
                 NoteCut(cut);
             if ((edits > 1 || cut is not null) && !found.Any(file => file.Kind == FileKind.Log && file.Number >= state.OldestLog))
-                _report.AddError(PathOf(FileNames.Of(FileKind.Log, state.OldestLog)), 0, "the manifest has edits, but no commit log exists");
+                _report.AddError(PathOf(FileNames.Of(FileKind.Log, state.OldestLog)), 0, "the commit log is missing");
             foreach (var (_, table) in state.Tables.Where(entry => entry.Table.Number >= state.NextFileNumber))
                 _report.AddError(path, 0, $"table {table.Number} has an unallocated file number (the next is {state.NextFileNumber})");
             foreach (var (_, table) in state.Tables.Where(entry => entry.Table.LargestSequence > state.LastSequence))
-                _report.AddError(path, 0, $"table {table.Number} has sequence {table.LargestSequence}, but the last is {state.LastSequence}");
+                _report.AddError(path, 0, $"table {table.Number} has sequence {table.LargestSequence}; the last is {state.LastSequence}");
             return state;
         }
         catch (CorruptionException damage)

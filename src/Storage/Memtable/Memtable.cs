@@ -88,8 +88,8 @@ internal sealed class Memtable : RefCounted
     }
 
     /// <summary>
-    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. Fills in each element of <paramref name="rows"/> that is still null
-    /// and whose key is in this memtable.
+    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. Fills in each element of <paramref name="rows"/> that is
+    /// still null and whose key is in this memtable.
     /// </summary>
     public unsafe void TryGet(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
     {

@@ -49,7 +49,7 @@ internal static class StorageMeter
         Count("flush.written", "By", "Bytes written by memtable flushes.", stats => stats.Compaction.FlushBytesWritten);
         Count("compaction.read", "By", "Bytes read by compactions.", stats => stats.Compaction.BytesRead);
         Count("compaction.written", "By", "Bytes written by compactions.", stats => stats.Compaction.BytesWritten);
-        Size("compaction.stuck_tables", "{table}", "Corrupt SSTables that cannot be compacted.", stats => stats.Compaction.StuckTables.Count);
+        Size("compaction.stuck_tables", "{table}", "Corrupt SSTables left uncompacted.", stats => stats.Compaction.StuckTables.Count);
         Size("memtable.size", "By", "Size of all memtables.", stats => stats.Tables.MemtableBytes + stats.Tables.ClosedMemtableBytes);
         Size("memtable.closed", "{memtable}", "Immutable memtables waiting to be flushed.", stats => stats.Tables.ClosedMemtables);
         PerLevel("table.count", "{table}", "Live SSTables per level.", (stats, level) => stats.Tables.CountPerLevel[level]);

@@ -75,7 +75,7 @@ public sealed class LogSpaceTests
         var crashed = _files.AfterCrash();
         await store.DisposeAsync();
 
-        var cut = Assert.Single(StoreVerifier.Verify(Rows.Directory, crashed.Copy()).Notes, note => note.What.StartsWith("no record"));
+        var cut = Assert.Single(StoreVerifier.Verify(Rows.Directory, crashed.Copy()).Notes, note => note.What.Contains("interrupted append"));
         await using var again = Rows.Open(crashed, Options);
         Assert.Equal([("a", "1")], again.ScanAll());
         Assert.Equal((cut.File, cut.Offset), (again.Recovery.CutTails.Single().File, again.Recovery.CutTails.Single().Offset));
@@ -137,7 +137,7 @@ public sealed class LogSpaceTests
         var killed = _files.Copy();
         await store.DisposeAsync();
         var spare = Logs(killed)[0];
-        Assert.Contains(StoreVerifier.Verify(Rows.Directory, killed.Copy()).Notes, note => note.File == spare && note.What.Contains("space"));
+        Assert.Contains(StoreVerifier.Verify(Rows.Directory, killed.Copy()).Notes, note => note.File == spare && note.What.Contains("kept for reuse"));
         var calls = Count(killed);
 
         await using var again = Rows.Open(killed, Options);

@@ -93,7 +93,7 @@ public sealed class CorruptionTests
         var damage = Assert.Throws<CorruptionException>(() => Rows.Open(files, Options));
 
         Assert.Contains(Path.GetFileName(path)[..3], damage.Message);
-        Assert.Contains("is there|missing".Split('|'), what => damage.What.Contains(what));
+        Assert.Contains("missing", damage.What);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class RecoveryReportTests
         }
 
         await using var again = Rows.Open(_files);
-        Assert.Equal("closed in order; replayed 2 batches with 2 rows from 1 logs, up to row 2", again.Recovery.ToString());
+        Assert.Equal("clean shutdown; replayed 2 batches with 2 rows from 1 logs, up to sequence 2", again.Recovery.ToString());
     }
 
     [Fact]
@@ -38,7 +38,8 @@ public sealed class RecoveryReportTests
 
         await using var again = Rows.Open(crashed);
         Assert.Equal(
-            $"not closed in order; replayed 1 batches with 1 rows from 1 logs, up to row 1; cut 3 bytes that were never acknowledged at {length} of {log}",
+            $"unclean shutdown; replayed 1 batches with 1 rows from 1 logs, up to sequence 1; "
+            + $"discarded 3 unacknowledged bytes at offset {length} of {log}",
             again.Recovery.ToString());
     }
 
