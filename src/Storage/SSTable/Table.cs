@@ -159,7 +159,7 @@ internal sealed class Table : RefCounted
 
     /// <param name="drops">Fully hidden blocks are skipped unread, because they may have been dropped for being corrupt.</param>
     /// <param name="keepBlocks">Whether to fill the block cache. False for compactions, which read everything once.</param>
-    /// <param name="passesDamage">Whether to skip corrupt blocks instead of throwing.</param>
+    /// <param name="skipCorrupt">Whether to skip corrupt blocks instead of throwing.</param>
     public RowIterator Iterate(RangeDrops? drops = null, bool keepBlocks = true, bool skipCorrupt = false) =>
         new TableIterator(this, drops, keepBlocks, skipCorrupt);
 
