@@ -31,6 +31,27 @@ public class ClusterOptionsTests
     }
 
     [Fact]
+    public void Release_should_be_a_column_with_its_own_servers_and_the_same_client()
+    {
+        var systems = ClusterOptions.Parse(["--systems", "AkkaKv,etcd", "--release", typeof(Report).Assembly.Location]).Systems;
+
+        Assert.Equal(["AkkaKv", "AkkaKv release", "etcd"], systems.Select(system => system.Name));
+        Assert.NotEqual(systems[0].Servers, systems[1].Servers);
+        Assert.Equal(systems[0].ConnectAsync, systems[1].ConnectAsync);
+    }
+
+    [Fact]
+    public void Release_should_be_rejected_if_it_is_missing_or_would_be_ignored()
+    {
+        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--release", "missing/akkakv.dll"]));
+        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--overload", "--release", typeof(Report).Assembly.Location]));
+    }
+
+    [Fact]
+    public void Peers_should_include_strong_keys() =>
+        Assert.Contains(ClusterOptions.Parse(["--peers"]).Systems, system => system.Name == "AkkaKv strong");
+
+    [Fact]
     public void Peers_should_include_distributed_data() =>
         Assert.Contains(ClusterOptions.Parse(["--peers"]).Systems, system => system.Name == "Akka.DistributedData");
 }

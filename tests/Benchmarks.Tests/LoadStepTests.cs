@@ -54,16 +54,16 @@ public class LoadStepTests
             .FiguresOf(peakPerSecond: 250).ToDictionary(figure => figure.Work, figure => figure.Value);
 
         Assert.Equal(500, figures["2x: offered"]);
-        Assert.Equal(5, figures["2x: not offered, driver at its limits"]);
+        Assert.Equal(5, figures["2x: not sent, load generator saturated"]);
         Assert.Equal(200, figures["2x: goodput"]);
-        Assert.Equal(80, figures["2x: goodput by peak"]);
-        Assert.Equal(250, figures["2x: refused"]);
-        Assert.InRange(figures["2x: refused, p99"], 2, 2.04);
+        Assert.Equal(80, figures["2x: goodput as a share of peak"]);
+        Assert.Equal(250, figures["2x: rejected"]);
+        Assert.InRange(figures["2x: rejected, p99"], 2, 2.04);
         Assert.Equal(50, figures["2x: timed out"]);
-        Assert.Equal(0.5, figures["2x: timed out, answered too late"]);
-        Assert.InRange(figures["2x: good, p99"], 10, 10.2);
-        Assert.Equal(600, figures["2x: servers' memory, most"]);
-        Assert.Equal(1.5, figures["2x: servers' CPU"]);
+        Assert.Equal(0.5, figures["2x: timed out, late response"]);
+        Assert.InRange(figures["2x: successful, p99"], 10, 10.2);
+        Assert.Equal(600, figures["2x: peak server memory"]);
+        Assert.Equal(1.5, figures["2x: server CPU"]);
         Assert.Equal(0.5, figures["2x: client CPU"]);
     }
 

@@ -1,7 +1,7 @@
 using AkkaKv.Benchmarks;
 
-// dotnet run -c Release --project tests/Benchmarks -- storage --peers [--quick] [--rounds N] [--only WORK] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORK] [--systems A,B] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- storage --peers [--quick] [--rounds N] [--only WORKLOAD] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]

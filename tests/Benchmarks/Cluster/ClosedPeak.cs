@@ -1,21 +1,21 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What three nodes carry at most of one work, found as the cluster suite finds it.</summary>
+/// <summary>Measures the peak throughput of three nodes for one workload, in the same way as the cluster suite.</summary>
 internal static class ClosedPeak
 {
-    /// <summary>Gives the nodes every row, then the throughput of a closed load, operations a second.</summary>
-    /// <exception cref="InvalidOperationException">Operations failed, so it is no measure of anything.</exception>
+    /// <summary>Loads every row, then returns the closed-loop throughput in operations per second.</summary>
+    /// <exception cref="InvalidOperationException">Operations failed, so the result is not meaningful.</exception>
     public static async Task<double> FindAsync(
-        AkkaKvServers servers, LoadRows rows, ClusterWork work, ClusterOptions options, CancellationToken stop)
+        AkkaKvServers servers, LoadRows rows, ClusterWorkload workload, ClusterOptions options, CancellationToken stop)
     {
         await using var driver = new AkkaKvDriver(servers, options.Clients);
         var load = new Load(driver, servers, rows);
         await load.FillAsync(stop);
         var length = new LoadLength(
             TimeSpan.FromSeconds(options.WarmUpSeconds), TimeSpan.FromSeconds(options.Seconds), options.OperationsLimit);
-        var result = await load.RunClosedAsync(work, work.Concurrency, length, stop);
+        var result = await load.RunClosedAsync(workload, workload.Concurrency, length, stop);
         return result.Failures is { } failures
-            ? throw new InvalidOperationException($"The peak could not be found: {failures}")
+            ? throw new InvalidOperationException($"Could not measure the peak throughput: {failures}")
             : Math.Max(2, result.Steady.DonePerSecond);
     }
 }

@@ -2,36 +2,35 @@ using System.Globalization;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Rows of one size; a table of the report.</summary>
-internal sealed record RowSet(string Name, int Rows, int ValueBytes);
-
-/// <summary>What the command line asks of the cluster suite.</summary>
+/// <summary>The cluster suite's command-line options.</summary>
 internal sealed record ClusterOptions
 {
     public const string Usage = """
-        cluster [--peers | --overload | --hot-key] [--quick] [--matrix] [--rounds N] [--only WORK] [--systems A,B] [--concurrency N,M]
-                [--clients N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE] [--directory DIR]
-          --peers        also Akka.DistributedData, and etcd, Redis Cluster and Garnet, if they are on PATH; without it AkkaKv alone
-          --overload     instead: twice, five and ten times as many synced writes as the nodes can carry, and how soon they are back
-          --hot-key      instead: half of a mixed load goes to one key; what the other keys feel of it
-          --quick        20,000 rows, one round, a second a work: under two minutes
-          --matrix       instead: N/W/R = 3/1/1, 3/2/2, 3/3/1 with values of 10 B, 100 B, 1 KiB, 10 KiB
-          --rounds       rounds, each system once in each (3; with --quick, --overload, --hot-key 1)
-          --only         one work, a part of its name is enough; may be given several times
-          --systems      only these columns, by their names, separated by commas; "AkkaKv,AkkaKv no repair,AkkaKv fast repair" shows what
-                         anti-entropy costs
-          --concurrency  requests under way at a time, separated by commas (64,1024)
-          --clients      instances of AkkaKvClient, each beginning with another node (1; with --overload, --hot-key 4)
-          --seconds      how long a work is measured (60 or 2 million operations; with --overload, --hot-key 20; with --quick 1)
-          --server-cpus  processors that servers keep to, as taskset takes them: so a load that takes a processor of its own does not take theirs
-          --deadline     with --overload, --hot-key: seconds that a request is waited for (1)
-          --json         also writes the rows of the tables to a file
-          --directory    where the data is written (the directory for temporary files); it should be on the disk that is meant
+        cluster [--peers | --overload | --hot-key] [--quick] [--matrix] [--rounds N] [--only WORKLOAD] [--systems A,B] [--release PATH]
+                [--concurrency N,M] [--clients N] [--rows N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE]
+                [--directory DIR]
+          --peers        Also run AkkaKv strong, Akka.DistributedData and, if they are on PATH, etcd, Redis Cluster and Garnet
+          --overload     Offer 2, 5 and 10 times the peak rate of synced writes, and measure the recovery time
+          --hot-key      Send half of a mixed workload to one key, and measure the effect on the other keys
+          --quick        Smoke test: 20,000 rows, one round, one second per workload
+          --matrix       Run N/W/R = 3/1/1, 3/2/2 and 3/3/1 with values of 10 B, 100 B, 1 KiB and 10 KiB
+          --rounds       Number of rounds; each system runs once per round (default 3; 1 with --quick, --overload or --hot-key)
+          --only         Run only the workloads whose names contain this text; can be repeated
+          --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis";
+                         "AkkaKv,AkkaKv no repair,AkkaKv fast repair" shows the cost of anti-entropy
+          --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client
+          --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
+          --clients      Number of AkkaKvClient instances, each starting at a different node (default 1; 4 with --overload or --hot-key)
+          --rows         Number of rows to load before measuring (default 200,000)
+          --seconds      Measurement time per workload, capped at 2 million operations (default 60; 20 with --overload or --hot-key)
+          --server-cpus  Pin the servers to these CPUs, in taskset syntax, to keep them apart from the load generator
+          --deadline     Request deadline in seconds, for --overload and --hot-key (default 1)
+          --json         Also write the results to a JSON file
+          --directory    Data directory, on the disk to be measured (default: the temporary directory)
         """;
 
-    private static readonly RowSet[] Standard = [new("200k x 100 B", 200_000, 100)];
-    private static readonly RowSet[] Sizes =
-        [new("200k x 10 B", 200_000, 10), new("200k x 100 B", 200_000, 100), new("200k x 1 KiB", 200_000, 1024), new("20k x 10 KiB", 20_000, 10_240)];
+    private static readonly RowSet[] Standard = [new(200_000, 100)];
+    private static readonly RowSet[] Sizes = [new(200_000, 10), new(200_000, 100), new(200_000, 1024), new(20_000, 10_240)];
 
     public bool WithPeers { get; init; }
 
@@ -39,23 +38,29 @@ internal sealed record ClusterOptions
 
     public bool IsMatrix { get; init; }
 
-    /// <summary>More than the nodes can carry, instead of the works.</summary>
+    /// <summary>Runs the overload suite instead of the standard workloads.</summary>
     public bool IsOverload { get; init; }
 
-    /// <summary>Half of the load on one key, instead of the works.</summary>
+    /// <summary>Runs the hot key suite instead of the standard workloads.</summary>
     public bool IsHotKey { get; init; }
 
     public int Rounds { get; init; } = 3;
 
     public double Seconds { get; init; } = 60;
 
-    /// <summary>With an open load: how long each request is waited for, from when it falls due.</summary>
+    /// <summary>Each open-loop request's deadline, measured from its scheduled start.</summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Processors that servers keep to; empty for all.</summary>
+    /// <summary>The CPUs to pin the servers to, or empty for all.</summary>
     public string ServerCpus { get; init; } = "";
 
-    /// <summary>A work ends with so many operations if that is sooner.</summary>
+    /// <summary>Overrides the row count of every data set.</summary>
+    public int? Rows { get; init; }
+
+    /// <summary>The full path of another build's node program, to be measured as an additional column.</summary>
+    public string? ReleaseProgram { get; init; }
+
+    /// <summary>A workload ends early once it has completed this many operations.</summary>
     public int OperationsLimit { get; init; } = 2_000_000;
 
     public IReadOnlyList<int> Concurrencies { get; init; } = [64, 1024];
@@ -64,37 +69,44 @@ internal sealed record ClusterOptions
 
     public IReadOnlyList<string> Only { get; init; } = [];
 
-    /// <summary>Names of columns; empty for all.</summary>
+    /// <summary>The selected columns, or empty for the default selection.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
     public string? JsonFile { get; init; }
 
     public string Directory { get; init; } = Path.GetTempPath();
 
-    /// <summary>Before the measurement of each work; the servers have taken every row by then.</summary>
+    /// <summary>The unmeasured time at the start of each workload, after all rows are loaded.</summary>
     public double WarmUpSeconds => IsQuick ? Math.Min(0.5, Seconds / 2) : Math.Min(10, Seconds / 2);
 
-    public IReadOnlyList<RowSet> RowSets =>
-        [.. (IsMatrix ? Sizes : Standard).Select(rows => IsQuick ? rows with { Name = "20k" + rows.Name[rows.Name.IndexOf(' ')..], Rows = 20_000 } : rows)];
+    public IReadOnlyList<RowSet> RowSets => [.. (IsMatrix ? Sizes : Standard).Select(set => set with { Rows = Rows ?? set.Rows })];
 
-    public IReadOnlyList<ClusterWork> Works =>
-        [.. (IsMatrix ? ClusterWorks.Matrix(Concurrencies[^1]) : ClusterWorks.Standard(Concurrencies)).Where(work => Asks(work.Name))];
+    public IReadOnlyList<ClusterWorkload> Workloads =>
+        [.. (IsMatrix ? ClusterWorkloads.Matrix(Concurrencies[^1]) : ClusterWorkloads.Standard(Concurrencies)).Where(workload => Asks(workload.Name))];
 
-    /// <summary>What was asked for, whether its programs are there or not.</summary>
-    public IReadOnlyList<ClusterSystem> Systems =>
-        [.. ClusterSystem.All.Where(system => Names.Count > 0
-            ? Names.Contains(system.Name, StringComparer.OrdinalIgnoreCase)
-            : !system.IsOnlyByName && (WithPeers || system.Servers == ServerKind.AkkaKv))];
+    /// <summary>The selected systems, including those whose programs are not installed.</summary>
+    public IReadOnlyList<ClusterSystem> Systems
+    {
+        get
+        {
+            var systems = ClusterSystem.All.Where(system => Names.Count > 0
+                ? Names.Contains(system.Name, StringComparer.OrdinalIgnoreCase)
+                : !system.IsOnlyByName && (WithPeers || system.Servers == ServerKind.AkkaKv)).ToList();
+            if (ReleaseProgram is not null)
+                systems.Insert(systems.Count(system => system.Servers == ServerKind.AkkaKv), ClusterSystem.Release(ReleaseProgram));
+            return systems;
+        }
+    }
 
     public static ClusterOptions Parse(IReadOnlyList<string> args)
     {
         var options = new ClusterOptions { IsOverload = args.Contains("--overload"), IsHotKey = args.Contains("--hot-key") };
         if (options is { IsOverload: true, IsHotKey: true })
-            throw new ArgumentException($"--overload and --hot-key are runs of their own.\n{Usage}");
+            throw new ArgumentException($"--overload and --hot-key cannot be combined.\n{Usage}");
         if (options.IsOverload || options.IsHotKey)
             options = options with { Rounds = 1, Seconds = 20, Clients = 4 };
         if (args.Contains("--quick"))
-            options = options with { IsQuick = true, Rounds = 1, Seconds = 1 };
+            options = options with { IsQuick = true, Rounds = 1, Seconds = 1, Rows = 20_000 };
         for (var at = 0; at < args.Count; at++)
         {
             options = args[at] switch
@@ -112,24 +124,35 @@ internal sealed record ClusterOptions
                 "--server-cpus" => options with { ServerCpus = Next() },
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
-                _ => throw new ArgumentException($"{args[at]} is not known.\n{Usage}"),
+                "--rows" => options with { Rows = Number(Next()) },
+                "--release" => options with { ReleaseProgram = ExistingFile(Next()) },
+                _ => throw new ArgumentException($"Unknown option {args[at]}.\n{Usage}"),
             };
             string Next() => ++at < args.Count ? args[at] : throw new ArgumentException(Usage);
         }
 
-        var unknown = options.Names.Except(ClusterSystem.All.Select(system => system.Name), StringComparer.OrdinalIgnoreCase).ToList();
-        if (unknown.Count > 0)
-            throw new ArgumentException($"There is no system {string.Join(" or ", unknown)}: {string.Join(", ", ClusterSystem.All.Select(system => system.Name))}.");
-        if (options.Works.Count == 0)
-            throw new ArgumentException($"No work has {string.Join(" or ", options.Only)} in its name.");
+        var known = ClusterSystem.All.Select(system => system.Name).ToList();
+        if (options.Names.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+            throw new ArgumentException($"Unknown system '{unknown}'. Choose from: {string.Join(", ", known)}.");
+        if (options.ReleaseProgram is not null && (options.IsOverload || options.IsHotKey))
+            throw new ArgumentException("--release cannot be combined with --overload or --hot-key.");
+        if (options.Workloads.Count == 0)
+            throw new ArgumentException($"No workload name contains {string.Join(" or ", options.Only)}.");
         return options;
     }
 
-    public ReportHead HeadFor(IReadOnlyList<ClusterSystem> systems) =>
-        HeadFor(systems.ToDictionary(system => system.Name, system => system.Description), hasRatios: true);
+    public ReportHead HeadFor(IReadOnlyList<ClusterSystem> systems)
+    {
+        var head = HeadFor(systems.ToDictionary(system => system.Name, system => system.Description), hasRatios: true);
 
-    /// <param name="systems">The columns, and what each is.</param>
-    /// <param name="hasRatios">They are to be compared.</param>
+        // Strong keys and etcd are both linearizable, so this is the ratio that compares equal guarantees.
+        var strong = systems.FirstOrDefault(system => system.Servers == ServerKind.AkkaKvStrong);
+        var etcd = systems.FirstOrDefault(system => system.Servers == ServerKind.Etcd);
+        return strong is null || etcd is null || strong == systems[0] ? head : head with { ExtraRatios = [(strong.Name, etcd.Name)] };
+    }
+
+    /// <param name="systems">The name and description of each column.</param>
+    /// <param name="hasRatios">Whether the columns are comparable.</param>
     public ReportHead HeadFor(IReadOnlyDictionary<string, string> systems, bool hasRatios) => new(
         [.. RowSets.Select(rows => rows.Name)],
         [.. systems.Keys],
@@ -148,11 +171,17 @@ internal sealed record ClusterOptions
         },
         hasRatios);
 
-    private bool Asks(string work) => Only.Count == 0 || Only.Any(part => work.Contains(part, StringComparison.OrdinalIgnoreCase));
+    private bool Asks(string workload) => Only.Count == 0 || Only.Any(part => workload.Contains(part, StringComparison.OrdinalIgnoreCase));
 
-    private static double Positive(string text) =>
-        double.Parse(text, CultureInfo.InvariantCulture) is var number and > 0 ? number : throw new ArgumentException($"{text} is not above 0.");
+    private static string ExistingFile(string path) => File.Exists(path)
+        ? Path.GetFullPath(path)
+        : throw new ArgumentException($"File {path} does not exist. Pass the path of the release's akkakv.dll or akkakv executable.");
 
-    private static int Number(string text) =>
-        int.Parse(text, CultureInfo.InvariantCulture) is var number and > 0 ? number : throw new ArgumentException($"{text} is not above 0.");
+    private static double Positive(string text) => double.Parse(text, CultureInfo.InvariantCulture) is var number and > 0
+        ? number
+        : throw new ArgumentException($"{text} must be greater than 0.");
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture) is var number and > 0
+        ? number
+        : throw new ArgumentException($"{text} must be greater than 0.");
 }

@@ -1,9 +1,9 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Runs the works. In every round the servers of one product are started, get every row, do all works and are stopped before the next
-/// product's, so that no idle server costs another one time; every round begins with another product, so that whatever else the machine
-/// does hits all of them alike. The clients run in this process.
+/// Runs the cluster workloads. In each round, one product's servers are started, loaded, measured and stopped before the next product's
+/// start, so idle servers never compete for CPU. The starting product rotates between rounds to spread background noise evenly. The clients
+/// run in this process.
 /// </summary>
 internal sealed class ClusterSuite
 {
@@ -12,7 +12,7 @@ internal sealed class ClusterSuite
     private readonly Report _report;
     private readonly string _root;
 
-    /// <summary>The highest throughput of this round, by system and kind of request.</summary>
+    /// <summary>This round's peak throughput, by system and request mix.</summary>
     private readonly Dictionary<(string System, (double, int, int, bool) Kind), double> _peaks = [];
 
     private ClusterSuite(ClusterOptions options)
@@ -24,7 +24,7 @@ internal sealed class ClusterSuite
         foreach (var servers in options.Systems.Select(system => system.Servers).Distinct())
         {
             if (string.Join(" and ", servers.MissingPrograms) is { Length: > 0 } missing)
-                _report.AddNote($"Left out: {servers.Name}, because {missing} is not on PATH.");
+                _report.AddNote($"Skipped {servers.Name}: {missing} not found on PATH.");
         }
     }
 
@@ -33,7 +33,7 @@ internal sealed class ClusterSuite
         var suite = new ClusterSuite(options);
         if (suite._systems.Count == 0)
         {
-            await Console.Error.WriteLineAsync("None of the systems that were asked for is here.");
+            await Console.Error.WriteLineAsync("None of the selected systems is installed.");
             return 1;
         }
 
@@ -63,7 +63,7 @@ internal sealed class ClusterSuite
         var folder = Path.Combine(_root, product.Name);
         try
         {
-            await Console.Error.WriteLineAsync($"{where}: {product.Name} starts");
+            await Console.Error.WriteLineAsync($"{where}: starting {product.Name}");
             await using var servers = await product.StartAsync(folder, stop);
             try
             {
@@ -71,20 +71,20 @@ internal sealed class ClusterSuite
                     drivers.Add(system, await system.ConnectAsync(servers, _options));
                 await new Load(drivers[systems[0]], servers, rows).FillAsync(stop);
                 foreach (var driver in drivers.Values)
-                    await new Load(driver, servers, rows).RunClosedAsync(ClusterWorks.WarmUp, ClusterWorks.PlainConnections, Length(), stop);
+                    await new Load(driver, servers, rows).RunClosedAsync(ClusterWorkloads.WarmUp, ClusterWorkloads.PlainConnections, Length(), stop);
 
-                foreach (var work in _options.Works)
+                foreach (var workload in _options.Workloads)
                 {
                     for (var turn = 0; turn < systems.Count; turn++)
                     {
                         var system = systems[(turn + round) % systems.Count];
-                        await Console.Error.WriteLineAsync($"{where}: {work.Name}, {system.Name}");
-                        await RunWorkAsync(work, system, drivers[system], new Load(drivers[system], servers, rows), rowSet.Name, stop);
+                        await Console.Error.WriteLineAsync($"{where}: {workload.Name}, {system.Name}");
+                        await RunWorkloadAsync(workload, system, drivers[system], new Load(drivers[system], servers, rows), rowSet.Name, stop);
                     }
                 }
 
-                if (await servers.DescribeAsync(stop) is { Length: > 0 } said)
-                    _report.AddNote($"{where}: {said}");
+                if (await servers.DescribeAsync(stop) is { Length: > 0 } summary)
+                    _report.AddNote($"{where}, {product.Name}: {summary}");
             }
             finally
             {
@@ -95,41 +95,41 @@ internal sealed class ClusterSuite
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             foreach (var system in systems)
-                _report.AddFailure(rowSet.Name, system.Name, "the rest of the round", failure.Message);
+                _report.AddFailure(rowSet.Name, system.Name, "remaining workloads", failure.Message);
         }
 
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
     }
 
-    private async Task RunWorkAsync(
-        ClusterWork work, ClusterSystem system, IClusterDriver driver, Load load, string table, CancellationToken stop)
+    private async Task RunWorkloadAsync(
+        ClusterWorkload workload, ClusterSystem system, IClusterDriver driver, Load load, string table, CancellationToken stop)
     {
-        var concurrency = Math.Min(work.Concurrency, driver.Connections ?? int.MaxValue);
-        if (concurrency < work.Concurrency && !work.TakesFewer)
+        var concurrency = Math.Min(workload.Concurrency, driver.Connections ?? int.MaxValue);
+        if (concurrency < workload.Concurrency && !workload.TakesFewer)
             return;
 
-        double? pace = work.IsAtHalfLoad ? await PeakAsync() / 2 : null;
+        double? pace = workload.IsAtHalfLoad ? await PeakAsync() / 2 : null;
         var result = pace is { } perSecond
-            ? await load.RunPacedAsync(work, perSecond, Length(), stop)
-            : await load.RunClosedAsync(work, concurrency, Length(), stop);
+            ? await load.RunPacedAsync(workload, perSecond, Length(), stop)
+            : await load.RunClosedAsync(workload, concurrency, Length(), stop);
         if (pace is null)
             Remember(result);
-        foreach (var figure in result.FiguresOf(work, pace))
+        foreach (var figure in result.FiguresOf(workload, pace))
             _report.Add(table, system.Name, figure);
         if (result.Failures is { } failures)
-            _report.AddFailure(table, system.Name, work.Name, failures);
+            _report.AddFailure(table, system.Name, workload.Name, failures);
 
         async Task<double> PeakAsync()
         {
-            // Where only the paced work was asked for, the peak has to be found first.
-            if (!_peaks.ContainsKey((system.Name, work.Kind)))
-                Remember(await load.RunClosedAsync(work, concurrency, Length(), stop));
-            return Math.Max(2, _peaks[(system.Name, work.Kind)]);
+            // If only the fixed-rate workload was selected, measure the peak first.
+            if (!_peaks.ContainsKey((system.Name, workload.Kind)))
+                Remember(await load.RunClosedAsync(workload, concurrency, Length(), stop));
+            return Math.Max(2, _peaks[(system.Name, workload.Kind)]);
         }
 
-        void Remember(LoadResult found) => _peaks[(system.Name, work.Kind)] =
-            Math.Max(_peaks.GetValueOrDefault((system.Name, work.Kind)), found.Steady.DonePerSecond);
+        void Remember(LoadResult found) => _peaks[(system.Name, workload.Kind)] =
+            Math.Max(_peaks.GetValueOrDefault((system.Name, workload.Kind)), found.Steady.DonePerSecond);
     }
 
     private LoadLength Length() => new(

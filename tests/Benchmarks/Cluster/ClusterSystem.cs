@@ -1,21 +1,21 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The servers of one product, started for a round; several systems may be ways to talk to the same ones.</summary>
+/// <summary>One product's servers, started once per round. Several systems may be different clients of the same servers.</summary>
 /// <param name="Name">The product.</param>
-/// <param name="Programs">What must be on PATH.</param>
-/// <param name="StartAsync">Starts them in a folder and returns when they serve.</param>
+/// <param name="Programs">The programs that must be on PATH.</param>
+/// <param name="StartAsync">Starts the servers in a folder and returns when they are ready.</param>
 internal sealed record ServerKind(
     string Name, IReadOnlyList<string> Programs, Func<string, CancellationToken, Task<ServerGroup>> StartAsync)
 {
     public static ServerKind AkkaKv { get; } = new("AkkaKv", [], AkkaKvServers.With(""));
 
-    /// <summary>No hash trees: what they cost shows beside <see cref="AkkaKv"/>.</summary>
+    /// <summary>Maintains no Merkle trees. Compare with <see cref="AkkaKv"/> to see their cost.</summary>
     public static ServerKind AkkaKvWithoutRepair { get; } = new("AkkaKv without repair", [], AkkaKvServers.With("repair.enabled = off"));
 
-    /// <summary>Compares 120 times as often as by default.</summary>
+    /// <summary>Runs anti-entropy 120 times as often as the default.</summary>
     public static ServerKind AkkaKvWithFastRepair { get; } = new("AkkaKv with fast repair", [], AkkaKvServers.With("repair.interval = 5s"));
 
-    /// <summary>Every key is strong: the benchmark's keys are numbers.</summary>
+    /// <summary>Every key is strong, because the benchmark's keys all start with a digit.</summary>
     public static ServerKind AkkaKvStrong { get; } = new(
         "AkkaKv strong", [], AkkaKvServers.With("""cluster.consistency.strong = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]"""));
 
@@ -33,33 +33,26 @@ internal sealed record ServerKind(
         .Any(folder => File.Exists(Path.Combine(folder, program)));
 }
 
-/// <summary>A column of the table: a way to talk to some servers.</summary>
-/// <param name="Name">As the table and the command line name it.</param>
-/// <param name="Servers">Whose servers.</param>
-/// <param name="ConnectAsync">Makes a client of servers that were started.</param>
-/// <param name="Description">What it is, for the JSON file.</param>
+/// <summary>A column of the report: a client and the servers that it connects to.</summary>
+/// <param name="Name">The name in the report and on the command line.</param>
+/// <param name="Servers">The servers.</param>
+/// <param name="ConnectAsync">Connects a client to the running servers.</param>
+/// <param name="Description">A description for the JSON file.</param>
 internal sealed record ClusterSystem(
     string Name, ServerKind Servers, Func<ServerGroup, ClusterOptions, Task<IClusterDriver>> ConnectAsync, string Description)
 {
-    /// <summary>True if it is measured only where it is named: AkkaKv in another setting.</summary>
-    public bool IsOnlyByName => Servers == ServerKind.AkkaKvWithoutRepair || Servers == ServerKind.AkkaKvWithFastRepair || Servers == ServerKind.AkkaKvStrong;
+    /// <summary>True for the AkkaKv variants that run only if --systems names them.</summary>
+    public bool IsOnlyByName => Servers == ServerKind.AkkaKvWithoutRepair || Servers == ServerKind.AkkaKvWithFastRepair;
 
     public static IReadOnlyList<ClusterSystem> All { get; } =
     [
-        new("AkkaKv", ServerKind.AkkaKv,
-            (servers, options) => Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients)),
-            "AkkaKvClient over Akka.Remote"),
+        new("AkkaKv", ServerKind.AkkaKv, ConnectAkkaKvAsync, "AkkaKvClient"),
         new("AkkaKv HTTP", ServerKind.AkkaKv,
             (servers, options) => Task.FromResult<IClusterDriver>(new HttpDriver((AkkaKvServers)servers, options.Concurrencies)),
-            "HttpClient, HTTP/1.1 keep-alive, a connection for each request under way, 512 at most, over the three nodes"),
-        new("AkkaKv no repair", ServerKind.AkkaKvWithoutRepair,
-            (servers, options) => Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients)),
-            "AkkaKvClient; akkakv.repair.enabled = off"),
-        new("AkkaKv fast repair", ServerKind.AkkaKvWithFastRepair,
-            (servers, options) => Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients)),
-            "AkkaKvClient; akkakv.repair.interval = 5s"),
-        new("AkkaKv strong", ServerKind.AkkaKvStrong,
-            (servers, options) => Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients)),
+            "HttpClient, HTTP/1.1 keep-alive, one connection per request in flight (at most 512), spread over the three nodes"),
+        new("AkkaKv no repair", ServerKind.AkkaKvWithoutRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.enabled = off"),
+        new("AkkaKv fast repair", ServerKind.AkkaKvWithFastRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.interval = 5s"),
+        new("AkkaKv strong", ServerKind.AkkaKvStrong, ConnectAkkaKvAsync,
             "AkkaKvClient; every key is strong, so reads and writes are linearizable"),
         new("etcd", ServerKind.Etcd,
             (servers, _) => Task.FromResult<IClusterDriver>(new EtcdDriver((EtcdServers)servers)),
@@ -69,9 +62,20 @@ internal sealed record ClusterSystem(
         new("Redis plain", ServerKind.Redis, (servers, _) => PlainRedisDriver.ConnectAsync((RedisServers)servers),
             "StackExchange.Redis, 64 connections to each master, one request at a time on each"),
         new("Garnet", ServerKind.Garnet, (servers, _) => PipelinedRedisDriver.ConnectAsync(((GarnetServers)servers).Addresses),
-            "StackExchange.Redis, one connection, requests pipelined; one node, one copy, a log that is written and not synced"),
+            "StackExchange.Redis, one connection, requests pipelined; one unreplicated node whose log is not synced"),
         new("Akka.DistributedData", ServerKind.DistributedData, (servers, _) => DistributedDataDriver.ConnectAsync((DistributedDataServers)servers),
             "Akka.Remote to an actor of each node; LWWDictionary under 5,000 top-level keys, WriteMajority and ReadMajority (R=1: ReadLocal), "
-            + "in memory: its durable store does not load with the packages used here"),
+            + "in memory only, because its durable store does not load with these package versions"),
     ];
+
+    /// <summary>Nodes of another build with default settings, driven by the same client as the AkkaKv column.</summary>
+    public static ClusterSystem Release(string program)
+    {
+        const string Column = "AkkaKv release";
+        var servers = new ServerKind(Column, [], AkkaKvServers.With("", program));
+        return new ClusterSystem(Column, servers, ConnectAkkaKvAsync, $"AkkaKvClient of this build; nodes run {program}");
+    }
+
+    private static Task<IClusterDriver> ConnectAkkaKvAsync(ServerGroup servers, ClusterOptions options) =>
+        Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients));
 }

@@ -7,7 +7,7 @@ internal sealed class HotKeySuite
 {
     private const string Column = "AkkaKv";
     private const string WithoutHotKey = "no hot key";
-    private const string BesideHotKey = "beside a hot key";
+    private const string BesideHotKey = "with a hot key";
     private const int HotRow = 0;
 
     private readonly ClusterOptions _options;
@@ -18,7 +18,7 @@ internal sealed class HotKeySuite
     {
         _options = options;
         _report = new Report(options.HeadFor(
-            new Dictionary<string, string> { [Column] = "AkkaKvClient over Akka.Remote, half reads and half synced writes" }, hasRatios: false));
+            new Dictionary<string, string> { [Column] = "AkkaKvClient, half reads and half synced writes" }, hasRatios: false));
         _root = SuiteRun.FolderIn(options.Directory);
     }
 
@@ -42,7 +42,7 @@ internal sealed class HotKeySuite
                 }
                 catch (Exception failure) when (failure is not OperationCanceledException)
                 {
-                    _report.AddFailure(rowSet.Name, Column, "the rest of the round", failure.Message);
+                    _report.AddFailure(rowSet.Name, Column, "remaining workloads", failure.Message);
                 }
             }
         }
@@ -51,7 +51,7 @@ internal sealed class HotKeySuite
     private async Task RunAsync(string table, LoadRows rows, int round, CancellationToken stop)
     {
         await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(Path.Combine(_root, $"round-{round}"), stop);
-        var peak = await ClosedPeak.FindAsync(servers, rows, ClusterWorks.Mixed(_options.Concurrencies[^1]), _options, stop);
+        var peak = await ClosedPeak.FindAsync(servers, rows, ClusterWorkloads.Mixed(_options.Concurrencies[^1]), _options, stop);
         await using var target = await ClientTarget.ConnectAsync(servers, rows, _options);
         var runner = new StepRunner(target, servers, rows);
         var (length, warmUp) = (TimeSpan.FromSeconds(_options.Seconds), TimeSpan.FromSeconds(_options.WarmUpSeconds));
@@ -65,15 +65,15 @@ internal sealed class HotKeySuite
         await runner.SettleAsync(stop);
         without ??= await RunWithoutAsync();
 
-        _report.Add(table, Column, new Figure("mixed 50/50: peak, closed", peak, "ops/s", true));
+        _report.Add(table, Column, new Figure("mixed 50/50: closed-loop peak", peak, "ops/s", true));
         Add(WithoutHotKey, without.Window, without);
-        Add($"{BesideHotKey}: the others", others, beside);
-        Add($"{BesideHotKey}: the hot key", hot, beside);
+        Add($"{BesideHotKey}: other keys", others, beside);
+        Add($"{BesideHotKey}: hot key", hot, beside);
         var ratio = others.PercentileOfAll(0.99) / without.Window.PercentileOfAll(0.99);
         if (double.IsFinite(ratio))
-            _report.Add(table, Column, new Figure("p99 of the others, by that without a hot key", ratio, "x", false));
+            _report.Add(table, Column, new Figure("p99 of other keys, relative to no hot key", ratio, "x", false));
         else
-            _report.AddFailure(table, Column, BesideHotKey, "more than one in a hundred had no good answer in time, so there is no p99");
+            _report.AddFailure(table, Column, BesideHotKey, "p99 is undefined: over 1% of requests did not succeed in time");
 
         async Task<LoadStep> RunWithoutAsync()
         {
@@ -96,15 +96,15 @@ internal sealed class HotKeySuite
             _report.Add(table, Column, new Figure(name, window.Good / (step.Used.At / 1e9), "ops/s", true));
             if (window.Good > 0)
             {
-                _report.Add(table, Column, new Figure($"{name}: p50", window.GoodLatencies.Percentile(0.5), "ms", false));
-                _report.Add(table, Column, new Figure($"{name}: p99", window.GoodLatencies.Percentile(0.99), "ms", false));
-                _report.Add(table, Column, new Figure($"{name}: p99.9", window.GoodLatencies.Percentile(0.999), "ms", false));
+                _report.Add(table, Column, new Figure($"{name}: p50", window.GoodLatencies.MillisecondsAt(0.5), "ms", false));
+                _report.Add(table, Column, new Figure($"{name}: p99", window.GoodLatencies.MillisecondsAt(0.99), "ms", false));
+                _report.Add(table, Column, new Figure($"{name}: p99.9", window.GoodLatencies.MillisecondsAt(0.999), "ms", false));
             }
 
             if (window.Sent == window.Good) return;
             var failures = string.Join(", ", window.Failures.Select(kind => FormattableString.Invariant($"{kind.Key} {kind.Value:N0}")));
             _report.AddFailure(table, Column, name, FormattableString.Invariant(
-                $"of {window.Sent:N0} operations {window.TimedOut:N0} timed out, {window.Refused:N0} were refused, {window.Failed:N0} failed. {failures}"));
+                $"of {window.Sent:N0} operations {window.TimedOut:N0} timed out, {window.Refused:N0} were rejected, {window.Failed:N0} failed. {failures}"));
         }
     }
 }

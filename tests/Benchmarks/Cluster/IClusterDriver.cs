@@ -11,7 +11,7 @@ internal readonly record struct Answer(ReadOnlyMemory<byte> Value, string? Failu
 }
 
 /// <summary>
-/// One client of one system, as its C# users have it. Nothing in a work may depend on which one it is. Any number of calls may be under way;
+/// One client of one system, as its C# users have it. Nothing in a workload may depend on which one it is. Any number of calls may be in flight;
 /// each ends within <see cref="Timeout"/>.
 /// </summary>
 internal interface IClusterDriver : IAsyncDisposable

@@ -18,7 +18,7 @@ internal sealed class OverloadSuite
 
     private static readonly IReadOnlyList<Way> Ways =
     [
-        new("AkkaKvClient", "AkkaKvClient with bounds so wide that they keep nothing back; it tries again what is refused", ClientTarget.ConnectAsync),
+        new("AkkaKvClient", "AkkaKvClient with effectively unlimited queues; retries rejected requests", ClientTarget.ConnectAsync),
         new("raw lanes", "lanes with a window of 32 MiB; every request is sent once", (servers, rows, load) => RawLanesTarget.ConnectAsync(servers, rows, RawSystems, load.Deadline)),
     ];
 
@@ -58,20 +58,20 @@ internal sealed class OverloadSuite
     private async Task RunWayAsync(Way way, string table, LoadRows rows, CancellationToken stop)
     {
         var folder = Path.Combine(_root, way.Name);
-        var step = "the start";
+        var step = "startup";
         try
         {
             await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(folder, stop);
-            var work = ClusterWorks.SyncedWrites(_options.Concurrencies[^1]);
-            Begin("the peak");
-            var peak = await ClosedPeak.FindAsync(servers, rows, work, _options, stop);
+            var workload = ClusterWorkloads.SyncedWrites(_options.Concurrencies[^1]);
+            Begin("peak throughput");
+            var peak = await ClosedPeak.FindAsync(servers, rows, workload, _options, stop);
             await using var target = await way.ConnectAsync(servers, rows, _options);
             var runner = new StepRunner(target, servers, rows);
             var length = TimeSpan.FromSeconds(_options.Seconds);
 
-            Begin("half of the peak");
+            Begin("half load");
             await runner.RunWritesAsync("warm-up", peak / 2, TimeSpan.FromSeconds(_options.WarmUpSeconds), stop);
-            List<LoadStep> steps = [await runner.RunWritesAsync("half of the peak", peak / 2, length, stop)];
+            List<LoadStep> steps = [await runner.RunWritesAsync("half load", peak / 2, length, stop)];
             await runner.SettleAsync(stop);
             var normal = NormalFactor * steps[0].Window.PercentileOfAll(0.99);
             foreach (var factor in Factors)
@@ -83,7 +83,7 @@ internal sealed class OverloadSuite
             Begin("recovery");
             var p99s = await runner.RunUntilNormalAsync(peak / 2, normal, RecoveryLimit, stop);
             await runner.SettleAsync(stop);
-            _report.Add(table, way.Name, new Figure("peak, closed", peak, "ops/s", true));
+            _report.Add(table, way.Name, new Figure("closed-loop peak", peak, "ops/s", true));
             foreach (var done in steps)
             {
                 foreach (var figure in done.FiguresOf(peak)) _report.Add(table, way.Name, figure);
@@ -91,10 +91,10 @@ internal sealed class OverloadSuite
             }
 
             if (Recovery.SecondsUntilNormal(p99s, normal) is { } seconds)
-                _report.Add(table, way.Name, new Figure("after it, half of the peak: until p99 <= 2x", seconds, "s", false));
+                _report.Add(table, way.Name, new Figure("recovery at half load: time until p99 <= 2x baseline", seconds, "s", false));
             else
-                _report.AddFailure(table, way.Name, "recovery", $"p99 is not below {normal:0.0} ms: {string.Join(", ", p99s.Select(p99 => $"{p99:0.0}"))} ms");
-            _report.Add(table, way.Name, new Figure("after it: servers' memory", servers.MemoryBytes / 1e6, "MB", false));
+                _report.AddFailure(table, way.Name, "recovery", $"p99 did not drop below {normal:0.0} ms: {string.Join(", ", p99s.Select(p99 => $"{p99:0.0}"))} ms");
+            _report.Add(table, way.Name, new Figure("after recovery: server memory", servers.MemoryBytes / 1e6, "MB", false));
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {

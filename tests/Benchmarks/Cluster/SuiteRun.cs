@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What is around every run that starts servers: Ctrl-C ends it with the figures until then, and nothing of it stays on the disk.</summary>
+/// <summary>Wraps a suite that starts servers. Ctrl-C prints the partial results, and the data directory is always deleted.</summary>
 internal static class SuiteRun
 {
     public static string FolderIn(string directory) => Path.Combine(directory, $"akkakv-benchmark-{Environment.ProcessId}");
@@ -23,7 +23,7 @@ internal static class SuiteRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            await Console.Error.WriteLineAsync("Stopped; the figures are those until now.");
+            await Console.Error.WriteLineAsync("Interrupted. The results are partial.");
         }
         finally
         {

@@ -1,8 +1,8 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>One figure of one run.</summary>
-/// <param name="Work">What was done, as the table names it.</param>
-/// <param name="Value">The figure.</param>
+/// <summary>One measurement from one round.</summary>
+/// <param name="Work">The row label in the report.</param>
+/// <param name="Value">The measured value.</param>
 /// <param name="Unit">Its unit.</param>
-/// <param name="MoreIsBetter">Which way is better.</param>
+/// <param name="MoreIsBetter">Whether a higher value is better.</param>
 internal sealed record Figure(string Work, double Value, string Unit, bool MoreIsBetter);

@@ -8,7 +8,7 @@ internal static class Machine
 {
     public static string Describe()
     {
-        var model = Value("/proc/cpuinfo", "model name") ?? "unknown processor";
+        var model = Value("/proc/cpuinfo", "model name") ?? "unknown CPU";
         var memory = long.Parse((Value("/proc/meminfo", "MemTotal") ?? "0 kB").Split(' ')[0]) / (1 << 20);
         return $"{Environment.ProcessorCount} x {model}, {memory} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}";
     }

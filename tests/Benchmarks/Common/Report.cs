@@ -3,20 +3,22 @@ using System.Text.Json;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What a report is about.</summary>
-/// <param name="Tables">The names of its tables, in order.</param>
-/// <param name="Systems">The columns; ratios are those of the first by each other.</param>
-/// <param name="Rounds">Figures of each row and column.</param>
-/// <param name="Options">Written to the JSON file, so that the run can be done again.</param>
-/// <param name="HasRatios">The table has them; without, its columns are not meant to be compared.</param>
+/// <summary>The layout and metadata of a report.</summary>
+/// <param name="Tables">The table names, in order.</param>
+/// <param name="Systems">The columns. Ratios divide the first by each of the others.</param>
+/// <param name="Rounds">The number of measurements per cell.</param>
+/// <param name="Options">Written to the JSON file, so that the run can be reproduced.</param>
+/// <param name="HasRatios">Whether the columns are comparable.</param>
 internal sealed record ReportHead(
-    IReadOnlyList<string> Tables, IReadOnlyList<string> Systems, int Rounds, object Options, bool HasRatios = true);
+    IReadOnlyList<string> Tables, IReadOnlyList<string> Systems, int Rounds, object Options, bool HasRatios = true)
+{
+    /// <summary>Additional ratio columns between any two systems.</summary>
+    public IReadOnlyList<(string Numerator, string Denominator)> ExtraRatios { get; init; } = [];
+}
 
-/// <summary>Gathers the figures of all rounds; medians and ratios for people as tables, for programs as JSON.</summary>
+/// <summary>Collects the measurements of all rounds and writes their medians, ranges and ratios as tables or JSON.</summary>
 internal sealed class Report(ReportHead head)
 {
-    private const int LeastColumn = 13;
-
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     private readonly List<(string Table, string System, Figure Figure)> _figures = [];
@@ -31,27 +33,27 @@ internal sealed class Report(ReportHead head)
 
     public void Add(string table, string system, Figure figure) => _figures.Add((table, system, figure));
 
-    /// <summary>A work that did not give its figures, or gave them with operations that failed.</summary>
-    public void AddFailure(string table, string system, string work, string why)
+    /// <summary>Records a workload that produced no result or had failed operations.</summary>
+    public void AddFailure(string table, string system, string workload, string why)
     {
         Console.Error.WriteLine($"  failed: {why}");
-        _failures.Add((table, system, work, why));
+        _failures.Add((table, system, workload, why));
     }
 
-    /// <summary>What a reader has to know before the figures.</summary>
+    /// <summary>Adds a note that is printed above the tables.</summary>
     public void AddNote(string note) => _notes.Add(note);
 
     public void Print(TextWriter output)
     {
         output.WriteLine($"{Machine.Describe()}; load {_loadBefore} before, {Machine.Load()} after; commit {Machine.Commit()}");
-        var ratios = head.HasRatios ? $" Ratios are {head.Systems[0]} / peer;" : "";
-        output.WriteLine($"Medians of {head.Rounds} rounds.{ratios} ^ more is better, v less is better.");
+        var ratios = head.HasRatios ? $" A column \"/ X\" is {head.Systems[0]} divided by X." : "";
+        output.WriteLine($"Median of {head.Rounds} rounds, with (min-max) for throughput.{ratios} ^ higher is better, v lower is better.");
         foreach (var note in _notes)
             output.WriteLine(note);
         foreach (var table in head.Tables)
             Print(output, table);
-        foreach (var (table, system, work, why) in _failures)
-            output.WriteLine($"FAILED: {table}, {work}, {system}: {why}");
+        foreach (var (table, system, workload, why) in _failures)
+            output.WriteLine($"FAILED: {table}, {workload}, {system}: {why}");
     }
 
     public void WriteJson(string file)
@@ -71,45 +73,61 @@ internal sealed class Report(ReportHead head)
 
     private void Print(TextWriter output, string table)
     {
-        var rows = RowsOf(table).GroupBy(row => row.Work).ToList();
-        var workWidth = rows.Select(row => row.Key.Length + 3).Append(48).Max();
-        var unitWidth = rows.Select(row => row.First().Unit.Length).Append(7).Max();
-        var peers = head.HasRatios ? head.Systems.Skip(1).ToList() : [];
-
-        output.WriteLine();
-        var headline = table.PadRight(workWidth) + " " + "unit".PadRight(unitWidth)
-            + string.Concat(head.Systems.Select(system => Cell(system, system))) + string.Concat(peers.Select(peer => Cell("/ " + peer, "/ " + peer)));
-        output.WriteLine(headline);
-        output.WriteLine(new string('-', headline.Length));
-        foreach (var row in rows)
+        List<(string Numerator, string Denominator)> ratios = head.HasRatios
+            ? [.. head.Systems.Skip(1).Select(peer => (head.Systems[0], peer)), .. head.ExtraRatios]
+            : [];
+        List<string[]> lines = [[table, "unit", .. head.Systems, .. ratios.Select(RatioName)]];
+        foreach (var workload in RowsOf(table).GroupBy(row => row.Work))
         {
-            var bySystem = row.ToDictionary(one => one.System);
-            output.WriteLine(((IsMoreBetter(table, row.Key) ? "^ " : "v ") + row.Key).PadRight(workWidth)
-                + " " + row.First().Unit.PadRight(unitWidth)
-                + string.Concat(head.Systems.Select(system => Cell(Text(bySystem.GetValueOrDefault(system)?.Median), system)))
-                + string.Concat(peers.Select(peer => Cell(Text(bySystem.GetValueOrDefault(peer)?.Ratio), "/ " + peer))));
+            var bySystem = workload.ToDictionary(row => row.System);
+            lines.Add(
+            [
+                (IsMoreBetter(table, workload.Key) ? "^ " : "v ") + workload.Key,
+                workload.First().Unit,
+                .. head.Systems.Select(system => Cell(bySystem.GetValueOrDefault(system))),
+                .. ratios.Select(pair => Ratio(bySystem.GetValueOrDefault(pair.Numerator), bySystem.GetValueOrDefault(pair.Denominator))),
+            ]);
         }
+
+        var widths = lines[0].Select((_, column) => lines.Max(line => line[column].Length)).ToList();
+        output.WriteLine();
+        output.WriteLine(Align(lines[0]));
+        output.WriteLine(new string('-', Align(lines[0]).Length));
+        foreach (var line in lines.Skip(1))
+            output.WriteLine(Align(line));
+
+        string RatioName((string Numerator, string Denominator) pair) =>
+            pair.Numerator == head.Systems[0] ? $"/ {pair.Denominator}" : $"{pair.Numerator} / {pair.Denominator}";
+
+        // The label and unit are left-aligned, and the numbers are right-aligned.
+        string Align(string[] cells) =>
+            string.Join("  ", cells.Select((cell, column) => column < 2 ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column])));
     }
 
-    private bool IsMoreBetter(string table, string work) =>
-        _figures.First(entry => entry.Table == table && entry.Figure.Work == work).Figure.MoreIsBetter;
+    private bool IsMoreBetter(string table, string workload) =>
+        _figures.First(entry => entry.Table == table && entry.Figure.Work == workload).Figure.MoreIsBetter;
 
     private IEnumerable<Row> RowsOf(string table)
     {
-        foreach (var work in _figures.Where(entry => entry.Table == table).GroupBy(entry => entry.Figure.Work))
+        foreach (var workload in _figures.Where(entry => entry.Table == table).GroupBy(entry => entry.Figure.Work))
         {
-            var medians = work.GroupBy(entry => entry.System).ToDictionary(one => one.Key, one => Median(one.Select(entry => entry.Figure.Value)));
-            foreach (var one in work.GroupBy(entry => entry.System))
+            var medians = workload.GroupBy(entry => entry.System).ToDictionary(one => one.Key, one => Median(one.Select(entry => entry.Figure.Value)));
+            foreach (var one in workload.GroupBy(entry => entry.System))
             {
                 var values = one.Select(entry => entry.Figure.Value).ToList();
                 double? ratio = medians.TryGetValue(head.Systems[0], out var own) && medians[one.Key] != 0 ? own / medians[one.Key] : null;
                 yield return new Row(
-                    table, work.Key, one.Key, one.First().Figure.Unit, medians[one.Key], values.Min(), values.Max(), values.Count, ratio);
+                    table, workload.Key, one.Key, one.First().Figure.Unit, medians[one.Key], values.Min(), values.Max(), values.Count, ratio);
             }
         }
     }
 
-    private static string Cell(string text, string column) => text.PadLeft(Math.Max(LeastColumn, column.Length + 2));
+    private static string Cell(Row? row) => row is { Rounds: > 1, Unit: "ops/s" or "rows/s" }
+        ? $"{Text(row.Median)} ({Text(row.Min)}-{Text(row.Max)})"
+        : Text(row?.Median);
+
+    private static string Ratio(Row? numerator, Row? denominator) =>
+        Text(denominator is { Median: not 0 } ? numerator?.Median / denominator.Median : null);
 
     private static double Median(IEnumerable<double> values)
     {

@@ -7,7 +7,7 @@ internal static class PlannerSuite
 {
     public const string Usage = """
         planner [--quick]
-          --quick    n up to 20 instead of 100
+          --quick    Test up to 20 nodes instead of 100
         """;
 
     private const int Least = 3;
@@ -30,9 +30,9 @@ internal static class PlannerSuite
     {
         if (args.Any(arg => arg != "--quick")) throw new ArgumentException(Usage);
         var most = args.Count > 0 ? MostQuick : Most;
-        Console.WriteLine($"Worst cases of n from {Least} to {most}; N=3, Q the power of two from 20 n on. Loads are the greatest per weight.");
+        Console.WriteLine($"Worst cases for n = {Least} to {most} nodes; N=3, Q = first power of two >= 20n. Load is the maximum per unit of weight.");
         Console.WriteLine();
-        Console.WriteLine("| weights | racks | change | load max/mean | at n | load/best | at n | moves/least | at n |");
+        Console.WriteLine("| weights | racks | change | load max/mean | at n | load/best | at n | moves/minimum | at n |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var group in Cases(Enumerable.Range(Least, most - Least + 1)).GroupBy(shape => (shape.HasWeights, shape.Racks, shape.IsJoin)))
         {

@@ -137,7 +137,7 @@ internal sealed class SteadyLoad : IDisposable
         {
             var row = BinaryPrimitives.ReadInt32BigEndian(found.Key.Span);
             if (row < next || row >= until)
-                throw new WrongRowException($"seed {_options.Seed}: a scan of [{from}, {until}) gave key {row} where {next} or later was due");
+                throw new WrongRowException($"seed {_options.Seed}: a scan of [{from}, {until}) returned key {row}; expected {next} or later");
 
             CheckAbsent(row);
             _rows.Check(row, acknowledged[row - from], found.Value, buffer);

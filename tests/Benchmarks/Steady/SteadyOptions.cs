@@ -7,14 +7,14 @@ internal sealed record SteadyOptions
 {
     public const string Usage = """
         steady [--minutes N] [--quick] [--rows N] [--reads N] [--writes N] [--seed N] [--json FILE] [--directory DIR]
-          --minutes    how long the load runs, 1 to 1440, the first tenth of it as warm-up (30; with --quick 1)
-          --quick      windows of 5 seconds instead of a minute, 200,000 rows, one minute
-          --rows       keys, 10,000 to 4,000,000 (1,000,000)
-          --reads      reads per second (5,000)
-          --writes     synced writes per second (4,000)
-          --seed       of keys and values (a random one, which is printed)
-          --json       also writes the windows and the verdicts to a file
-          --directory  where the data is written (the directory for temporary files), at most 4 GiB
+          --minutes    Duration, from 1 to 1440; the first tenth is warm-up (default 30)
+          --quick      Smoke test: one minute, 200,000 rows, 5-second windows instead of one-minute windows
+          --rows       Number of keys, from 10,000 to 4,000,000 (default 1,000,000)
+          --reads      Reads per second (default 5,000)
+          --writes     Synced writes per second (default 4,000)
+          --seed       Seed for keys and values (default: random, and printed)
+          --json       Also write the windows and verdicts to a JSON file
+          --directory  Data directory, which needs up to 4 GiB (default: the temporary directory)
         """;
 
     public double Minutes { get; init; } = 30;
@@ -61,7 +61,7 @@ internal sealed record SteadyOptions
                 "--seed" => options with { Seed = Number(0, int.MaxValue) },
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
-                _ => throw new ArgumentException($"{args[at]} is not known.\n{Usage}"),
+                _ => throw new ArgumentException($"Unknown option {args[at]}.\n{Usage}"),
             };
             string Next() => ++at < args.Count ? args[at] : throw new ArgumentException(Usage);
             int Number(int least, int most) => int.Parse(Next(), CultureInfo.InvariantCulture) is var number && number >= least && number <= most

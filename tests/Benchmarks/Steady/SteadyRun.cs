@@ -46,13 +46,13 @@ internal sealed class SteadyRun
         run.PrintTrends();
         if (options.JsonFile is { } file)
             run.WriteJson(file, failure);
-        Console.WriteLine(failure is null ? "Every row was right." : $"FAILED: {failure}");
+        Console.WriteLine(failure is null ? "All rows were correct." : $"FAILED: {failure}");
 
         // What a failed run leaves is evidence.
         if (failure is null)
             Directory.Delete(run._directory, recursive: true);
         else
-            Console.WriteLine($"The data is left in {run._directory}.");
+            Console.WriteLine($"The data was kept in {run._directory}.");
         return failure is null ? 0 : 1;
     }
 
@@ -66,7 +66,7 @@ internal sealed class SteadyRun
             Console.WriteLine($"{Machine.Describe()}; load {Machine.Load()}; commit {Machine.Commit()}");
             Console.WriteLine(
                 $"seed {_options.Seed}, {_options.Rows} keys; {_options.Windows} windows of {_options.Window.TotalSeconds} s, "
-                + $"the first {_options.WarmUpWindows} to warm up; per second {_options.ReadsPerSecond} reads, {_options.WritesPerSecond} synced "
+                + $"the first {_options.WarmUpWindows} for warm-up; per second {_options.ReadsPerSecond} reads, {_options.WritesPerSecond} synced "
                 + $"writes by {_options.Writers} writers, {_options.ScansPerSecond} scans of 100 rows");
             await load.FillAsync();
             await RunWindowsAsync(store, load);
@@ -109,7 +109,7 @@ internal sealed class SteadyRun
             await timer.WaitForNextTickAsync(CancellationToken.None);
             highest = highest.Max(SteadyGauges.Of(store, _directory));
             if (highest.DiskBytes > DiskLimitBytes)
-                throw new InvalidOperationException($"The directory holds {highest.DiskBytes} bytes, the limit is {DiskLimitBytes}.");
+                throw new InvalidOperationException($"The directory holds {highest.DiskBytes} bytes, but the limit is {DiskLimitBytes}.");
         }
 
         return SteadyWindow.Of(
@@ -126,7 +126,7 @@ internal sealed class SteadyRun
 
     private void PrintTrends()
     {
-        Console.WriteLine("Medians of the first and the last third of the windows, and the last by the first:");
+        Console.WriteLine("Medians of the first and last third of the windows, and their ratio (last / first):");
         foreach (var (column, trend) in Trends())
         {
             Console.WriteLine(trend is null

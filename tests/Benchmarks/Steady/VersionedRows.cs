@@ -76,11 +76,11 @@ internal sealed class VersionedRows(int rows, int seed)
         if (version < acknowledged || version > handedIn || IsDeletion(row, version))
             throw Wrong(row, acknowledged, handedIn, $"version {version}");
         if (!value.SequenceEqual(buffer[..Value(row, version, buffer)]))
-            throw Wrong(row, acknowledged, handedIn, $"other bytes than those of version {version}");
+            throw Wrong(row, acknowledged, handedIn, $"bytes that do not match version {version}");
     }
 
     private WrongRowException Wrong(int row, int acknowledged, int handedIn, string found) =>
-        new($"seed {seed}, key {row}: a read gave {found}; acknowledged was version {acknowledged}, handed in version {handedIn}");
+        new($"seed {seed}, key {row}: a read returned {found}; last acknowledged version {acknowledged}, last submitted {handedIn}");
 
     /// <summary>SplitMix64 (Steele, Lea and Flood, 2014) of seed, key and version.</summary>
     private ulong Hash(int row, int version)

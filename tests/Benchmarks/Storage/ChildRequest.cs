@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// One work on one system, done by a process of its own, so that no system leaves the next one its heap, its threads or its warm code.
+/// One workload on one system, done by a process of its own, so that no system leaves the next one its heap, its threads or its warm code.
 /// </summary>
 internal sealed record ChildRequest(
     string Work, string System, string Directory, int Rows, int ValueBytes, long CacheBytes, int Threads, double Seconds, int BatchRows)
@@ -17,8 +17,8 @@ internal sealed record ChildRequest(
     public string[] ToArguments() => [Verb, JsonSerializer.Serialize(this)];
 }
 
-/// <summary>The works, in the order in which they are done on one directory.</summary>
-internal static class Works
+/// <summary>The workloads, in the order in which they are done on one directory.</summary>
+internal static class Workloads
 {
     public const string RandomFill = "random fill";
     public const string SequentialFill = "sequential fill";
@@ -31,7 +31,7 @@ internal static class Works
     public const string ReadWhileWriting = "read while writing";
     public const string OpenAfterKill = "open after kill";
 
-    /// <summary>Not a work of its own: writes until it is killed.</summary>
+    /// <summary>Not a workload of its own: writes until it is killed.</summary>
     public const string WriteUntilKilled = "write until killed";
 
     public static IReadOnlyList<string> All { get; } =
@@ -40,6 +40,6 @@ internal static class Works
     ];
 
     /// <summary>These read what the random fill of the same round has left.</summary>
-    public static bool NeedsRandomFill(string work) =>
-        work is ReadInCache or ReadOutOfCache or MissingRead or Scan or ReadWhileWriting or OpenAfterKill;
+    public static bool NeedsRandomFill(string workload) =>
+        workload is ReadInCache or ReadOutOfCache or MissingRead or Scan or ReadWhileWriting or OpenAfterKill;
 }

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Does one work and prints its figures, one line of JSON each. The same code runs for every system.</summary>
+/// <summary>Does one workload and prints its figures, one line of JSON each. The same code runs for every system.</summary>
 internal sealed class StorageChild(ChildRequest request)
 {
     private const int WarmUpRows = 200_000;
@@ -17,18 +17,18 @@ internal sealed class StorageChild(ChildRequest request)
         var child = new StorageChild(request);
         await (request.Work switch
         {
-            Works.RandomFill => child.FillAsync(isRandom: true),
-            Works.SequentialFill => child.FillAsync(isRandom: false),
-            Works.SyncedOne => child.SyncedWritesAsync(writers: 1),
-            Works.SyncedMany => child.SyncedWritesAsync(writers: 64),
-            Works.ReadInCache => child.ReadAsync(isPresent: true, isCached: true, isWriting: false),
-            Works.ReadOutOfCache => child.ReadAsync(isPresent: true, isCached: false, isWriting: false),
-            Works.MissingRead => child.ReadAsync(isPresent: false, isCached: true, isWriting: false),
-            Works.ReadWhileWriting => child.ReadAsync(isPresent: true, isCached: true, isWriting: true),
-            Works.Scan => child.ScanAsync(),
-            Works.WriteUntilKilled => child.WriteUntilKilledAsync(),
-            Works.OpenAfterKill => child.OpenAsync(),
-            _ => throw new ArgumentException($"There is no work {request.Work}."),
+            Workloads.RandomFill => child.FillAsync(isRandom: true),
+            Workloads.SequentialFill => child.FillAsync(isRandom: false),
+            Workloads.SyncedOne => child.SyncedWritesAsync(writers: 1),
+            Workloads.SyncedMany => child.SyncedWritesAsync(writers: 64),
+            Workloads.ReadInCache => child.ReadAsync(isPresent: true, isCached: true, isWriting: false),
+            Workloads.ReadOutOfCache => child.ReadAsync(isPresent: true, isCached: false, isWriting: false),
+            Workloads.MissingRead => child.ReadAsync(isPresent: false, isCached: true, isWriting: false),
+            Workloads.ReadWhileWriting => child.ReadAsync(isPresent: true, isCached: true, isWriting: true),
+            Workloads.Scan => child.ScanAsync(),
+            Workloads.WriteUntilKilled => child.WriteUntilKilledAsync(),
+            Workloads.OpenAfterKill => child.OpenAsync(),
+            _ => throw new ArgumentException($"Unknown workload '{request.Work}'."),
         });
         return 0;
     }
@@ -52,7 +52,7 @@ internal sealed class StorageChild(ChildRequest request)
             started = Stopwatch.GetTimestamp();
             await peer.FlushAsync();
             await ProcessMeter.SettleAsync(Quiet());
-            Print("until merging rests", (Stopwatch.GetElapsedTime(started) - Quiet()).TotalSeconds, "s", false);
+            Print("time until compaction is idle", (Stopwatch.GetElapsedTime(started) - Quiet()).TotalSeconds, "s", false);
         }
 
         Print("write amplification", (double)meter.WrittenBytes / _data.UserBytes, "x", false);
@@ -65,7 +65,7 @@ internal sealed class StorageChild(ChildRequest request)
         await WarmUpAsync();
         using var meter = new ProcessMeter();
         await using var peer = Open();
-        var latencies = new LatencyRecorder();
+        var latencies = LatencyHistogram.Create();
         var written = 0L;
         var started = Stopwatch.GetTimestamp();
 
@@ -74,7 +74,7 @@ internal sealed class StorageChild(ChildRequest request)
         await Task.WhenAll(Enumerable.Range(0, writers).Select(writer =>
             Task.Factory.StartNew(() => WriteAsync(writer), TaskCreationOptions.LongRunning).Unwrap()));
         PrintRate(request.Work, written, started);
-        Print("p99", latencies.Percentile(0.99), "ms", false);
+        Print("p99", latencies.MillisecondsAt(0.99), "ms", false);
         Print("allocated per row", (double)meter.AllocatedBytes / written, "B", false);
 
         async Task WriteAsync(int writer)
@@ -87,7 +87,7 @@ internal sealed class StorageChild(ChildRequest request)
                 var begun = Stopwatch.GetTimestamp();
                 Fill(batch, random.Next(_data.Rows), key, value);
                 await batch.WriteSyncedAsync().ConfigureAwait(false);
-                latencies.Add(Stopwatch.GetElapsedTime(begun));
+                latencies.RecordLatency(Stopwatch.GetElapsedTime(begun));
                 Interlocked.Increment(ref written);
             }
         }
@@ -113,7 +113,7 @@ internal sealed class StorageChild(ChildRequest request)
         Print("longest GC pause", meter.LongestPause.TotalMilliseconds, "ms", false);
         Print("peak memory", ProcessMeter.PeakMemoryBytes / 1e6, "MB", false);
         if (isWriting)
-            Print("rows written meanwhile", written / request.Seconds, "rows/s", true);
+            Print("concurrent writes", written / request.Seconds, "rows/s", true);
     }
 
     private async Task<long> ReadForAsync(IPeer peer, bool isPresent, TimeSpan duration)
@@ -147,13 +147,13 @@ internal sealed class StorageChild(ChildRequest request)
 
         var value = peer.Get(key);
         if (value.HasValue != isPresent || (isPresent && value!.Value.Length != request.ValueBytes))
-            throw new InvalidDataException($"row {row} is not what was written");
+            throw new InvalidDataException($"row {row} does not match the written value");
         if (!isCompared || !isPresent)
             return;
 
         _data.Value(row, expected);
         if (!value!.Value.Span.SequenceEqual(expected))
-            throw new InvalidDataException($"row {row} is not what was written");
+            throw new InvalidDataException($"row {row} does not match the written value");
     }
 
     /// <summary>Writes at one rate whatever the system could do, so that a faster writer does not make for slower readers.</summary>
@@ -184,7 +184,7 @@ internal sealed class StorageChild(ChildRequest request)
         for (; scans == 0 || Stopwatch.GetElapsedTime(started) < request.Duration; scans++)
         {
             if (peer.ScanAll() is var (rows, bytes) && (rows != _data.Rows || bytes != _data.UserBytes))
-                throw new InvalidDataException($"a scan gave {rows} rows and {bytes} bytes");
+                throw new InvalidDataException($"a scan returned {rows} rows and {bytes} bytes");
         }
 
         PrintRate(request.Work, (long)scans * _data.Rows, started);
@@ -242,8 +242,8 @@ internal sealed class StorageChild(ChildRequest request)
 
     private TimeSpan Quiet() => TimeSpan.FromSeconds(Math.Min(1, request.Seconds));
 
-    private static void PrintRate(string work, long count, long started) =>
-        PrintFigure(new Figure(work, count / Stopwatch.GetElapsedTime(started).TotalSeconds, "rows/s", MoreIsBetter: true));
+    private static void PrintRate(string workload, long count, long started) =>
+        PrintFigure(new Figure(workload, count / Stopwatch.GetElapsedTime(started).TotalSeconds, "rows/s", MoreIsBetter: true));
 
     private void Print(string? aspect, double value, string unit, bool moreIsBetter) =>
         PrintFigure(new Figure(aspect is null ? request.Work : $"{request.Work}: {aspect}", value, unit, moreIsBetter));

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Runs the works: in every round each system does each work, one system after the other, and the round begins with another system each
-/// time, so that whatever else the machine does hits all of them alike. Each work is a process of its own.
+/// Runs the storage workloads, each in its own process. In each round, the systems run a workload one after the other, and the starting
+/// system rotates between rounds to spread background noise evenly.
 /// </summary>
 internal sealed class StorageSuite
 {
@@ -42,44 +42,44 @@ internal sealed class StorageSuite
         return suite._report.HasFailures ? 1 : 0;
     }
 
-    private void RunDataSet(DataSet data)
+    private void RunDataSet(RowSet data)
     {
         for (var round = 0; round < _options.Rounds; round++)
         {
-            foreach (var work in Works.All)
+            foreach (var workload in Workloads.All)
             {
                 for (var turn = 0; turn < _options.Systems.Count; turn++)
-                    RunWork(work, _options.Systems[(turn + round) % _options.Systems.Count], data, round);
+                    RunWorkload(workload, _options.Systems[(turn + round) % _options.Systems.Count], data, round);
             }
 
             Directory.Delete(_root, recursive: true);
         }
     }
 
-    private void RunWork(string work, string system, DataSet data, int round)
+    private void RunWorkload(string workload, string system, RowSet data, int round)
     {
-        // The fill is also made for those who only read.
-        var isWanted = _options.Asks(work);
-        if (!isWanted && !(work == Works.RandomFill && Works.All.Any(other => _options.Asks(other) && Works.NeedsRandomFill(other))))
+        // The read workloads need the random fill, even if it was not selected.
+        var isWanted = _options.Asks(workload);
+        if (!isWanted && !(workload == Workloads.RandomFill && Workloads.All.Any(other => _options.Asks(other) && Workloads.NeedsRandomFill(other))))
             return;
 
-        Console.Error.WriteLine($"{data.Name}, round {round + 1} of {_options.Rounds}: {work}, {system}");
-        var isOwn = work != Works.RandomFill && !Works.NeedsRandomFill(work);
+        Console.Error.WriteLine($"{data.Name}, round {round + 1} of {_options.Rounds}: {workload}, {system}");
+        var isOwn = workload != Workloads.RandomFill && !Workloads.NeedsRandomFill(workload);
         var request = new ChildRequest(
-            work,
+            workload,
             system,
             Path.Combine(_root, system + (isOwn ? "-own" : "")),
             data.Rows,
             data.ValueBytes,
-            work == Works.ReadOutOfCache ? _options.SmallCacheBytes : _options.CacheBytes,
+            workload == Workloads.ReadOutOfCache ? _options.SmallCacheBytes : _options.CacheBytes,
             _options.Threads,
             _options.Seconds,
             _options.BatchRows);
         Directory.CreateDirectory(request.Directory);
         try
         {
-            if (work == Works.OpenAfterKill)
-                WriteUntilKilled(request with { Work = Works.WriteUntilKilled });
+            if (workload == Workloads.OpenAfterKill)
+                WriteUntilKilled(request with { Work = Workloads.WriteUntilKilled });
             foreach (var figure in RunChild(request))
             {
                 if (isWanted)
@@ -88,7 +88,7 @@ internal sealed class StorageSuite
         }
         catch (InvalidOperationException failure)
         {
-            _report.AddFailure(data.Name, system, work, failure.Message);
+            _report.AddFailure(data.Name, system, workload, failure.Message);
         }
 
         if (isOwn)
@@ -140,5 +140,5 @@ internal sealed class StorageSuite
     }
 
     private static string Last(string errors) =>
-        errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault() ?? "the process ended without a word";
+        errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault() ?? "the process exited without any error output";
 }

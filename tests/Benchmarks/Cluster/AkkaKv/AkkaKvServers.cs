@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Three nodes as <c>akkakv node</c> runs them, with the settings that they have by default (N=3, synced) but for one.</summary>
+/// <summary>Three <c>akkakv node</c> processes with default settings (N=3, synced writes) and an optional override.</summary>
 internal sealed class AkkaKvServers : ServerGroup
 {
     private const int Nodes = 3;
@@ -12,24 +12,28 @@ internal sealed class AkkaKvServers : ServerGroup
     private readonly int[] _httpPorts = FreePorts(Nodes);
 
     private readonly string _setting;
+    private readonly string _program;
 
-    private AkkaKvServers(string setting) => _setting = setting;
+    private AkkaKvServers(string setting, string program) => (_setting, _program) = (setting, program);
 
-    /// <summary>The Akka ports as the client takes them.</summary>
+    /// <summary>The nodes' Akka addresses, as contact points for the client.</summary>
     public IReadOnlyList<string> Contacts => [.. _akkaPorts.Select(port => $"127.0.0.1:{Text(port)}")];
 
     public IReadOnlyList<Uri> HttpAddresses => [.. _httpPorts.Select(port => new Uri($"http://127.0.0.1:{Text(port)}"))];
 
-    /// <summary>How to start them with one setting of their own, a line under <c>akkakv</c>; empty for none.</summary>
-    public static Func<string, CancellationToken, Task<ServerGroup>> With(string setting) => (folder, stop) => StartAsync(folder, setting, stop);
+    /// <summary>Returns a function that starts the nodes.</summary>
+    /// <param name="setting">One HOCON line under <c>akkakv</c>, or empty for none.</param>
+    /// <param name="program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable. Defaults to this build.</param>
+    public static Func<string, CancellationToken, Task<ServerGroup>> With(string setting, string? program = null) =>
+        (folder, stop) => StartAsync(folder, setting, program ?? Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), stop);
 
-    private static Task<ServerGroup> StartAsync(string folder, string setting, CancellationToken stop)
+    private static Task<ServerGroup> StartAsync(string folder, string setting, string program, CancellationToken stop)
     {
-        var group = new AkkaKvServers(setting);
+        var group = new AkkaKvServers(setting, program);
         return StartedAsync(group, () => group.StartNodesAsync(folder, stop));
     }
 
-    /// <summary>Whether the nodes' signs of life were on time under the load of the works.</summary>
+    /// <summary>Reports how late the nodes' heartbeats were under load.</summary>
     public override async Task<string> DescribeAsync(CancellationToken stop)
     {
         using var http = new HttpClient();
@@ -44,7 +48,7 @@ internal sealed class AkkaKvServers : ServerGroup
         }
 
         return string.Create(
-            CultureInfo.InvariantCulture, $"of {count:N0} signs of life between the nodes 99 in 100 were at most {p99} ms late at the worst node, the latest {longest} ms.");
+            CultureInfo.InvariantCulture, $"heartbeat delay on the worst node was p99 {p99} ms, max {longest} ms ({count:N0} heartbeats).");
     }
 
     /// <inheritdoc/>
@@ -80,11 +84,10 @@ internal sealed class AkkaKvServers : ServerGroup
               {{_setting}}
             }
             """);
-        var process = ServerProcess.Start(
-            name,
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-            own,
-            [Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), "node", "--config", configuration, "--until-input-closes"]);
+        string[] arguments = ["node", "--config", configuration, "--until-input-closes"];
+        var process = _program.EndsWith(".dll", StringComparison.Ordinal)
+            ? ServerProcess.Start(name, Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", own, [_program, .. arguments])
+            : ServerProcess.Start(name, _program, own, arguments);
         Add(process);
         return process;
     }

@@ -46,7 +46,7 @@ internal sealed class DataMessageSerializer(ExtendedActorSystem system) : Serial
         DataPut => PutManifest,
         DataGet => GetManifest,
         DataAnswer => AnswerManifest,
-        _ => throw new ArgumentException($"{o.GetType()} is none of these messages.", nameof(o)),
+        _ => throw new ArgumentException($"{o.GetType()} is not a supported message type.", nameof(o)),
     };
 
     public override byte[] ToBinary(object obj) => obj switch
@@ -54,7 +54,7 @@ internal sealed class DataMessageSerializer(ExtendedActorSystem system) : Serial
         DataPut put => Bytes(put.Number, put.Copies, put.Key, put.Value),
         DataGet get => Bytes(get.Number, get.Copies, get.Key, []),
         DataAnswer answer => Bytes(answer.Number, 0, answer.Failure, answer.Value),
-        _ => throw new ArgumentException($"{obj.GetType()} is none of these messages.", nameof(obj)),
+        _ => throw new ArgumentException($"{obj.GetType()} is not a supported message type.", nameof(obj)),
     };
 
     public override object FromBinary(byte[] bytes, string manifest)
@@ -66,7 +66,7 @@ internal sealed class DataMessageSerializer(ExtendedActorSystem system) : Serial
             PutManifest => new DataPut(number, text, bytes[(HeadBytes + textBytes)..], copies),
             GetManifest => new DataGet(number, text, copies),
             AnswerManifest => new DataAnswer(number, bytes[(HeadBytes + textBytes)..], text),
-            _ => throw new ArgumentException($"There is no message '{manifest}'.", nameof(manifest)),
+            _ => throw new ArgumentException($"Unknown message manifest '{manifest}'.", nameof(manifest)),
         };
     }
 

@@ -40,7 +40,7 @@ internal sealed class EtcdServers : ServerGroup
         {
             using var channel = GrpcChannel.ForAddress(address);
             var client = new KV.KVClient(channel);
-            await WaitAsync(() => AnswersAsync(client), $"{address} answering a linearizable read", stop);
+            await WaitAsync(() => AnswersAsync(client), $"{address} to serve a linearizable read", stop);
         }
     }
 

@@ -1,7 +1,7 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Drives one client. Closed: a fixed number of requests is always under way, and each begins when one ends; that finds the throughput, but
+/// Drives one client. Closed: a fixed number of requests is always in flight, and each begins when one ends; that finds the throughput, but
 /// a server that stands still delays its own questions. Paced: requests are due at fixed times whatever the answers do, and a latency counts
 /// from when the request was due, so that a standstill is felt by every request that fell due meanwhile.
 /// </summary>
@@ -9,10 +9,10 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 {
     private const int FillConcurrency = 256;
     private const int FillTries = 20;
-    private const int UnderWayLimit = 8_192;
+    private const int InFlightLimit = 8_192;
     private const int FailuresLimit = 100_000;
     private const int CompareEvery = 64;
-    private const long WaitForRoomNanoseconds = 100_000;
+    private const long CapacityPollNanoseconds = 100_000;
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(5);
 
@@ -37,18 +37,18 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
                 {
                     stop.ThrowIfCancellationRequested();
                     if (attempt == FillTries)
-                        throw new InvalidOperationException($"Row {row} could not be put in {attempt} tries: {failure}.");
+                        throw new InvalidOperationException($"Could not write row {row} in {attempt} attempts: {failure}.");
                 }
             }
         }
     }
 
-    /// <summary>Keeps so many requests under way.</summary>
-    public async Task<LoadResult> RunClosedAsync(ClusterWork work, int concurrency, LoadLength length, CancellationToken stop)
+    /// <summary>Keeps so many requests in flight.</summary>
+    public async Task<LoadResult> RunClosedAsync(ClusterWorkload workload, int concurrency, LoadLength length, CancellationToken stop)
     {
         var (start, steady) = (new LoadWindow(), new LoadWindow());
         (_window, _isStopping) = (start, false);
-        var choice = RowChoice.Of(work, rows.Count);
+        var choice = RowChoice.Of(workload, rows.Count);
         var lanes = Enumerable.Range(0, concurrency).Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None)).ToList();
         try
         {
@@ -65,19 +65,19 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
             var random = new Random(lane + 1);
             while (!_isStopping)
             {
-                var (row, isWrite) = (choice.Next(random), IsWrite(work, random));
+                var (row, isWrite) = (choice.Next(random), IsWrite(workload, random));
                 var begun = MonotonicClock.Now;
-                var failure = await OperateAsync(work, lane, row, isWrite).ConfigureAwait(false);
+                var failure = await OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
                 _window.Count(failure, MonotonicClock.Now - begun);
             }
         }
     }
 
     /// <summary>Begins so many requests a second, evenly spaced.</summary>
-    public async Task<LoadResult> RunPacedAsync(ClusterWork work, double perSecond, LoadLength length, CancellationToken stop)
+    public async Task<LoadResult> RunPacedAsync(ClusterWorkload workload, double perSecond, LoadLength length, CancellationToken stop)
     {
         var (start, steady) = (new LoadWindow(), new LoadWindow());
-        var choice = RowChoice.Of(work, rows.Count);
+        var choice = RowChoice.Of(workload, rows.Count);
         _isStopping = false;
         var allEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         // The pacer counts as one, so that it is not over before the pacer is.
@@ -104,10 +104,10 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
                 var due = begun + (long)(number / perSecond * 1e9);
                 if (due > MonotonicClock.Now)
                     MonotonicClock.WaitUntil(due);
-                while (Volatile.Read(ref _inFlight) > UnderWayLimit && !_isStopping)
-                    MonotonicClock.WaitUntil(MonotonicClock.Now + WaitForRoomNanoseconds);
+                while (Volatile.Read(ref _inFlight) > InFlightLimit && !_isStopping)
+                    MonotonicClock.WaitUntil(MonotonicClock.Now + CapacityPollNanoseconds);
                 Interlocked.Increment(ref _inFlight);
-                _ = BeginAsync(number, choice.Next(random), IsWrite(work, random), due, due < warm ? start : steady);
+                _ = BeginAsync(number, choice.Next(random), IsWrite(workload, random), due, due < warm ? start : steady);
             }
 
             End();
@@ -115,7 +115,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         async Task BeginAsync(int lane, int row, bool isWrite, long due, LoadWindow window)
         {
-            var failure = await OperateAsync(work, lane, row, isWrite).ConfigureAwait(false);
+            var failure = await OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
             window.Count(failure, MonotonicClock.Now - due);
             End();
         }
@@ -153,14 +153,14 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         }
     }
 
-    private async ValueTask<string?> OperateAsync(ClusterWork work, int lane, int row, bool isWrite)
+    private async ValueTask<string?> OperateAsync(ClusterWorkload workload, int lane, int row, bool isWrite)
     {
         if (isWrite)
-            return (await driver.PutAsync(lane, rows.Key(row), rows.Value(row), work.W).ConfigureAwait(false)).Failure;
+            return (await driver.PutAsync(lane, rows.Key(row), rows.Value(row), workload.W).ConfigureAwait(false)).Failure;
 
-        var answer = await driver.GetAsync(lane, rows.Key(row), work.R).ConfigureAwait(false);
+        var answer = await driver.GetAsync(lane, rows.Key(row), workload.R).ConfigureAwait(false);
         return answer.Failure ?? (rows.IsValue(row, answer.Value, isCompared: row % CompareEvery == 0) ? null : "WrongValue");
     }
 
-    private static bool IsWrite(ClusterWork work, Random random) => work.WriteShare == 1 || random.NextDouble() < work.WriteShare;
+    private static bool IsWrite(ClusterWorkload workload, Random random) => workload.WriteShare == 1 || random.NextDouble() < workload.WriteShare;
 }

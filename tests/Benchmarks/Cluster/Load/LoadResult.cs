@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using HdrHistogram;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>How long a work is done.</summary>
+/// <summary>How long a workload is done.</summary>
 /// <param name="WarmUp">Before it is measured.</param>
 /// <param name="Duration">While it is measured.</param>
 /// <param name="OperationsLimit">The measurement ends with so many operations if that is sooner.</param>
@@ -49,7 +50,7 @@ internal sealed class LoadWindow
     private long _done;
     private long _failed;
 
-    public LatencyRecorder Latencies { get; } = new();
+    public HistogramBase Latencies { get; } = LatencyHistogram.Create();
 
     /// <summary>Operations that did what was asked.</summary>
     public long Done => Volatile.Read(ref _done);
@@ -67,7 +68,7 @@ internal sealed class LoadWindow
     /// <summary>One that failed has a latency too, or a system that times out would look fast.</summary>
     public void Count(string? failure, long latencyNanoseconds)
     {
-        Latencies.Add(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
+        Latencies.RecordLatency(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
         if (failure is null)
         {
             Interlocked.Increment(ref _done);
@@ -79,7 +80,7 @@ internal sealed class LoadWindow
     }
 }
 
-/// <summary>What a work gave.</summary>
+/// <summary>What a workload gave.</summary>
 /// <param name="Start">While it warmed up.</param>
 /// <param name="Steady">After that.</param>
 /// <param name="MemoryBytes">Resident memory of the servers at the end.</param>
@@ -99,26 +100,26 @@ internal sealed record LoadResult(LoadWindow Start, LoadWindow Steady, long Memo
         }
     }
 
-    /// <param name="work">What was done.</param>
-    /// <param name="askedPerSecond">The rate of a paced work; a driver that did not keep it was itself too slow, not the system.</param>
-    public IEnumerable<Figure> FiguresOf(ClusterWork work, double? askedPerSecond)
+    /// <param name="workload">What was done.</param>
+    /// <param name="askedPerSecond">The rate of a paced workload; a driver that did not keep it was itself too slow, not the system.</param>
+    public IEnumerable<Figure> FiguresOf(ClusterWorkload workload, double? askedPerSecond)
     {
-        var (name, used) = (work.Name, Steady.Used);
+        var (name, used) = (workload.Name, Steady.Used);
         var operations = Math.Max(1, Steady.Done);
         yield return new Figure(name, Steady.DonePerSecond, "ops/s", true);
         yield return askedPerSecond is { } asked
-            ? new Figure($"{name}: asked for", asked, "ops/s", true)
-            : new Figure($"{name}: while warming up", Start.DonePerSecond, "ops/s", true);
-        yield return new Figure($"{name}: p50", Steady.Latencies.Percentile(0.5), "ms", false);
-        yield return new Figure($"{name}: p99", Steady.Latencies.Percentile(0.99), "ms", false);
-        yield return new Figure($"{name}: p99.9", Steady.Latencies.Percentile(0.999), "ms", false);
+            ? new Figure($"{name}: target rate", asked, "ops/s", true)
+            : new Figure($"{name}: during warm-up", Start.DonePerSecond, "ops/s", true);
+        yield return new Figure($"{name}: p50", Steady.Latencies.MillisecondsAt(0.5), "ms", false);
+        yield return new Figure($"{name}: p99", Steady.Latencies.MillisecondsAt(0.99), "ms", false);
+        yield return new Figure($"{name}: p99.9", Steady.Latencies.MillisecondsAt(0.999), "ms", false);
         yield return new Figure($"{name}: client CPU", used.ClientCpuSeconds * 1e6 / operations, "s/Mop", false);
-        yield return new Figure($"{name}: servers' CPU", used.ServerCpuSeconds * 1e6 / operations, "s/Mop", false);
+        yield return new Figure($"{name}: server CPU", used.ServerCpuSeconds * 1e6 / operations, "s/Mop", false);
         yield return new Figure($"{name}: loopback", (double)used.LoopbackBytes / operations, "B/op", false);
-        if (work.WriteShare > 0)
-            yield return new Figure($"{name}: servers' disk writes", (double)used.WrittenBytes / operations, "B/op", false);
+        if (workload.WriteShare > 0)
+            yield return new Figure($"{name}: server disk writes", (double)used.WrittenBytes / operations, "B/op", false);
         if (used.AllocatedBytes is { } allocated)
-            yield return new Figure($"{name}: servers' allocation", (double)allocated / operations, "B/op", false);
-        yield return new Figure($"{name}: servers' memory", MemoryBytes / 1e6, "MB", false);
+            yield return new Figure($"{name}: server allocation", (double)allocated / operations, "B/op", false);
+        yield return new Figure($"{name}: server memory", MemoryBytes / 1e6, "MB", false);
     }
 }

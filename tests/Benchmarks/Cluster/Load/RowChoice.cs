@@ -6,8 +6,8 @@ internal abstract class RowChoice
     /// <summary>The next one.</summary>
     public abstract int Next(Random random);
 
-    /// <summary>The choice of a work.</summary>
-    public static RowChoice Of(ClusterWork work, int rows) => work.IsSkewed ? new Zipf(rows) : new Even(work.IsOneRow ? 1 : rows);
+    /// <summary>The choice of a workload.</summary>
+    public static RowChoice Of(ClusterWorkload workload, int rows) => workload.IsSkewed ? new Zipf(rows) : new Even(workload.IsOneRow ? 1 : rows);
 
     /// <summary>All alike.</summary>
     private sealed class Even(int rows) : RowChoice

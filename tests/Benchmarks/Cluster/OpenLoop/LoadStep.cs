@@ -19,23 +19,23 @@ internal sealed record LoadStep(string Name, OfferWindow Window, Usage Used, lon
     public IEnumerable<Figure> FiguresOf(double peakPerSecond)
     {
         yield return Rate("offered", Window.Sent, isMoreBetter: true);
-        yield return Rate("not offered, driver at its limits", Window.Unsent + Skipped, isMoreBetter: false);
+        yield return Rate("not sent, load generator saturated", Window.Unsent + Skipped, isMoreBetter: false);
         yield return Rate("goodput", Window.Good, isMoreBetter: true);
-        yield return new Figure($"{Name}: goodput by peak", 100 * Window.Good / Seconds / peakPerSecond, "%", true);
-        yield return Rate("refused", Window.Refused, isMoreBetter: false);
+        yield return new Figure($"{Name}: goodput as a share of peak", 100 * Window.Good / Seconds / peakPerSecond, "%", true);
+        yield return Rate("rejected", Window.Refused, isMoreBetter: false);
         if (Window.Refused > 0)
-            yield return new Figure($"{Name}: refused, p99", Window.RefusalLatencies.Percentile(0.99), "ms", false);
+            yield return new Figure($"{Name}: rejected, p99", Window.RefusalLatencies.MillisecondsAt(0.99), "ms", false);
         yield return Rate("timed out", Window.TimedOut, isMoreBetter: false);
-        yield return Rate("timed out, answered too late", Window.Late, isMoreBetter: false);
+        yield return Rate("timed out, late response", Window.Late, isMoreBetter: false);
         yield return Rate("other failures", Window.Failed, isMoreBetter: false);
         if (Window.Good > 0)
         {
-            yield return new Figure($"{Name}: good, p50", Window.GoodLatencies.Percentile(0.5), "ms", false);
-            yield return new Figure($"{Name}: good, p99", Window.GoodLatencies.Percentile(0.99), "ms", false);
+            yield return new Figure($"{Name}: successful, p50", Window.GoodLatencies.MillisecondsAt(0.5), "ms", false);
+            yield return new Figure($"{Name}: successful, p99", Window.GoodLatencies.MillisecondsAt(0.99), "ms", false);
         }
 
-        yield return new Figure($"{Name}: servers' memory, most", MostMemoryBytes / 1e6, "MB", false);
-        yield return new Figure($"{Name}: servers' CPU", Used.ServerCpuSeconds / Seconds, "cores", false);
+        yield return new Figure($"{Name}: peak server memory", MostMemoryBytes / 1e6, "MB", false);
+        yield return new Figure($"{Name}: server CPU", Used.ServerCpuSeconds / Seconds, "cores", false);
         yield return new Figure($"{Name}: client CPU", Used.ClientCpuSeconds / Seconds, "cores", false);
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using HdrHistogram;
 
 namespace AkkaKv.Benchmarks;
 
@@ -38,10 +39,10 @@ internal sealed class OfferWindow(long deadlineNanoseconds)
     public IReadOnlyDictionary<string, long> Failures => _failures;
 
     /// <summary>Of those that are good, from when they were due.</summary>
-    public LatencyRecorder GoodLatencies { get; } = new();
+    public HistogramBase GoodLatencies { get; } = LatencyHistogram.Create();
 
     /// <summary>How long a node took to refuse, from when the request was due.</summary>
-    public LatencyRecorder RefusalLatencies { get; } = new();
+    public HistogramBase RefusalLatencies { get; } = LatencyHistogram.Create();
 
     /// <summary>
     /// The latency in milliseconds within which so many of all that were sent had a good answer: whoever had none waited for ever. Infinite if
@@ -50,7 +51,7 @@ internal sealed class OfferWindow(long deadlineNanoseconds)
     public double PercentileOfAll(double share)
     {
         var wanted = Math.Ceiling(Sent * share);
-        return Good == 0 || wanted > Good ? double.PositiveInfinity : GoodLatencies.Percentile(wanted / Good);
+        return Good == 0 || wanted > Good ? double.PositiveInfinity : GoodLatencies.MillisecondsAt(wanted / Good);
     }
 
     public void CountSent() => Interlocked.Increment(ref _sent);
@@ -65,13 +66,13 @@ internal sealed class OfferWindow(long deadlineNanoseconds)
             return;
         }
 
-        GoodLatencies.Add(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
+        GoodLatencies.RecordLatency(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
         Interlocked.Increment(ref _good);
     }
 
     public void CountRefused(long latencyNanoseconds)
     {
-        RefusalLatencies.Add(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
+        RefusalLatencies.RecordLatency(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
         Interlocked.Increment(ref _refused);
     }
 

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The lanes of one actor system to all nodes, and what is under way on them.</summary>
+/// <summary>The lanes of one actor system to all nodes, and what is in flight on them.</summary>
 /// <remarks>
 /// <code>
 /// Offers            requests -> the lane to the first owner of each key
@@ -13,7 +13,7 @@ namespace AkkaKv.Benchmarks;
 /// LaneAck           room for more
 /// Tick              hellos, signs of life
 /// </code>
-/// <para>What is under way stands in a ring of <see cref="SlotCount"/> places; a request whose place is needed again has timed out.</para>
+/// <para>What is in flight stands in a ring of <see cref="SlotCount"/> places; a request whose place is needed again has timed out.</para>
 /// </remarks>
 internal sealed class RawLanesActor : ReceiveActor, IWithTimers
 {
@@ -143,7 +143,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
 
     private void Learned(IProtocolMessage reply)
     {
-        if (reply is not ClientRing ring) throw new InvalidOperationException($"A node that serves knows no ring: {reply}");
+        if (reply is not ClientRing ring) throw new InvalidOperationException($"The node did not return its ring: {reply}");
         _owners = new ClientOwners(ring, member => _links[FormattableString.Invariant($"{member.Host}:{member.Port}")]);
         _intake.SetConnected();
     }
@@ -180,7 +180,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
         {
             if (link.IsOpen && now - link.LastHeard > SilenceMilliseconds)
             {
-                Console.Error.WriteLine($"The lane to {link.Address} is opened again: silent for {now - link.LastHeard} ms.");
+                Console.Error.WriteLine($"Reopening the lane to {link.Address}: no response for {now - link.LastHeard} ms.");
                 link.Close(now);
             }
 

@@ -88,7 +88,7 @@ internal sealed class PlainRedisDriver : RedisDriver
     {
     }
 
-    public override int? Connections => ClusterWorks.PlainConnections;
+    public override int? Connections => ClusterWorkloads.PlainConnections;
 
     public static async Task<IClusterDriver> ConnectAsync(RedisServers servers)
     {
@@ -119,7 +119,7 @@ internal sealed class PlainRedisDriver : RedisDriver
         var learner = await ConnectionMultiplexer.ConnectAsync(OptionsFor(servers.Addresses));
         _connections.Add(learner);
         var cluster = await learner.GetServer(servers.Addresses[0]).ClusterNodesAsync()
-            ?? throw new InvalidOperationException("Redis does not say which master has which slot.");
+            ?? throw new InvalidOperationException("Redis did not return its slot assignments.");
         var masters = new List<EndPoint>();
         for (var slot = 0; slot < _masterOfSlot.Length; slot++)
         {
@@ -134,7 +134,7 @@ internal sealed class PlainRedisDriver : RedisDriver
 
     private async Task ConnectLanesAsync(List<EndPoint> masters)
     {
-        _databases = new IDatabase[ClusterWorks.PlainConnections][];
+        _databases = new IDatabase[ClusterWorkloads.PlainConnections][];
         for (var lane = 0; lane < _databases.Length; lane++)
         {
             _databases[lane] = new IDatabase[masters.Count];

@@ -39,17 +39,17 @@ internal sealed class RedisServers : ServerGroup
         foreach (var port in _ports)
             StartServer(folder, Text(port));
         foreach (var port in _ports)
-            await WaitAsync(() => SaysAsync(port, "PONG", "ping"), $"redis-server on port {Text(port)} answering", stop);
+            await WaitAsync(() => SaysAsync(port, "PONG", "ping"), $"redis-server on port {Text(port)} to respond", stop);
 
         var created = await RunCliAsync(
             ["--cluster", "create", .. _ports.Select(port => $"127.0.0.1:{Text(port)}"), "--cluster-replicas", Text(ReplicasOfMaster), "--cluster-yes"]);
         if (!created.Contains("All 16384 slots covered", StringComparison.Ordinal))
-            throw new InvalidOperationException($"redis-cli --cluster create said: {created}");
+            throw new InvalidOperationException($"redis-cli --cluster create failed: {created}");
 
         foreach (var port in _ports)
-            await WaitAsync(() => SaysAsync(port, "cluster_state:ok", "cluster", "info"), $"the cluster being whole for port {Text(port)}", stop);
+            await WaitAsync(() => SaysAsync(port, "cluster_state:ok", "cluster", "info"), $"port {Text(port)} to report a healthy cluster", stop);
         foreach (var port in _ports)
-            await WaitAsync(() => IsCopyingAsync(port), $"every replica having its copy, seen from port {Text(port)}", stop);
+            await WaitAsync(() => IsCopyingAsync(port), $"port {Text(port)} to report all replicas in sync", stop);
     }
 
     private void StartServer(string folder, string port) => Add(ServerProcess.Start(

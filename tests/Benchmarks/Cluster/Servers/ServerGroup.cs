@@ -23,13 +23,13 @@ internal abstract class ServerGroup : IAsyncDisposable
     public void CheckAlive()
     {
         if (_processes.FirstOrDefault(process => process.HasExited) is { } ended)
-            throw new InvalidOperationException($"A server has ended. {ended.Tail()}");
+            throw new InvalidOperationException($"A server exited unexpectedly. {ended.Tail()}");
     }
 
     /// <summary>What their garbage collectors have handed out until now; null where there are none, or they do not say.</summary>
     public virtual Task<long?> AllocatedBytesAsync(CancellationToken stop) => Task.FromResult<long?>(null);
 
-    /// <summary>What the servers say of themselves after the works, for a reader; empty for nothing.</summary>
+    /// <summary>What the servers say of themselves after the workloads, for a reader; empty for nothing.</summary>
     public virtual Task<string> DescribeAsync(CancellationToken stop) => Task.FromResult("");
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()));
@@ -60,7 +60,7 @@ internal abstract class ServerGroup : IAsyncDisposable
         {
             CheckAlive();
             if (Stopwatch.GetElapsedTime(started) > StartLimit)
-                throw new InvalidOperationException($"{what} did not happen within {StartLimit.TotalSeconds:0} s. {_processes[0].Tail()}");
+                throw new InvalidOperationException($"Timed out after {StartLimit.TotalSeconds:0} s waiting for {what}. {_processes[0].Tail()}");
             await timer.WaitForNextTickAsync(stop);
         }
     }

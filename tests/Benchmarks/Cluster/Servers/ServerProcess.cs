@@ -90,13 +90,13 @@ internal sealed class ServerProcess : IAsyncDisposable
         {
         }
 
-        throw new InvalidOperationException($"{_name} did not say '{text}' within {limit.TotalSeconds:0} s. {Tail()}");
+        throw new InvalidOperationException($"{_name} did not print '{text}' within {limit.TotalSeconds:0} s. {Tail()}");
     }
 
     public string Tail()
     {
         lock (_tail)
-            return $"The last that {_name} said: {(_tail.Count == 0 ? "nothing" : string.Join(" | ", _tail))}";
+            return $"Last output of {_name}: {(_tail.Count == 0 ? "none" : string.Join(" | ", _tail))}";
     }
 
     public async ValueTask DisposeAsync()

@@ -49,7 +49,7 @@ internal static class Peers
         AkkaKv => new AkkaKvPeer(options),
         "RocksDB" => new RocksDbPeer(options),
         "ZoneTree" => new ZoneTreePeer(options),
-        _ => throw new ArgumentException($"There is no system {name}."),
+        _ => throw new ArgumentException($"Unknown system '{name}'."),
     };
 
     public static string Describe(string name) => name switch

@@ -4,8 +4,8 @@ namespace AkkaKv.Benchmarks;
 
 internal sealed class RocksDbPeer : IPeer
 {
-    public const string Options = "write buffer 64 MiB, 3 of them; blocks of 4 KiB, restart every 16; LZ4; 10 Bloom bits, full filter; "
-        + "LRU cache; index and filters beside the cache; levelled compaction, 2 background threads; WAL synced";
+    public const string Options = "write buffer 64 MiB, up to 3 buffers; 4 KiB blocks, restart every 16; LZ4; 10 Bloom bits, full filter; "
+        + "LRU cache; index and filters outside the cache; leveled compaction, 2 background threads; WAL synced";
 
     private readonly RocksDb _db;
     private readonly List<WriteBatch> _batches = [];

@@ -7,8 +7,8 @@ namespace AkkaKv.Benchmarks;
 
 internal sealed class ZoneTreePeer : IPeer
 {
-    public const string Options = "mutable segment of as many rows as fill 64 MiB; LZ4; 10 Bloom bits in memory segments; WAL mode Sync and "
-        + "SyncWALAsync after each write; its default maintainer. It has no cache that is bounded in bytes";
+    public const string Options = "mutable segment sized to 64 MiB; LZ4; 10 Bloom bits in memory segments; WAL mode Sync and "
+        + "SyncWALAsync after each write; default maintainer; no cache size limit in bytes";
 
     private readonly IZoneTree<Memory<byte>, Memory<byte>> _tree;
     private readonly IMaintainer _maintainer;

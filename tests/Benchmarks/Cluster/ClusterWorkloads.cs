@@ -1,0 +1,61 @@
+using System.Globalization;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>A workload that runs against every system.</summary>
+/// <param name="Name">The name in the report.</param>
+/// <param name="WriteShare">The fraction of writes, from 0 to 1.</param>
+/// <param name="W">The write quorum.</param>
+/// <param name="R">The read quorum.</param>
+/// <param name="Concurrency">The number of requests in flight.</param>
+/// <param name="TakesFewer">Whether a system with too few connections runs at lower concurrency instead of being skipped.</param>
+/// <param name="IsAtHalfLoad">Runs at a fixed rate: half of the system's peak throughput for the same request mix.</param>
+/// <param name="IsSkewed">Chooses keys from a Zipf distribution.</param>
+/// <param name="IsOneRow">Sends every request to the same key.</param>
+internal sealed record ClusterWorkload(
+    string Name, double WriteShare, int W, int R, int Concurrency, bool TakesFewer = false, bool IsAtHalfLoad = false, bool IsSkewed = false,
+    bool IsOneRow = false)
+{
+    /// <summary>Identifies the request mix.</summary>
+    public (double WriteShare, int W, int R, bool IsOneRow) Kind => (WriteShare, W, R, IsOneRow);
+}
+
+internal static class ClusterWorkloads
+{
+    /// <summary>The connection count for clients that send one request at a time per connection.</summary>
+    public const int PlainConnections = 64;
+
+    private const int Quorum = 2;
+
+    /// <summary>Runs first and is not reported. It opens connections and lets the JIT compile the hot paths.</summary>
+    public static ClusterWorkload WarmUp { get; } = new("warm-up", 0.5, Quorum, Quorum, PlainConnections);
+
+    public static ClusterWorkload SyncedWrites(int concurrency) =>
+        new($"synced writes, {Text(concurrency)} in flight", 1, Quorum, Quorum, concurrency);
+
+    public static ClusterWorkload Mixed(int concurrency) => new($"mixed 50/50, {Text(concurrency)} in flight", 0.5, Quorum, Quorum, concurrency);
+
+    /// <summary>The default workloads.</summary>
+    public static IReadOnlyList<ClusterWorkload> Standard(IReadOnlyList<int> concurrencies) =>
+    [
+        .. concurrencies.Select(SyncedWrites),
+        .. concurrencies.Select(many => new ClusterWorkload($"quorum reads, {Text(many)} in flight", 0, Quorum, Quorum, many)),
+        .. concurrencies.Select(many => new ClusterWorkload($"reads R=1, {Text(many)} in flight", 0, Quorum, 1, many)),
+        .. concurrencies.Select(Mixed),
+        .. concurrencies.Select(many => new ClusterWorkload($"95% reads, skewed keys, {Text(many)} in flight", 0.05, Quorum, Quorum, many, IsSkewed: true)),
+        new ClusterWorkload($"synced writes to one key, {Text(PlainConnections)} in flight", 1, Quorum, Quorum, PlainConnections, IsOneRow: true),
+        new ClusterWorkload("synced writes at half load", 1, Quorum, Quorum, concurrencies[^1], TakesFewer: true, IsAtHalfLoad: true),
+        new ClusterWorkload("quorum reads at half load", 0, Quorum, Quorum, concurrencies[^1], TakesFewer: true, IsAtHalfLoad: true),
+    ];
+
+    /// <summary>N/W/R = 3/1/1, 3/2/2 and 3/3/1.</summary>
+    public static IReadOnlyList<ClusterWorkload> Matrix(int concurrency) =>
+    [
+        .. Enumerable.Range(1, 3).Select(w => new ClusterWorkload($"writes W={Text(w)}", 1, w, Quorum, concurrency, TakesFewer: true)),
+        .. Enumerable.Range(1, 2).Select(r => new ClusterWorkload($"reads R={Text(r)}", 0, Quorum, r, concurrency, TakesFewer: true)),
+        .. new[] { (W: 1, R: 1), (W: 2, R: 2), (W: 3, R: 1) }.Select(quorums =>
+            new ClusterWorkload($"mixed 50/50, N/W/R 3/{Text(quorums.W)}/{Text(quorums.R)}", 0.5, quorums.W, quorums.R, concurrency, TakesFewer: true)),
+    ];
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}
