@@ -152,5 +152,5 @@ public sealed class StorageMeterTests
     }
 
     private static string DocsPage([CallerFilePath] string thisFile = "") =>
-        Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", "..", "docs", "storage.md");
+        Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", "..", "docs", "reference", "storage.md");
 }
