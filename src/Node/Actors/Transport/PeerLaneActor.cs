@@ -5,60 +5,62 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The actors that get what a peer sends on its lane.</summary>
-internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper);
-
 /// <summary>
-/// The lane to one other member of the ring: carries the requests and answers of both directions. Performs the handshake, notices when the peer is
-/// gone, and exchanges frames for the <see cref="LaneProtocol"/>.
+/// The lane to one other ring member. It carries requests and responses in both directions: it performs the handshake, exchanges frames for
+/// the <see cref="LaneProtocol"/>, and detects when the peer is gone.
 /// </summary>
 /// <remarks>
-/// <para>The other end is the peer's lane to this node. Each end opens its own direction with a hello that names cluster, replica and
-/// session. Frames of any other session are refused, so a message that was meant for a dead process never reaches its successor. No message is
-/// repeated: when the lane is lost, all senders of requests are told (<see cref="PeerLost"/>), and ask another replica.</para>
-/// <para>A hello also says how far the sender's stores are synced, and is repeated on an open lane for that. A peer is refused, with the
-/// reason, if its disk is older than this node has seen it before, or if its replica id was removed from the ring (<see cref="PeerMemories"/>,
-/// <see cref="LaneVerdict"/>). In return, each peer that welcomes this node confirms this node's own disk (<see cref="IdentityCheck"/>).</para>
+/// <para>The other end is the peer's lane actor for this node. Each end opens its outbound direction with a hello that names the cluster,
+/// the replica and a session. Frames from any other session are rejected, so a message for a dead process never reaches its successor.
+/// Messages are never resent: when the lane is lost, all request senders receive <see cref="PeerLost"/> and try another replica.</para>
+/// <para>A hello also reports how far the sender's stores are synced, so it is repeated while the lane is open. Each end uses it to check
+/// the other's disk (<see cref="PeerDiskCheck"/>, <see cref="LocalDiskCheck"/>).</para>
+/// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections, and
+/// <see cref="LaneDelivery"/> passes received messages to the local actors.</para>
 /// <code>
-/// LaneWork       a request for the peer       -> the peer's answer, or a refusal from this lane
-/// Answer         to a request of the peer     -> the peer
-/// Batch          of either
-/// LaneHello      of the peer                  -> LaneWelcome or LaneRefused
-/// LaneWelcome    opens the direction to the peer
-/// LaneRefused    closes it, and may stop this node
-/// LaneFrame      of the peer                  -> stores, coordinators, senders of requests; LaneAck
-/// LaneAck        makes room for more frames
-/// LanePump       sends the messages of this turn
-/// LaneTick       a heartbeat while the lane is open, a hello while it is closed
-/// RingChanged    requests that waited for this ring go on
+/// LaneHello           from the peer              -> LaneWelcome or LaneRefused
+/// ConnectionAccepted  the incoming connection
+/// LaneWelcome         opens the outbound direction, after connecting if the peer has a lane port
+/// ConnectionMade, ConnectionNotMade              the result of that attempt
+/// LaneRefused         closes the outbound direction, and may stop this node
+/// LaneWork            a request for the peer     -> the peer's response, or a rejection from this lane
+/// Answer              a response for the peer
+/// Batch               of LaneWork or Answer
+/// LanePump            sends the messages queued in this event loop iteration
+/// LaneAck             frees capacity for more frames
+/// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
+/// RingChanged         releases the requests that were waiting for this ring
+/// LaneTick            sends a heartbeat while the lane is open, and a hello while it is closed
+/// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
 /// </code>
 /// </remarks>
-internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
+internal sealed class PeerLaneActor : ActorBase, IWithTimers
 {
     private const string NamePrefix = "lane-";
 
-    /// <summary>How often the hello is repeated on an open lane, to say how far the stores are synced.</summary>
+    /// <summary>How often the hello is repeated on an open lane to report the stores' sync progress.</summary>
     private const long ProgressMilliseconds = 2_000;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
-    private readonly NodeLife _life;
-    private readonly LaneReceivers _receivers;
+    private readonly LanePeer _peer;
+    private readonly PeerAddress _address;
+    private readonly PeerConnections _connections;
+    private readonly LaneDelivery _delivery;
     private readonly LaneProtocol _lane;
-    private RingMember _peer;
+    private readonly PeerDiskCheck _peerDisk;
+    private readonly LocalDiskCheck _localDisk;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private ulong _offeredSession;
-    private ulong _peerSession;
-    private bool _isOpenFromThere;
-    private ulong _peerStarts;
-    private ulong _peerProcess;
-    private long _saidHelloAt;
 
-    /// <summary>Since when the peer has refused this node because another process with its replica id is alive; null if it does not.</summary>
-    private long? _occupiedSince;
-    private long _lastHeard;
-    private long _lastSent;
+    // The outbound direction. The session is 0 until a hello is sent.
+    private ulong _outboundSession;
+    private long _helloSentAt;
+    private long _frameSentAt;
+
+    // The inbound direction. The session is 0 until a hello is accepted.
+    private ulong _inboundSession;
+    private bool _isInboundOpen;
     private long _peerRingEpoch;
 
     public PeerLaneActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, LaneReceivers receivers, RingMember peer)
@@ -66,14 +68,15 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         _node = node;
         _disk = disk;
         _peers = peers;
-        _life = life;
-        _receivers = receivers;
-        _peer = peer;
-        _lane = new LaneProtocol(this, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
-        _peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
-        _peerAddress = peers.Addresses.Of(peer);
-        _remote = RemoteAt(_peerAddress);
-        _peers.States[peer.ReplicaId] = new PeerState(false, "not heard yet");
+        _peer = new LanePeer(peer);
+        _address = new PeerAddress(Context.System, node, peers.Addresses, _peer);
+        _connections = new PeerConnections(Self, _address, node.Settings.Security.Remote);
+        _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
+        _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
+        _peerDisk = new PeerDiskCheck(node, peers, _peer, _address, _lane.Outbox);
+        _localDisk = new LocalDiskCheck(node, disk, life, _peer);
+        peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
+        peers.States[peer.ReplicaId] = new PeerState(false, "not heard yet");
     }
 
     /// <inheritdoc/>
@@ -81,19 +84,19 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    /// <summary>True once the peer was removed from the ring.</summary>
-    private bool IsRemoved => _node.Ring is { } ring && ring.MemberOf(_peer.ReplicaId) is null;
-
-    /// <summary>Why this node wants no lane to the peer; null if it does.</summary>
-    private string? WhyClosed => IsRemoved ? "it was removed from the ring"
-        : _peers.CutLinks.IsCut(_peerAddress) ? "the link is cut for a trial"
-        : null;
-
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
-    /// <summary>The name of a lane's actor.</summary>
-    /// <param name="replica">The replica at the other end.</param>
+    private bool IsOutboundOpen => _lane.Outbox.IsOpen;
+
+    /// <summary>Why this node keeps the lane closed on purpose; null if it does not.</summary>
+    private string? DisabledReason => _peer.IsRemovedFrom(_node.Ring) ? "it was removed from the ring"
+        : _peers.CutLinks.IsCut(_address.Current) ? "the link is cut for a trial"
+        : null;
+
+    /// <summary>The actor name of the lane that leads to a replica.</summary>
     public static string NameOf(ReplicaId replica) => $"{NamePrefix}{replica}";
+
+    public static bool IsLane(IActorRef actor) => actor.Path.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
 
     public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, LaneReceivers receivers, RingMember peer) =>
         Akka.Actor.Props.Create(() => new PeerLaneActor(node, disk, peers, life, receivers, peer));
@@ -101,6 +104,7 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
     /// <inheritdoc/>
     protected override bool Receive(object message)
     {
+        // The most frequent messages come first.
         switch (message)
         {
             case LaneFrame frame:
@@ -113,10 +117,10 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
                 OnWork(work);
                 return true;
             case Batch<Answer> batch:
-                foreach (var answer in batch.Items) _lane.Answer(answer);
+                foreach (var response in batch.Items) _lane.Answer(response);
                 return true;
-            case Answer answer:
-                _lane.Answer(answer);
+            case Answer response:
+                _lane.Answer(response);
                 return true;
             case LanePump:
                 OnPump();
@@ -130,20 +134,32 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
             case LaneHello hello:
                 OnHello(hello);
                 return true;
+            case ConnectionAccepted accepted:
+                OnAccepted(accepted);
+                return true;
             case LaneWelcome welcome:
                 OnWelcome(welcome);
+                return true;
+            case ConnectionMade connected:
+                OnConnected(connected);
+                return true;
+            case ConnectionNotMade failed:
+                OnConnectFailed(failed);
                 return true;
             case LaneRefused refused:
                 OnRefused(refused);
                 return true;
-            case DisassociatedEvent lost:
-                OnDisassociated(lost);
-                return true;
             case RingChanged changed:
                 OnRing(changed.Ring);
                 return true;
+            case ConnectionEnded ended:
+                OnConnectionEnded(ended);
+                return true;
+            case DisassociatedEvent lost:
+                OnDisassociated(lost);
+                return true;
             default:
-                return ReceiveConnection(message);
+                return false;
         }
     }
 
@@ -158,144 +174,143 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        CloseIncoming();
-        CloseOutgoing();
+        _connections.CloseIncoming();
+        _connections.CloseOutgoing();
         _peers.States[_peer.ReplicaId] = new PeerState(false, "this node is stopping");
-    }
-
-    private void OnRing(Ring ring)
-    {
-        _peer = ring.MemberOf(_peer.ReplicaId) ?? _peer;
-        _lane.PeerName = _peer.Name;
-        _lane.UseRing();
-        Flush();
-    }
-
-    private void OnWork(LaneWork work)
-    {
-        if (_lane.Ask(work) is { } refusal) Sender.Tell(new Answer(work.Number, refusal));
     }
 
     private void OnHello(LaneHello hello)
     {
-        var cluster = _node.Ring?.Document.ClusterId;
-        var refusal = hello.Version != LaneHello.ProtocolVersion ? $"this node speaks version {LaneHello.ProtocolVersion} of the lane protocol, not {hello.Version}"
-            : hello.ClusterId != cluster ? $"this node belongs to the cluster {cluster}, not {hello.ClusterId}"
-            : IsMeantForAnother(Sender) ? $"this is {_node.Settings.Name}, at an address that was another member's"
-            : hello.Replica != _peer.ReplicaId ? $"the ring knows this address as {_peer.Name} ({_peer.ReplicaId}), not as {hello.Name} ({hello.Replica})"
-            : _peers.Features.RefusalOf(hello);
-        if (refusal is not null)
+        if (Reject(hello) is { } rejection)
         {
-            Sender.Tell(new LaneRefused(hello.Session, refusal));
-            return;
-        }
-
-        if (VerdictOn(hello, out var why) is var verdict and not LaneVerdict.None)
-        {
-            if (verdict is LaneVerdict.Outdated or LaneVerdict.Doubtful or LaneVerdict.Repeated)
-                _peers.OutdatedDisks[_peer.ReplicaId] = new OutdatedDisk(_peer.Name, why, _node.Time.GetUtcNow());
-            _log.Warning("The lane of {0} is refused ({1}): {2}", hello.Name, verdict, why);
-            Sender.Tell(new LaneRefused(hello.Session, why) { Verdict = verdict });
+            Sender.Tell(rejection);
             return;
         }
 
         _peers.OutdatedDisks.TryRemove(_peer.ReplicaId, out _);
-        _peers.Memories.Note(hello);
-        _peers.Addresses.NoteLane(_peer.ReplicaId, hello.LanePort);
-        _peerProcess = hello.Process;
+        RecordHello(hello);
+        if (hello.RingEpoch > RingEpoch) _delivery.IsBehind(hello.RingEpoch);
+        // The peer has restarted, so the requests in flight to it are lost.
+        if (IsOutboundOpen && hello.Starts != _peer.Starts) CloseOutbound("the peer was started again");
+        _peer.Starts = hello.Starts;
+        _peer.SentAt = hello.PhysicalMilliseconds;
+        _peer.ReceivedAt = Now;
+        _address.UseSender(Sender);
+        if (hello.Session != _inboundSession) OpenInbound(hello);
+        Sender.Tell(new LaneWelcome(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = _peerDisk.HasWitnessedRestart(hello) });
+        if (!IsOutboundOpen) SendHello();
+    }
 
-        _node.Clocks.Observe(_peer.ReplicaId, hello.PhysicalMilliseconds);
-        if (hello.RingEpoch > RingEpoch) ((ILanePort)this).IsBehind(hello.RingEpoch);
-        // The peer has restarted, so the requests that this node sent to it are lost.
-        if (_lane.Outbox.IsOpen && hello.Starts != _peerStarts) Lose("the peer was started again");
-        _peerStarts = hello.Starts;
-        _peerSentAt = hello.PhysicalMilliseconds;
-        _lastHeard = Now;
-        NoteSender();
-        if (hello.Session != _peerSession)
-        {
-            CloseIncoming();
-            // The direction from the peer was interrupted. Answers may be lost, even if the direction to the peer has stayed open.
-            if (_peerSession != 0 && _lane.Outbox.IsOpen) TellLost();
-            _lane.OpenFromThere(hello.Session);
-            NoteFromThere(false, hello.RingEpoch);
-            // The peer may hold hints for writes that this node has missed. Until it reports them, this node must assume that it does.
-            _peers.CatchUp.Opened(_peer.ReplicaId);
-        }
+    /// <summary>Returns the rejection for a hello; null if the hello is accepted.</summary>
+    private LaneRefused? Reject(LaneHello hello)
+    {
+        if (Mismatch(hello) is { } mismatch) return new LaneRefused(hello.Session, mismatch);
+        var verdict = _peerDisk.Check(hello, Sender, out var reason);
+        if (verdict == LaneVerdict.None) return null;
+        if (verdict is LaneVerdict.Outdated or LaneVerdict.Doubtful or LaneVerdict.Repeated)
+            _peers.OutdatedDisks[_peer.ReplicaId] = new OutdatedDisk(_peer.Name, reason, _node.Time.GetUtcNow());
+        _log.Warning("The lane of {0} is refused ({1}): {2}", hello.Name, verdict, reason);
+        return new LaneRefused(hello.Session, reason) { Verdict = verdict };
+    }
 
-        _peerSession = hello.Session;
-        Sender.Tell(new LaneWelcome(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = hello.Starts == _witnessedStart + 1 });
-        if (!_lane.Outbox.IsOpen) SayHello();
+    /// <summary>Why the hello's protocol version, cluster, destination, replica or features do not fit this lane; null if they do.</summary>
+    private string? Mismatch(LaneHello hello)
+    {
+        if (hello.Version != LaneHello.ProtocolVersion)
+            return $"this node speaks version {LaneHello.ProtocolVersion} of the lane protocol, not {hello.Version}";
+        var cluster = _node.Ring?.Document.ClusterId;
+        if (hello.ClusterId != cluster) return $"this node belongs to the cluster {cluster}, not {hello.ClusterId}";
+        // A lane is named after its destination. Any other name means that another member used to have this node's address.
+        if (IsLane(Sender) && Sender.Path.Name != NameOf(_node.Self))
+            return $"this is {_node.Settings.Name}, at an address that was another member's";
+        if (hello.Replica != _peer.ReplicaId)
+            return $"the ring knows this address as {_peer.Name} ({_peer.ReplicaId}), not as {hello.Name} ({hello.Replica})";
+        return _peers.Features.RefusalOf(hello);
+    }
+
+    private void OpenInbound(LaneHello hello)
+    {
+        _connections.CloseIncoming();
+        // The inbound direction was interrupted, so responses may be lost even if the outbound direction stayed open.
+        if (_inboundSession != 0 && IsOutboundOpen) _delivery.NotifyLost();
+        _lane.OpenFromThere(hello.Session);
+        PublishInbound(false, hello.RingEpoch);
+        // The peer may hold hints for writes that this node missed. Assume that it does until it sends its hint report.
+        _peers.CatchUp.Opened(_peer.ReplicaId);
+        _inboundSession = hello.Session;
+    }
+
+    private void OnAccepted(ConnectionAccepted accepted)
+    {
+        if (accepted.Hello.Session != _inboundSession || _inboundSession == 0) accepted.Connection.Dispose();
+        else _connections.UseIncoming(accepted.Connection);
     }
 
     private void OnWelcome(LaneWelcome welcome)
     {
-        if (welcome.Session != _offeredSession) return;
+        if (welcome.Session != _outboundSession) return;
         if (welcome.Self.Replica != _peer.ReplicaId || welcome.Self.ClusterId != _node.Ring?.Document.ClusterId) return;
-        _occupiedSince = null;
-        _disk.Identity.Confirmed(_peer.ReplicaId, welcome.HasWitnessedRestart);
-        _life.LookAtIdentity();
-        if (_lane.Outbox.IsOpen || VerdictOn(welcome.Self, out _) != LaneVerdict.None) return;
-        if (_peers.Features.RefusalOf(welcome.Self) is { } refusal)
+        _localDisk.OnWelcome(welcome);
+        if (IsOutboundOpen || _peerDisk.Check(welcome.Self, Sender, out _) != LaneVerdict.None) return;
+        if (_peers.Features.RefusalOf(welcome.Self) is { } reason)
         {
-            Note(false, refusal);
+            PublishOutbound(false, reason);
             return;
         }
 
-        NoteSender();
-        if (welcome.Self.TakesConnections && _node.Settings.HasLaneDoor) Connect(welcome);
-        else Open(welcome);
+        _address.UseSender(Sender);
+        if (welcome.Self.TakesConnections && _node.Settings.HasLaneDoor)
+            _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, Hello(welcome.Session));
+        else
+            OpenOutbound(welcome);
     }
 
-    /// <summary>Opens the direction to the peer, over a TCP connection if there is one.</summary>
-    private void Open(LaneWelcome welcome)
+    private void OnConnected(ConnectionMade connected)
     {
-        _peers.Memories.Note(welcome.Self);
-        _peers.Addresses.NoteLane(_peer.ReplicaId, welcome.Self.LanePort);
-        _peerProcess = welcome.Self.Process;
-        // The clocks are compared before the lane opens, so that no write which needs this peer is stamped by a clock that is off.
-        _node.Clocks.Observe(_peer.ReplicaId, welcome.Self.PhysicalMilliseconds);
-        _lastHeard = Now;
-        _peerStarts = welcome.Self.Starts;
+        _connections.EndConnect();
+        if (connected.Welcome.Session != _outboundSession || IsOutboundOpen)
+        {
+            connected.Connection.Dispose();
+            return;
+        }
+
+        _connections.UseOutgoing(connected.Connection);
+        OpenOutbound(connected.Welcome);
+    }
+
+    private void OnConnectFailed(ConnectionNotMade failed)
+    {
+        _connections.EndConnect();
+        if (failed.Welcome.Session != _outboundSession || IsOutboundOpen) return;
+        _log.Warning("Frames to {0} go as Akka messages: {1}. Is the port open (akkakv.lanes.port)?", _peer.Name, failed.Reason);
+        OpenOutbound(failed.Welcome);
+    }
+
+    private void OpenOutbound(LaneWelcome welcome)
+    {
+        // This compares the clocks before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock.
+        RecordHello(welcome.Self);
+        _peer.ReceivedAt = Now;
+        _peer.Starts = welcome.Self.Starts;
         _lane.Outbox.Open(welcome.Session, welcome.Self.Features);
-        Note(true, "");
-        _receivers.Handoff.Tell(new PeerOpened(_peer.ReplicaId));
+        PublishOutbound(true, "");
+        _delivery.NotifyOpened();
         _log.Info("The lane to {0} is open", _peer.Name);
     }
 
     private void OnRefused(LaneRefused refused)
     {
-        if (refused.Session != _offeredSession) return;
-        if (_lane.Outbox.IsOpen) Lose(refused.Reason);
-        else if (_peers.States[_peer.ReplicaId].Detail != refused.Reason) _log.Warning("{0} refuses the lane: {1}", _peer.Name, refused.Reason);
-        Note(false, refused.Reason);
-        OnVerdict(refused);
+        if (refused.Session != _outboundSession) return;
+        if (IsOutboundOpen) CloseOutbound(refused.Reason);
+        else if (_peers.States[_peer.ReplicaId].Detail != refused.Reason)
+            _log.Warning("{0} refuses the lane: {1}", _peer.Name, refused.Reason);
+        PublishOutbound(false, refused.Reason);
+        _localDisk.OnRefused(refused);
     }
 
-    private void OnFrame(LaneFrame frame)
+    private void OnWork(LaneWork work)
     {
-        if (frame.Session != _peerSession)
-        {
-            // A frame from a TCP connection has no sender to tell. The peer learns it from the connection, which was closed with the old session.
-            Sender.Tell(new LaneRefused(frame.Session, "the session is not known: say hello"));
-            return;
-        }
-
-        _lastHeard = Now;
-        if (!_isOpenFromThere || frame.RingEpoch != _peerRingEpoch) NoteFromThere(true, frame.RingEpoch);
-        _peers.Liveness.Heard(_peer.ReplicaId, _lastHeard);
-        _peerSentAt = frame.PhysicalMilliseconds;
-        _node.Clocks.Observe(_peer.ReplicaId, frame.PhysicalMilliseconds);
-        if (!_node.Clock.Observe(frame.Clock)) _node.Meters.StampsNotFollowed.Add(1);
-        if (_lane.Received(frame) is { } ack && _incoming?.Send(ack) != true) _remote.Tell(ack);
-        Flush();
-    }
-
-    private void OnAck(LaneAck ack)
-    {
-        _lastHeard = Now;
-        _peers.Liveness.Answered(_peer.ReplicaId, _lastHeard);
-        _lane.Received(ack);
+        if (_lane.Ask(work) is { } rejection) Sender.Tell(new Answer(work.Number, rejection));
     }
 
     private void OnPump()
@@ -303,48 +318,135 @@ internal sealed partial class PeerLaneActor : ActorBase, ILanePort, IWithTimers
         while (_lane.NextFrame(_node.Clock.Next()) is { } frame) Send(frame);
     }
 
-    private void OnTick()
+    private void OnAck(LaneAck ack)
     {
-        _lane.Elapse();
-        if (!_disk.Identity.IsConfirmed) _life.LookAtIdentity();
-        if (_peers.Memories.IsSaveDue) _ = Task.Run(_peers.Memories.Save);
-        if (WhyClosed is { } reason)
+        _peer.ReceivedAt = Now;
+        _peers.Liveness.Answered(_peer.ReplicaId, _peer.ReceivedAt);
+        _lane.Received(ack);
+    }
+
+    private void OnFrame(LaneFrame frame)
+    {
+        if (frame.Session != _inboundSession)
         {
-            // From now on the peer's frames are refused. Where it was removed, the answer to its next hello says so.
-            _peerSession = 0;
-            CloseIncoming();
-            NoteFromThere(false, 0);
-            if (_lane.Outbox.IsOpen) Lose(reason);
+            // A frame from a TCP connection has no sender to reply to. That peer notices the connection closing with the old session.
+            Sender.Tell(new LaneRefused(frame.Session, "the session is not known: say hello"));
             return;
         }
 
-        FollowPeer();
-        if (_lane.Outbox.IsOpen && Now - _saidHelloAt >= ProgressMilliseconds) SayHello();
-        if (!_lane.Outbox.IsOpen) SayHello();
-        else if (Now - _lastHeard > _node.Settings.LaneSilence.TotalMilliseconds) Lose($"silent for {Now - _lastHeard} ms");
-        else if (Now - _lastSent >= _node.Settings.LaneHeartbeat.TotalMilliseconds / 2) Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()));
+        _peer.ReceivedAt = Now;
+        if (!_isInboundOpen || frame.RingEpoch != _peerRingEpoch) PublishInbound(true, frame.RingEpoch);
+        _peers.Liveness.Heard(_peer.ReplicaId, _peer.ReceivedAt);
+        _peer.SentAt = frame.PhysicalMilliseconds;
+        _node.Clocks.Observe(_peer.ReplicaId, frame.PhysicalMilliseconds);
+        if (!_node.Clock.Observe(frame.Clock)) _node.Meters.StampsNotFollowed.Add(1);
+        if (_lane.Received(frame) is { } ack) _connections.Send(ack);
+        _delivery.Flush();
+    }
+
+    private void OnRing(Ring ring)
+    {
+        _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
+        _lane.PeerName = _peer.Name;
+        _lane.UseRing();
+        _delivery.Flush();
+    }
+
+    private void OnTick()
+    {
+        _lane.Elapse();
+        _localDisk.OnTick();
+        if (_peers.Memories.IsSaveDue) _ = Task.Run(_peers.Memories.Save);
+        if (DisabledReason is { } reason)
+        {
+            // Reject the peer's frames from now on. A removed peer learns why from the response to its next hello.
+            _inboundSession = 0;
+            _connections.CloseIncoming();
+            PublishInbound(false, 0);
+            if (IsOutboundOpen) CloseOutbound(reason);
+            return;
+        }
+
+        if (!IsOutboundOpen)
+        {
+            _address.Refresh();
+            SendHello();
+            return;
+        }
+
+        if (Now - _helloSentAt >= ProgressMilliseconds) SendHello();
+        if (Now - _peer.ReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds)
+            CloseOutbound($"silent for {Now - _peer.ReceivedAt} ms");
+        else if (Now - _frameSentAt >= _node.Settings.LaneHeartbeat.TotalMilliseconds / 2)
+            Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()));
+    }
+
+    private void OnConnectionEnded(ConnectionEnded ended)
+    {
+        if (_connections.OnEnded(ended.Connection) && IsOutboundOpen) CloseOutbound($"the connection was lost ({ended.Reason})");
     }
 
     private void OnDisassociated(DisassociatedEvent lost)
     {
-        // This is about Akka's connection. If the lane has a TCP connection of its own, that one reports its end itself (ConnectionEnded).
-        if (_outgoing is null && _lane.Outbox.IsOpen && lost.RemoteAddress.Host == _remote.Path.Address.Host && lost.RemoteAddress.Port == _remote.Path.Address.Port)
-            Lose("the connection was lost");
+        // This event is about Akka's connection. A lane that has its own TCP connection receives ConnectionEnded instead.
+        if (!_connections.HasOutgoing && IsOutboundOpen && _address.IsAt(lost.RemoteAddress)) CloseOutbound("the connection was lost");
     }
 
-    private void SayHello()
+    /// <summary>Closes the outbound direction and fails the requests in flight.</summary>
+    private void CloseOutbound(string reason)
     {
-        // The hello is repeated with the same session until the peer answers, so that a late answer still counts.
-        if (_offeredSession == 0) _offeredSession = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
-        _saidHelloAt = Now;
-        _remote.Tell(Hello(_offeredSession));
+        _log.Warning("The lane to {0} is lost: {1}", _peer.Name, reason);
+        _peerDisk.OnLaneLost(isDeliberate: DisabledReason is not null);
+        _connections.CloseOutgoing();
+        _lane.Outbox.Close();
+        _outboundSession = 0;
+        PublishOutbound(false, reason);
+        _delivery.NotifyLost();
+    }
+
+    private void SendHello()
+    {
+        // Keep the same session until the peer responds, so that a late response still counts.
+        if (_outboundSession == 0) _outboundSession = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+        _helloSentAt = Now;
+        _address.Lane.Tell(Hello(_outboundSession));
+    }
+
+    private LaneHello Hello(ulong session) => new(
+        _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, session, RingEpoch, _disk.Directory.Starts)
+    {
+        PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds,
+        Stores = _disk.Progress,
+        Process = _disk.Process,
+        LanePort = _peers.Addresses.LanePortOf(_node.Self),
+        Features = NodeFeatures.Own,
+    };
+
+    /// <summary>Records the sync progress, lane port, process and clock reading from an accepted hello.</summary>
+    private void RecordHello(LaneHello hello)
+    {
+        _peers.Memories.Note(hello);
+        _peers.Addresses.NoteLane(_peer.ReplicaId, hello.LanePort);
+        _peer.Process = hello.Process;
+        _node.Clocks.Observe(_peer.ReplicaId, hello.PhysicalMilliseconds);
     }
 
     private void Send(LaneFrame frame)
     {
-        _lastSent = Now;
+        _frameSentAt = Now;
         var stamped = frame with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds };
-        if (_outgoing is null) _remote.Tell(stamped);
-        else if (!_outgoing.Send(stamped) && _lane.Outbox.IsOpen) Lose("the connection was lost");
+        if (!_connections.TrySend(stamped) && IsOutboundOpen) CloseOutbound("the connection was lost");
+    }
+
+    private void PublishOutbound(bool isOpen, string detail) =>
+        _peers.States[_peer.ReplicaId] = new PeerState(isOpen, detail, _isInboundOpen) { RingEpoch = _peerRingEpoch };
+
+    /// <summary>Publishes whether the inbound direction is open, and which ring the peer uses.</summary>
+    /// <param name="isOpen">True once a frame of the session has arrived. Until then, the peer may not have received the welcome.</param>
+    /// <param name="ringEpoch">The epoch that the peer last reported; 0 if unknown.</param>
+    private void PublishInbound(bool isOpen, long ringEpoch)
+    {
+        (_isInboundOpen, _peerRingEpoch) = (isOpen, ringEpoch);
+        _peers.States[_peer.ReplicaId] = _peers.States[_peer.ReplicaId] with { IsOpenFromThere = isOpen, RingEpoch = ringEpoch };
     }
 }

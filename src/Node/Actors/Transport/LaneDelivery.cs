@@ -1,0 +1,82 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The local actors that receive a peer's messages.</summary>
+internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper);
+
+/// <summary>
+/// Delivers a peer's messages and lane events to the local actors. Messages for stores, coordinators and request senders are batched until
+/// <see cref="Flush"/>.
+/// </summary>
+internal sealed class LaneDelivery(
+    IActorRef lane, NodeContext node, CatchUp catchUp, LaneReceivers receivers, LanePeer peer, PeerAddress address, ILoggingAdapter log)
+    : ILanePort
+{
+    private readonly Outgoing<ReplicaWork> _toStores = new();
+    private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
+    private readonly Outgoing<Answer> _toSenders = new();
+
+    /// <summary>The newest ring that this node has requested from the peer, and when.</summary>
+    private (long Epoch, long At) _ringQuery;
+
+    /// <inheritdoc/>
+    public void ToStore(ReplicaWork work) => _toStores.Add(receivers.Path.StoreOf(work.Request), work);
+
+    /// <inheritdoc/>
+    public void ToRepair(ReplicaWork work) => receivers.Repair.Tell(work, lane);
+
+    /// <inheritdoc/>
+    public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);
+
+    /// <inheritdoc/>
+    public bool TryAnswer(Answer answer)
+    {
+        var senders = receivers.Path.Senders;
+        if (SenderMark.SenderOf(answer.Number) is var sender && sender >= senders.Length) return false;
+        _toSenders.Add(senders[sender], answer);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void Reported(HintReport report) => catchUp.Reported(peer.ReplicaId, report);
+
+    /// <inheritdoc/>
+    public void IsBehind(long ringEpoch)
+    {
+        // One query per ring is enough, but retry it after a while in case the response was lost.
+        var now = Monotonic.Milliseconds(node.Time);
+        if (ringEpoch <= _ringQuery.Epoch && now - _ringQuery.At < node.Settings.LaneHeartbeat.TotalMilliseconds) return;
+        _ringQuery = (ringEpoch, now);
+        log.Debug("{0} uses ring {1}, this node ring {2}", peer.Name, ringEpoch, node.Ring?.Epoch ?? 0);
+        receivers.RingKeeper.Tell(new RingBehind(address.Remote), lane);
+    }
+
+    /// <summary>Sends at the end of the event loop iteration, so that all of the iteration's messages share frames.</summary>
+    public void SendSoon() => AtTurnEnd.Tell(lane, LanePump.Instance, TurnEnd.Send);
+
+    /// <inheritdoc/>
+    public void Report(string what, Exception? failure)
+    {
+        if (failure is null) log.Warning("{0}", what);
+        else log.Error(failure, "{0}", what);
+    }
+
+    public void Flush()
+    {
+        _toStores.Flush(lane);
+        _toCoordinators.Flush(lane);
+        _toSenders.Flush(lane);
+    }
+
+    /// <summary>Tells hinted handoff that the peer is reachable.</summary>
+    public void NotifyOpened() => receivers.Handoff.Tell(new PeerOpened(peer.ReplicaId), lane);
+
+    /// <summary>Tells all request senders that the peer may never respond to their requests in flight.</summary>
+    public void NotifyLost()
+    {
+        foreach (var sender in receivers.Path.Senders) sender.Tell(new PeerLost(peer.ReplicaId), lane);
+    }
+}

@@ -1,0 +1,58 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Acts on one peer's verdict about this node's disk (<see cref="PeerDiskCheck"/>). A welcome counts toward confirming the disk
+/// (<see cref="IdentityCheck"/>). A rejection may retire the data directory or stop the node.
+/// </summary>
+internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife life, LanePeer peer)
+{
+    /// <summary>When the peer first rejected this node because another process has its replica ID; null after a welcome.</summary>
+    private long? _occupiedSince;
+
+    public void OnWelcome(LaneWelcome welcome)
+    {
+        _occupiedSince = null;
+        disk.Identity.Confirmed(peer.ReplicaId, welcome.HasWitnessedRestart);
+        life.LookAtIdentity();
+    }
+
+    public void OnRefused(LaneRefused refused)
+    {
+        var report = $"{peer.Name} says: {refused.Reason}";
+        switch (refused.Verdict)
+        {
+            case LaneVerdict.Outdated or LaneVerdict.Removed:
+                life.Retire(report, refused.Verdict == LaneVerdict.Outdated || !disk.Identity.IsConfirmed);
+                break;
+            case LaneVerdict.Repeated:
+                if (disk.Identity.IsOutlived(peer.ReplicaId, report))
+                    life.Retire($"more than half of its peers say, like {peer.Name}: {refused.Reason}, and that process is gone");
+                break;
+            case LaneVerdict.Copied:
+                StopAsCopy(report);
+                break;
+            case LaneVerdict.Doubtful:
+                disk.Identity.Doubted(peer.ReplicaId, report);
+                break;
+            case LaneVerdict.Occupied:
+                disk.Identity.Doubted(peer.ReplicaId, report);
+                // This node's previous process would be silent by now, so the other process must be running on a copy of the directory.
+                var now = Monotonic.Milliseconds(node.Time);
+                _occupiedSince ??= now;
+                if (now - _occupiedSince > 2 * node.Settings.LaneSilence.TotalMilliseconds) StopAsCopy(report);
+                break;
+        }
+    }
+
+    public void OnTick()
+    {
+        if (!disk.Identity.IsConfirmed) life.LookAtIdentity();
+    }
+
+    /// <summary>Stops this node but leaves its directory untouched, because it may be the original.</summary>
+    private void StopAsCopy(string report) => life.Refuse(
+        $"Two nodes run on copies of one data directory ({report}), so this one stops. Give it a name of its own, and an " +
+        $"empty directory instead of {node.Settings.DataDirectory}.");
+}
