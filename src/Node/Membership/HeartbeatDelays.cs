@@ -1,67 +1,62 @@
-using System.Numerics;
+using HdrHistogram;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A histogram of how late signs of life were since this node started. The delay includes the sender, the network and the receiver. Each
-/// power of two has eight buckets, so values are accurate to an eighth. Thread-safe.
+/// A histogram of how late heartbeats have arrived since this node started. The delay includes the sender, the network and the receiver.
+/// Thread-safe.
 /// </summary>
 internal sealed class HeartbeatDelays
 {
-    private const int StepBits = 3;
-    private const int Steps = 1 << StepBits;
+    /// <summary>About 25 days. Longer delays share the top bucket.</summary>
+    private const long HighestMilliseconds = int.MaxValue;
 
-    private readonly long[] _counts = new long[64 << StepBits];
-    private long _count;
+    private readonly Lock _gate = new();
+
+    // One significant digit gives 16 buckets per power of two, and keeps the counts under 4 KiB.
+    private readonly LongHistogram _histogram = new(HighestMilliseconds, numberOfSignificantValueDigits: 1);
     private long _longest;
 
-    /// <summary>The number of signs of life.</summary>
-    public long Count => Interlocked.Read(ref _count);
+    /// <summary>The number of heartbeats recorded.</summary>
+    public long Count
+    {
+        get
+        {
+            lock (_gate) return _histogram.TotalCount;
+        }
+    }
 
-    /// <summary>The longest delay, in milliseconds.</summary>
-    public long LongestMilliseconds => Interlocked.Read(ref _longest);
+    /// <summary>The longest delay, exact rather than rounded to a bucket.</summary>
+    public long LongestMilliseconds
+    {
+        get
+        {
+            lock (_gate) return _longest;
+        }
+    }
 
-    /// <summary>The 99th percentile of the delays, in milliseconds; 0 before the first sign.</summary>
+    /// <summary>The 99th percentile of the delays, at most 1/16 too high; 0 before the first heartbeat.</summary>
     public long P99Milliseconds
     {
         get
         {
-            var above = Count / 100;
-            for (var place = _counts.Length - 1; place >= 0; place--)
+            lock (_gate)
             {
-                above -= Interlocked.Read(ref _counts[place]);
-                if (above < 0) return Math.Min(Highest(place), LongestMilliseconds);
+                var count = _histogram.TotalCount;
+                if (count == 0) return 0;
+                // HdrHistogram rounds to the nearest rank, which can exclude more than 1% of a small sample. Round the rank up instead.
+                var p99 = _histogram.GetValueAtPercentile(100.0 * (count - (count / 100)) / count);
+                return p99 >= HighestMilliseconds ? _longest : Math.Min(p99, _longest);
             }
-
-            return 0;
         }
     }
 
     public void Add(long milliseconds)
     {
-        Interlocked.Increment(ref _counts[PlaceOf(milliseconds)]);
-        Interlocked.Increment(ref _count);
-        var longest = LongestMilliseconds;
-        while (milliseconds > longest)
+        lock (_gate)
         {
-            var seen = Interlocked.CompareExchange(ref _longest, milliseconds, longest);
-            if (seen == longest) break;
-            longest = seen;
+            _histogram.RecordValue(Math.Clamp(milliseconds, 0, HighestMilliseconds));
+            _longest = Math.Max(_longest, milliseconds);
         }
-    }
-
-    private static int PlaceOf(long milliseconds)
-    {
-        if (milliseconds < Steps) return (int)Math.Max(0, milliseconds);
-        var shift = BitOperations.Log2((ulong)milliseconds) - StepBits;
-        return ((shift + 1) << StepBits) + (int)((milliseconds >> shift) - Steps);
-    }
-
-    /// <summary>The upper limit of a bucket.</summary>
-    private static long Highest(int place)
-    {
-        if (place < Steps) return place;
-        var shift = (place >> StepBits) - 1;
-        return ((long)(Steps + (place & (Steps - 1)) + 1) << shift) - 1;
     }
 }

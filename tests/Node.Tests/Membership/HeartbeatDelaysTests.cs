@@ -2,18 +2,28 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class HeartbeatDelaysTests
 {
-    [Fact]
-    public void Nothing_should_be_0() => Assert.Equal((0, 0), (new HeartbeatDelays().P99Milliseconds, new HeartbeatDelays().LongestMilliseconds));
+    private readonly HeartbeatDelays _delays = new();
 
     [Fact]
-    public void P99_should_leave_out_one_in_a_hundred_and_the_longest_nothing()
+    public void Empty_histogram_should_report_zero() =>
+        Assert.Equal((0, 0, 0), (_delays.Count, _delays.P99Milliseconds, _delays.LongestMilliseconds));
+
+    [Fact]
+    public void P99_should_exclude_the_slowest_percent_but_the_maximum_should_not()
     {
-        var lateness = new HeartbeatDelays();
-        for (var sign = 0; sign < 990; sign++) lateness.Add(3);
-        for (var sign = 0; sign < 10; sign++) lateness.Add(5000);
-        Assert.Equal((1000, 3, 5000), (lateness.Count, lateness.P99Milliseconds, lateness.LongestMilliseconds));
-        lateness.Add(4000);
-        Assert.InRange(lateness.P99Milliseconds, 4000, 4500);
+        Add(3, times: 990);
+        Add(5000, times: 10);
+        Assert.Equal((1000, 3, 5000), (_delays.Count, _delays.P99Milliseconds, _delays.LongestMilliseconds));
+        _delays.Add(4000);
+        Assert.InRange(_delays.P99Milliseconds, 4000, 4250);
+    }
+
+    [Fact]
+    public void P99_of_fewer_than_100_heartbeats_should_be_the_maximum()
+    {
+        Add(3, times: 98);
+        _delays.Add(5000);
+        Assert.Equal(5000, _delays.P99Milliseconds);
     }
 
     [Theory]
@@ -22,16 +32,21 @@ public sealed class HeartbeatDelaysTests
     [InlineData(8)]
     [InlineData(15)]
     [InlineData(16)]
+    [InlineData(32)]
     [InlineData(1000)]
     [InlineData(123_456_789)]
     [InlineData(long.MaxValue)]
-    public void Figure_should_be_right_to_an_eighth(long milliseconds)
+    public void P99_should_be_accurate_to_a_sixteenth(long milliseconds)
     {
-        var lateness = new HeartbeatDelays();
-        lateness.Add(milliseconds);
-        Assert.Equal(milliseconds, lateness.P99Milliseconds);
-        lateness.Add(long.MaxValue);
-        for (var sign = 0; sign < 200; sign++) lateness.Add(milliseconds);
-        Assert.InRange(lateness.P99Milliseconds - milliseconds, 0, milliseconds / 8);
+        _delays.Add(milliseconds);
+        Assert.Equal(milliseconds, _delays.P99Milliseconds);
+        _delays.Add(long.MaxValue);
+        Add(milliseconds, times: 200);
+        Assert.InRange(_delays.P99Milliseconds - milliseconds, 0, milliseconds / 16);
+    }
+
+    private void Add(long milliseconds, int times)
+    {
+        for (var count = 0; count < times; count++) _delays.Add(milliseconds);
     }
 }
