@@ -7,50 +7,52 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The root of the node's actor tree: creates all other actors of a node and tells them of each new ring.</summary>
+/// <summary>The root of the node's actor tree. It creates the node's actors and notifies them of each new ring.</summary>
 /// <remarks>
 /// <code>
-/// /user/kv                     RequestRouterActor   takes all client requests of this node
-///   multi                      MultiRequestActor    splits requests for several keys
+/// /user/kv                     RequestRouterActor   routes all of this node's client requests
+///   multi                      MultiRequestActor    splits multi-key requests
 /// /user/akkakv                 this actor
-///   ring                       RingKeeperActor      keeps the current ring and this node's vote on the next one
-///   changes                    RingChangesActor     proposes changes of the ring and the next steps of moves
-///   liveness                   LivenessActor        exchanges signs of life with the members, judges which are down
-///   membership                 MembershipActor      notices that the other nodes have shut this one out of the Akka cluster
-///   transfers                  TransferActor        pulls partitions that move to this node, hands over those that moved away
-///   store-0 ...                StorageActor         one for each store: its single writer
+///   ring                       RingKeeperActor      stores the current ring and this node's vote on the next one
+///   changes                    RingChangesActor     proposes ring changes and the next steps of partition moves
+///   liveness                   LivenessActor        exchanges heartbeats and decides which members are down
+///   membership                 MembershipActor      detects that this node was downed, and rejoins the Akka cluster
+///   transfers                  TransferActor        streams in partitions that move here, hands off those that moved away
+///   store-0 ...                StorageActor         one per store: its single writer
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
-///   questions                  ReplicaClientActor  sends requests to replicas for work on the thread pool
-///   repair                     RepairActor          compares partitions with other owners, checks the hash trees
-///   handoff                    HandoffActor         hands over records that this node holds for other nodes
-///   lane-{replica id} ...      PeerLaneActor        one for each other member of the ring
-///   clients                    ClientGateActor      accepts lanes of clients outside the cluster
-///     {session} ...            ClientLaneActor      one for each of these clients
+///   questions                  ReplicaClientActor   sends replica requests for background tasks
+///   repair                     RepairActor          runs anti-entropy and verifies the Merkle trees
+///   handoff                    HandoffActor         replays hints to their target nodes
+///   lane-{replica id} ...      PeerLaneActor        one per other ring member
+///   clients                    ClientGateActor      accepts lanes from clients outside the cluster
+///     {session} ...            ClientLaneActor      one per client
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
-///   findings                   FindingsActor        looks for what an operator should know
-///   disks                      DiskActor            watches the stores: restores lost rows, waits for disk space
+///   findings                   FindingsActor        checks for conditions that need an operator's attention
+///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
-///   repair-jobs                RepairStarterActor   starts this node's shard region of repair jobs
+///   repair-jobs                RepairStarterActor   starts this node's shard region for repair jobs
 /// /user/akkakv-claimant        FounderActor         cluster singleton: proposes the first ring
-/// /user/akkakv-autoscaler      AutoscalerActor      cluster singleton: adds and removes nodes by their load
+/// /user/akkakv-autoscaler      AutoscalerActor      cluster singleton: adds and removes nodes based on load
 /// Akka's cluster daemon
 ///   ...                        DowningActor         removes dead nodes from the Akka cluster
-/// /user/akkakv-repair-budget   RepairBudgetActor    cluster singleton: limits how many repair jobs work at once
-/// /system/sharding/akkakv-repair/..  RepairJobActor one for each partition, somewhere in the cluster
+/// /user/akkakv-repair-budget   RepairBudgetActor    cluster singleton: limits the number of concurrent repair jobs
+/// /system/sharding/akkakv-repair/..  RepairJobActor one per partition, on any node
 /// </code>
 /// </remarks>
 #pragma warning disable CA1001 // Akka does not dispose this actor. It disposes its fields when it stops.
 internal sealed class NodeSupervisorActor : ReceiveActor
 #pragma warning restore CA1001
 {
-    /// <summary>Long, because a peer limits its disk reads for repair. If its lane is lost, a request fails at once.</summary>
+    /// <summary>
+    /// Long, because peers rate-limit their disk reads for repair. A request still fails immediately if its lane is lost.
+    /// </summary>
     private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(30);
 
     private readonly NodeParts _parts;
     private readonly RequestPath _path;
     private readonly LaneReceivers _receivers;
 
-    /// <summary>The actors that are told of each new ring, besides stores, lanes and the senders of requests.</summary>
+    /// <summary>The actors that are notified of each new ring, in addition to stores, lanes and request senders.</summary>
     private readonly ImmutableArray<IActorRef> _followers;
     private bool _hasRepairJobs;
     private LaneListener? _listener;
@@ -60,23 +62,28 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _parts = parts;
         _path = path;
         Receive<RingChanged>(OnRing);
-        var (node, disk, peers, traffic, life, administration) = (parts.Context, parts.Disk, parts.Peers, parts.Traffic, parts.Life, parts.Administration);
+        var (node, disk, peers) = (parts.Context, parts.Disk, parts.Peers);
+        var (traffic, life, administration) = (parts.Traffic, parts.Life, parts.Administration);
 
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
-            StorageActor.Props(disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, HintKeeper(), disk.Gate).WithDispatcher(LoopOf(index)), $"store-{index}"))];
+            StorageActor.Props(disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, HintKeeper(), disk.Gate)
+                .WithDispatcher(LoopOf(index)),
+            $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(place => Context.ActorOf(
             CoordinatorActor.Props(place, node, disk, peers, traffic, path).WithDispatcher(LoopOf(place - 1)), $"coordinator-{place}"))];
-        var asking = Context.ActorOf(ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
-        // In the order of the numbers from which their marks are made.
-        path.Senders = [router, .. path.Coordinators, asking];
+        var replicaClientActor = Context.ActorOf(
+            ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
+        // Each sender's index here must match the index in its mark.
+        path.Senders = [router, .. path.Coordinators, replicaClientActor];
 
-        var questions = new ReplicaClient(asking, node, disk.Stores.Length, RequestLimit);
-        // A purge that finds stray copies gives them to the handoff, which needs the exchanges of the repair.
+        var questions = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestLimit);
+        // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
         IActorRef handoff = ActorRefs.Nobody;
         var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, RequestLimit, node.Time);
-        var repair = new NodeRepair(node, disk, administration, questions, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
+        var repair = new NodeRepair(
+            node, disk, administration, questions, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, questions), "handoff");
         var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, questions), "repair");
         Context.ActorOf(RepairWorkerActor.Props(administration.OtherExchange ?? repair.Exchange, repair.Purge), "repair-worker");
@@ -88,12 +95,15 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(DiskActor.Props(node, disk, life, questions, settler, administration.Changes), "disks");
         administration.Explainer = new KeyExplainer(node.Self, questions.AskAsync);
         var system = Context.System;
-        administration.Reports = new MemberReports(node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));
+        administration.Reports = new MemberReports(
+            node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));
         _followers = [repairs, changes, transfers];
 
-        Props ClientLane(IActorRef client, LaneHello hello) => ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
+        Props ClientLane(IActorRef client, LaneHello hello) =>
+            ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
         OpenListener(Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients"), Context.GetLogger());
-        _receivers = new LaneReceivers(path, repairs, handoff, Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring"));
+        var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring");
+        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper);
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");
@@ -106,11 +116,11 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <inheritdoc/>
     protected override void PostStop() => _listener?.Dispose();
 
-    /// <summary>
-    /// Listens for the TCP connections of lanes. REQUIRES: no lane exists yet, because each lane tells its peer the port that is set here.
-    /// </summary>
+    /// <summary>Starts the TCP listener for lanes.</summary>
     private void OpenListener(IActorRef clients, ILoggingAdapter log)
     {
+        // Each lane advertises the port that is set here, so none may exist yet.
+        Invariant.Assert(!Context.GetChildren().Any(PeerLaneActor.IsLane));
         var settings = _parts.Context.Settings;
         if (!settings.HasLaneDoor) return;
         try
@@ -123,20 +133,21 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         catch (SocketException e)
         {
             _parts.Life.Refuse(
-                $"The node '{settings.Name}' cannot listen on {settings.RemoteHost}:{settings.LanePort} for the connections of its lanes: {e.Message}. "
-                + "Choose another port (akkakv.lanes.port), or 0 for any.");
+                $"The node '{settings.Name}' cannot listen for lane connections on {settings.RemoteHost}:{settings.LanePort}: {e.Message}. "
+                + "Set akkakv.lanes.port to another port, or to 0 for any free port.");
         }
     }
 
     /// <summary>
-    /// The dispatcher for an actor with this number, which spreads the actors over the node's event loops. REQUIRES: the coordinator of a store has the
-    /// store's number, so that they share a loop (<see cref="RequestPath.CoordinatorOf"/>).
+    /// Maps a number to a dispatcher, to spread actors over the node's event loops. A store and its coordinator get the same loop
+    /// (<see cref="RequestPath.CoordinatorOf"/>).
     /// </summary>
     private string LoopOf(ulong number) => LoopDispatchers.NameOf((int)(number % (ulong)_parts.Traffic.Loops.Length));
 
     private string LoopOf(int number) => LoopOf((ulong)number);
 
-    private RecordMerge Merge(int store) => new(_parts.Context.Self, _parts.Disk.Directory.Epochs.OfStore(store, _parts.Context.PartitionAround), _parts.Context.Clock)
+    private RecordMerge Merge(int store) => new(
+        _parts.Context.Self, _parts.Disk.Directory.Epochs.OfStore(store, _parts.Context.PartitionAround), _parts.Context.Clock)
     {
         Limits = _parts.Context.Settings.SiblingLimits,
         Purges = _parts.Disk.Directory.Purges,
@@ -144,7 +155,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
 
     private HintKeeper HintKeeper() => new(_parts.Disk.Hints, _parts.Context.Self, _parts.Context.IsWriter, _parts.Context.Time);
 
-    /// <summary>Logs what the node found when it opened its stores, for operators who examine a crash.</summary>
+    /// <summary>Logs each store's recovery report, for operators who investigate a crash.</summary>
     private void LogRecovery(ILoggingAdapter log)
     {
         foreach (var notice in _parts.Disk.Directory.Notices) log.Warning("{0}", notice);
@@ -156,27 +167,33 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         }
     }
 
-    /// <summary>Reminds the operator at every start which settings have no effect, and which ports the settings leave unprotected.</summary>
+    /// <summary>Warns about settings that have no effect and ports that are unprotected.</summary>
     private void LogSettings(ILoggingAdapter log)
     {
         foreach (var warning in _parts.Context.Settings.Warnings) log.Warning("{0}", warning);
-        foreach (var door in _parts.Context.Settings.Security.OpenDoors)
-            log.Warning("UNPROTECTED: {0} without TLS (akkakv.security.allow-plaintext): anyone who reaches the port can read and change everything", door);
+        foreach (var listener in _parts.Context.Settings.Security.OpenDoors)
+        {
+            log.Warning(
+                "UNPROTECTED: {0} without TLS (akkakv.security.allow-plaintext). Anyone who can reach the port can read and change " +
+                "all data", listener);
+        }
+
         if (_parts.Context.Settings.CanCutLinks)
-            log.Warning("TRIAL: the links of this node can be cut (akkakv.trials.cut-links); use it for no data that matters");
+            log.Warning("Fault injection is enabled (akkakv.trials.cut-links): this node's links can be cut. Do not use it in production");
     }
 
     private void OnRing(RingChanged changed)
     {
-        // The stores come first: from then on they refuse requests that were routed by an older ring (RingFence).
+        // Notify the stores first. From then on they reject requests that were routed with an older ring (RingFence).
         foreach (var store in _path.Stores) store.Tell(changed);
         foreach (var lane in _path.Lanes) lane.Tell(changed);
-        // Removed members get a lane, too. It carries no requests; it only tells the member that it was removed.
+        // Removed members also get a lane. It carries no requests and only tells the member that it was removed.
         foreach (var member in changed.Ring.Document.Members)
         {
             if (member.ReplicaId == _parts.Context.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
-            var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Life, _receivers, member);
-            _path.AddLane(member.ReplicaId, Context.ActorOf(lane.WithDispatcher(LoopOf(member.ReplicaId.Value)), PeerLaneActor.NameOf(member.ReplicaId)));
+            var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Life, _receivers, member)
+                .WithDispatcher(LoopOf(member.ReplicaId.Value));
+            _path.AddLane(member.ReplicaId, Context.ActorOf(lane, PeerLaneActor.NameOf(member.ReplicaId)));
         }
 
         foreach (var sender in _path.Senders) sender.Tell(changed);

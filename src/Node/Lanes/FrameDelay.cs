@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 /// Estimates how much longer than usual a peer's frame was in transit, for example in the socket buffer of a paused process.
 /// </summary>
 /// <remarks>
-/// The clocks need not agree: only changes of their offset count. A delay that persists becomes the new baseline, because it cannot be told
-/// from a clock that was set back.
+/// The clocks need not agree, because only changes in their offset count. A persistent delay becomes the new baseline, because it is
+/// indistinguishable from a clock that was set back.
 /// </remarks>
 internal sealed class FrameDelay
 {

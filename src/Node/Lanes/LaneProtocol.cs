@@ -1,42 +1,43 @@
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Receives the messages that a <see cref="LaneProtocol"/> gets from its peer. Nothing here blocks or throws.</summary>
+/// <summary>Receives the messages that a <see cref="LaneProtocol"/> decodes. Implementations must not block or throw.</summary>
 internal interface ILanePort
 {
     /// <summary>A request for the store of its key or range.</summary>
     void ToStore(ReplicaWork work);
 
-    /// <summary>A request of an exchange or a purge.</summary>
+    /// <summary>An exchange or purge request.</summary>
     void ToRepair(ReplicaWork work);
 
-    /// <summary>A client's request that the peer's router has sent on, for the coordinator of its key.</summary>
+    /// <summary>A client request forwarded by the peer's router, for the key's coordinator.</summary>
     void ToCoordinator(Token token, CoordinatorWork work);
 
-    /// <summary>The answer to a request of this node; false if no part of it made a request with that number (<see cref="SenderMark"/>).</summary>
+    /// <summary>A response for this node. Returns false if its number matches no local sender (<see cref="SenderMark"/>).</summary>
     bool TryAnswer(Answer answer);
 
     /// <summary>The peer's report of its hints for this node.</summary>
     void Reported(HintReport report);
 
-    /// <summary>The peer has a newer ring, which is to be fetched. Called for each of its frames until this node has that ring.</summary>
+    /// <summary>The peer has a newer ring, which this node must fetch. Called for each frame until this node has that ring.</summary>
     void IsBehind(long ringEpoch);
 
-    /// <summary>There is something to send: call <see cref="LaneProtocol.NextFrame"/> once this turn of the loop has nothing else to do.</summary>
+    /// <summary>Messages are queued: call <see cref="LaneProtocol.NextFrame"/> at the end of this event loop iteration.</summary>
     void SendSoon();
 
-    /// <summary>Writes a warning to the log.</summary>
+    /// <summary>Logs a warning, or an error if there is an exception.</summary>
     void Report(string what, Exception? failure);
 }
 
 /// <summary>
-/// The protocol between a node and one of its peers on an open lane: takes frames apart into requests and answers, and packs requests and answers
-/// into frames. Plain code without actor, socket or clock of its own.
+/// The protocol between a node and a peer on an open lane. It unpacks frames into requests and responses, and packs requests and responses
+/// into frames. It has no actor, socket or clock of its own, and is not thread-safe.
 /// </summary>
 /// <remarks>
-/// A request that was made under a newer ring waits until this node has that ring. Bounds: <see cref="HeldLimit"/> such requests, each until its
-/// own deadline, beyond which they are refused; messages to be sent are bounded by <see cref="LaneSettings"/>. One thread at a time.
+/// A request made under a newer ring is held until this node has that ring. Bounds: <see cref="HeldLimit"/> held requests, each until its
+/// deadline; more are rejected. <see cref="LaneSettings"/> limits the outgoing queue.
 /// </remarks>
 internal sealed class LaneProtocol
 {
@@ -50,11 +51,11 @@ internal sealed class LaneProtocol
     private readonly FrameDelay _delay = new();
     private bool _isSendingSoon;
 
-    /// <summary>A lane without a session.</summary>
+    /// <summary>Creates a lane without a session.</summary>
     /// <param name="port">Receives the peer's messages.</param>
-    /// <param name="settings">Bounds of the messages to be sent.</param>
+    /// <param name="settings">The limits for outgoing messages.</param>
     /// <param name="time">The clock, for deadlines.</param>
-    /// <param name="ring">The node's newest ring. REQUIRES: no caller uses a newer one.</param>
+    /// <param name="ring">Returns the node's newest ring.</param>
     public LaneProtocol(ILanePort port, LaneSettings settings, TimeProvider time, Func<Ring?> ring)
     {
         _port = port;
@@ -63,24 +64,24 @@ internal sealed class LaneProtocol
         Outbox = new LaneOutbox(settings);
     }
 
-    /// <summary>A message that the peer made under a ring which this node does not have yet.</summary>
+    /// <summary>A message that the peer sent under a ring that this node may not have yet.</summary>
     private readonly record struct HeldRequest(ulong Number, IProtocolMessage Message, long Deadline, long RingEpoch);
 
-    /// <summary>The peer's name, for refusals and the log.</summary>
+    /// <summary>The peer's name, for rejections and the log.</summary>
     public required string PeerName { get; set; }
 
-    /// <summary>Messages to be sent. The code that performs the handshake opens and closes it.</summary>
+    /// <summary>The outgoing messages. The code that performs the handshake opens and closes it.</summary>
     public LaneOutbox Outbox { get; }
 
     private long RingEpoch => _ring()?.Epoch ?? 0;
 
     private long Now => Monotonic.Milliseconds(_time);
 
-    /// <summary>The peer has begun a session: incomplete messages of the one before are dropped.</summary>
+    /// <summary>Starts a new inbound session, and drops incomplete messages from the previous one.</summary>
     public void OpenFromThere(ulong session) => _inbox.Open(session);
 
-    /// <summary>Takes a frame of the peer's session.</summary>
-    /// <returns>The acknowledgement to send; null for none.</returns>
+    /// <summary>Handles a frame of the inbound session.</summary>
+    /// <returns>The acknowledgment to send; null for none.</returns>
     public LaneAck? Received(LaneFrame frame)
     {
         var ack = _inbox.Accept(frame, out var messages);
@@ -97,35 +98,40 @@ internal sealed class LaneProtocol
         SendSoon();
     }
 
-    /// <summary>Sends a request. Null if it is on its way; else the refusal to answer it with.</summary>
-    public ReplicaRefusal? Ask(LaneWork work) => Outbox.IsOpen
-        ? Enqueue(work.Number, work.Request, work.Body.IsEmpty ? ProtocolCodec.Encode(work.Request) : work.Body, work.Deadline, work.RingEpoch)
-        : new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
+    /// <summary>Queues a request. Returns null on success, or the rejection for its sender.</summary>
+    public ReplicaRefusal? Ask(LaneWork work)
+    {
+        Debug.Assert(work.RingEpoch == long.MaxValue || work.RingEpoch <= RingEpoch, "No sender may use a newer ring than the lane.");
+        if (!Outbox.IsOpen) return new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
+        var body = work.Body.IsEmpty ? ProtocolCodec.Encode(work.Request) : work.Body;
+        return Enqueue(work.Number, work.Request, body, work.Deadline, work.RingEpoch);
+    }
 
-    /// <summary>Sends the answer to a request of the peer.</summary>
+    /// <summary>Queues the response to a peer's request.</summary>
     public void Answer(Answer answer)
     {
         if (answer.Message is Minted || Enqueue(answer.Number, answer.Message, long.MaxValue) is not { } refusal) return;
-        // The answer is too large for the room that is left, or for any lane. The peer is told so, because it would wait in vain otherwise.
+        // The response exceeds the remaining capacity or the message size limit. Tell the peer, which would otherwise wait in vain.
         IProtocolMessage? instead = answer.Message switch
         {
             ReplicaReply => refusal,
-            Found or ScanPage when refusal.Reason == RefusalReason.Unreadable => new AnswerTooLarge(ProtocolCodec.Encode(answer.Message).Length, Outbox.MessageLimitBytes),
+            Found or ScanPage when refusal.Reason == RefusalReason.Unreadable =>
+                new AnswerTooLarge(ProtocolCodec.Encode(answer.Message).Length, Outbox.MessageLimitBytes),
             Found or ScanPage => new Overloaded(TimeSpan.FromMilliseconds(100)),
-            // A write may have taken effect, so it must not be reported as refused. The peer finds out by asking again.
+            // A write may have taken effect, so it must not be reported as rejected. The peer learns the outcome by retrying.
             _ => null,
         };
         if (instead is not null) Enqueue(answer.Number, instead, long.MaxValue);
     }
 
-    /// <summary>The next frame to send, with this node's clock; null if there is nothing to send or the peer accepts no more frames now.</summary>
+    /// <summary>The next frame, stamped with this node's clock; null if nothing is queued or the peer's window is full.</summary>
     public LaneFrame? NextFrame(HybridTimestamp clock)
     {
         _isSendingSoon = false;
         return Outbox.NextFrame(Now, RingEpoch, clock);
     }
 
-    /// <summary>This node has a newer ring: handles the requests that have waited for it.</summary>
+    /// <summary>Dispatches the held requests after this node has adopted a newer ring.</summary>
     public void UseRing()
     {
         for (var count = _held.Count; count > 0; count--)
@@ -162,7 +168,7 @@ internal sealed class LaneProtocol
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
-        else Answer(new Answer(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests wait for the ring")));
+        else Answer(new Answer(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for a newer ring")));
     }
 
     private void Dispatch(HeldRequest held)
@@ -181,13 +187,15 @@ internal sealed class LaneProtocol
                 _port.ToStore(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
                 break;
             case ClientRequest or Scan when Routing.TokenOf(message) is { } token:
-                if (_ring() is { } ring && ringEpoch < RingFence.ChangedIn(ring, new TokenRange(token, token))) Answer(new Answer(number, new StaleRing(ring.Epoch)));
-                else _port.ToCoordinator(token, new CoordinatorWork(number, message, deadline));
+                if (_ring() is { } ring && ringEpoch < RingFence.ChangedIn(ring, new TokenRange(token, token)))
+                    Answer(new Answer(number, new StaleRing(ring.Epoch)));
+                else
+                    _port.ToCoordinator(token, new CoordinatorWork(number, message, deadline));
                 break;
             case ReplicaReply or ClientReply when _port.TryAnswer(new Answer(number, message)):
                 break;
             default:
-                _port.Report($"{PeerName} sent a {message.GetType().Name}, which does not belong on a lane", null);
+                _port.Report($"{PeerName} sent an unexpected {message.GetType().Name} on its lane", null);
                 break;
         }
     }
@@ -195,7 +203,7 @@ internal sealed class LaneProtocol
     private ReplicaRefusal? Enqueue(ulong number, IProtocolMessage message, long deadline) =>
         Enqueue(number, message, ProtocolCodec.Encode(message), deadline, long.MaxValue);
 
-    /// <summary>Queues a message for the peer. Null if it was accepted; else why not.</summary>
+    /// <summary>Queues a message for the peer. Returns null on success, or the rejection.</summary>
     private ReplicaRefusal? Enqueue(ulong number, IProtocolMessage message, ReadOnlyMemory<byte> body, long deadline, long ringEpoch)
     {
         if (Outbox.TryEnqueue(number, ProtocolCodec.KindOf(message), body, deadline, ringEpoch))
@@ -205,7 +213,10 @@ internal sealed class LaneProtocol
         }
 
         return body.Length > Outbox.MessageLimitBytes
-            ? new ReplicaRefusal(RefusalReason.Unreadable, $"a {message.GetType().Name} of {body.Length} bytes is more than the lane to {PeerName} carries ({Outbox.MessageLimitBytes})")
+            ? new ReplicaRefusal(
+                RefusalReason.Unreadable,
+                $"a {message.GetType().Name} of {body.Length} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
+                $"of the lane to {PeerName}")
             : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full");
     }
 

@@ -7,25 +7,25 @@ namespace AkkaKv.Node;
 
 /// <summary>A member of the Akka cluster.</summary>
 /// <param name="Address">The address of its actor system.</param>
-/// <param name="Uid">Akka's number of the actor system, which distinguishes it from earlier ones at the same address.</param>
+/// <param name="Uid">The actor system's UID, which distinguishes it from earlier systems at the same address.</param>
 /// <param name="Status">The status that Akka has agreed on.</param>
-/// <param name="IsUnreachable">True if any observer cannot reach it. Akka does not tell which one.</param>
-/// <param name="Replica">The member of the ring at this address; null if there is none.</param>
+/// <param name="IsUnreachable">True if any observer cannot reach it. Akka does not report which observer.</param>
+/// <param name="Replica">The ring member at this address; null if there is none.</param>
 internal sealed record AkkaMember(Address Address, int Uid, MemberStatus Status, bool IsUnreachable, ReplicaId? Replica);
 
-/// <summary>A snapshot of the Akka cluster that this node is in, with the members of the ring that it contains. Immutable.</summary>
+/// <summary>An immutable snapshot of this node's Akka cluster and the ring members in it.</summary>
 /// <remarks>
-/// There may be two Akka clusters: after a long network partition, or if a first seed node was started alone. They never merge by
-/// themselves. Data is not affected. The cluster with fewer members of the ring must give way.
+/// Two Akka clusters can exist after a long network partition, or if the first seed node was started alone. They never merge on their own,
+/// so the one with fewer ring members must join the other. Data is not affected.
 /// </remarks>
 internal sealed class AkkaView
 {
     private readonly HashSet<(ReplicaId, int)> _systems;
 
     /// <summary>Creates a snapshot.</summary>
-    /// <param name="self">The replica id of this node.</param>
+    /// <param name="self">This node's replica ID.</param>
     /// <param name="selfAddress">The address of this node's actor system.</param>
-    /// <param name="selfUid">Akka's number of this node's actor system.</param>
+    /// <param name="selfUid">The UID of this node's actor system.</param>
     /// <param name="members">All members. They include this node once it has joined.</param>
     public AkkaView(ReplicaId self, Address selfAddress, int selfUid, IEnumerable<AkkaMember> members)
     {
@@ -33,7 +33,8 @@ internal sealed class AkkaView
         Members = [.. members];
         IsMember = Members.Any(member => member.Address == selfAddress && member.Uid == selfUid && IsLive(member.Status));
         Connected = IsMember
-            ? [.. Members.Where(member => IsLive(member.Status) && !member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>().Append(self).Distinct()]
+            ? [.. Members.Where(member => IsLive(member.Status) && !member.IsUnreachable)
+                .Select(member => member.Replica).OfType<ReplicaId>().Append(self).Distinct()]
             : [];
         _systems = [.. Members.Where(member => IsLive(member.Status)).Select(member => (member.Replica ?? default, member.Uid))];
     }
@@ -41,7 +42,7 @@ internal sealed class AkkaView
     /// <summary>The address of this node's actor system.</summary>
     public Address SelfAddress { get; }
 
-    /// <summary>Akka's number of this node's actor system.</summary>
+    /// <summary>The UID of this node's actor system.</summary>
     public int SelfUid { get; }
 
     /// <summary>All members. They include this node once it has joined.</summary>
@@ -50,12 +51,10 @@ internal sealed class AkkaView
     /// <summary>True if this node has joined the cluster and is up.</summary>
     public bool IsMember { get; }
 
-    /// <summary>
-    /// The members of the ring that are up and reachable in this cluster, this node included. Empty if this node is not up in it.
-    /// </summary>
+    /// <summary>The ring members that are up and reachable in this cluster, including this node. Empty if this node is not up.</summary>
     public ImmutableArray<ReplicaId> Connected { get; }
 
-    /// <summary>The lowest replica id of <see cref="Connected"/>; the default if that is empty.</summary>
+    /// <summary>The lowest replica ID in <see cref="Connected"/>; the default if that is empty.</summary>
     public ReplicaId Lowest => Connected.IsEmpty ? default : Connected.Min();
 
     /// <summary>True if a member's actor system is in this cluster.</summary>

@@ -3,25 +3,24 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Compares this node's physical clock with those of its peers, and decides what it may be used for. Owns the node's hybrid logical clock.
-/// Thread-safe.
+/// Detects clock skew by comparing this node's physical clock with its peers' clocks, and decides what the clock may be used for. Owns the
+/// node's hybrid logical clock. Thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>A physical clock may jump, while the monotonic clock does not. So this class stores a peer's clock as an offset from this node's
-/// monotonic clock, and reads this node's physical clock whenever its offset is needed. A jump is therefore noticed before any timestamp is
-/// created, and not only with the next message.</para>
-/// <para>A delayed message makes its sender's clock look slow, but never fast. So of all readings of a peer in the last two windows of
-/// <see cref="WindowMilliseconds"/>, the highest counts. A peer that was not heard for <see cref="ForgetMilliseconds"/> does not
-/// count.</para>
-/// <para>With an even number of peers, the median is the whole interval between the middle two offsets, and this node's distance is
-/// measured to its nearer end. So if one of three nodes has a wrong clock, the other two still accept their own.</para>
+/// <para>A physical clock can jump, but the monotonic clock cannot. Each peer's clock is therefore stored as an offset from the local
+/// monotonic clock, and the local physical clock is read whenever its offset is needed. This detects a jump before any timestamp is
+/// created, rather than on the next message.</para>
+/// <para>A delayed message makes its sender's clock look slow, but never fast. So the highest of a peer's readings in the last two windows
+/// of <see cref="WindowMilliseconds"/> is used. A peer that has been silent for <see cref="ForgetMilliseconds"/> is ignored.</para>
+/// <para>With an even number of peers, the median is the whole interval between the middle two offsets, and skew is measured to its nearer
+/// end. So if one of three nodes has a wrong clock, the other two still trust their own.</para>
 /// </remarks>
 internal sealed class ClockWatch
 {
     /// <summary>How far a clock may be from the median of its peers.</summary>
     public const long ToleranceMilliseconds = 1000;
 
-    /// <summary>How long after its expiry the value of a version may be dropped.</summary>
+    /// <summary>How long after a version expires its value may be dropped.</summary>
     public const long DropAfterMilliseconds = 60 * 60 * 1000;
 
     private const long WindowMilliseconds = 2000;
@@ -33,10 +32,10 @@ internal sealed class ClockWatch
     private readonly Dictionary<ReplicaId, Heard> _peers = [];
     private int _members;
 
-    // The interval between the middle two offsets of the peers, valid until a peer is forgotten; null if it must be calculated again.
+    // The interval between the peers' middle two offsets, valid until a peer is forgotten; null if it must be recalculated.
     private (long From, long To, long Until)? _middle;
 
-    /// <summary>Starts without any peer's clock.</summary>
+    /// <summary>Starts with no peer readings.</summary>
     public ClockWatch(TimeProvider time)
     {
         _time = time;
@@ -44,17 +43,15 @@ internal sealed class ClockWatch
     }
 
     /// <summary>
-    /// The node's hybrid logical clock. Its physical part is limited to the tolerance ahead of the median of the peers. So if this node's
-    /// clock jumps ahead, neither timestamps nor the hybrid clock follow it further than that.
+    /// The node's hybrid logical clock. Its physical part is capped at the peers' median plus the tolerance, so timestamps follow a forward
+    /// jump of the local clock no further than that.
     /// </summary>
     public HybridLogicalClock Hybrid { get; }
 
     /// <summary>The physical clock, in milliseconds since 1970 (UTC).</summary>
     public long PhysicalMilliseconds => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>
-    /// How far this clock is ahead of the median of its peers, in milliseconds. Negative if it is behind; 0 if no peer was heard.
-    /// </summary>
+    /// <summary>How far this clock is ahead of the peers' median; negative if it is behind, and 0 if there are no readings.</summary>
     public long LeadMilliseconds
     {
         get
@@ -70,8 +67,8 @@ internal sealed class ClockWatch
     public bool MayJudge => Math.Abs(LeadMilliseconds) <= ToleranceMilliseconds;
 
     /// <summary>
-    /// Values that expired at this time or before may be dropped (milliseconds since 1970); null while none may. This needs readings of a
-    /// majority of the members within the last minute, this node included, and a clock within the tolerance. A cluster of one trusts its
+    /// Values that expired at or before this Unix time, in milliseconds, may be dropped; null while none may. This needs a clock within
+    /// tolerance, and readings from a majority of the members, including this node, in the last minute. A single-node cluster trusts its
     /// own clock.
     /// </summary>
     public long? DropsBefore
@@ -88,8 +85,8 @@ internal sealed class ClockWatch
     }
 
     /// <summary>
-    /// The peers whose clocks are out of tolerance while this node's own clock is within it, and how far they are ahead of this clock. Only those heard
-    /// in the last minute.
+    /// The peers seen in the last minute whose clocks are out of tolerance, and how far each is ahead of this clock. Empty if this clock is
+    /// itself out of tolerance.
     /// </summary>
     public IReadOnlyList<(ReplicaId Peer, long LeadMilliseconds)> PeersOff()
     {
@@ -99,13 +96,14 @@ internal sealed class ClockWatch
             var now = Monotonic.Milliseconds(_time);
             return
             [
-                .. _peers.Where(peer => now - peer.Value.At <= RecentMilliseconds).Select(peer => (peer.Key, peer.Value.Offset - (physical - now)))
+                .. _peers.Where(peer => now - peer.Value.At <= RecentMilliseconds)
+                    .Select(peer => (peer.Key, peer.Value.Offset - (physical - now)))
                     .Where(peer => Math.Abs(peer.Item2) > ToleranceMilliseconds),
             ];
         }
     }
 
-    /// <summary>Sets the members of the ring, this node included. Other clocks do not count.</summary>
+    /// <summary>Sets the ring members, including this node, and discards readings from other nodes.</summary>
     public void Use(IEnumerable<ReplicaId> members)
     {
         var all = members.ToHashSet();
@@ -117,7 +115,7 @@ internal sealed class ClockWatch
         }
     }
 
-    /// <summary>Notes the clock reading in a peer's message.</summary>
+    /// <summary>Records the clock reading in a peer's message.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="physicalMilliseconds">The peer's physical clock when it sent the message; 0 if the message has none.</param>
     public void Observe(ReplicaId peer, long physicalMilliseconds)
@@ -143,7 +141,8 @@ internal sealed class ClockWatch
     }
 
     /// <summary>The response to a request for which this node's clock is not reliable enough.</summary>
-    public ClockOff Off(string node) => new(node, LeadMilliseconds is var lead && Math.Abs(lead) > ToleranceMilliseconds ? lead : HybridLead);
+    public ClockOff Off(string node) =>
+        new(node, LeadMilliseconds is var lead && Math.Abs(lead) > ToleranceMilliseconds ? lead : HybridLead);
 
     private long HybridLead => Hybrid.Next().UnixMilliseconds - PhysicalMilliseconds;
 
@@ -155,7 +154,7 @@ internal sealed class ClockWatch
         return own - Median(own, monotonic);
     }
 
-    /// <summary>The point of the median interval that is nearest to this node's offset; that offset itself if no peer was heard.</summary>
+    /// <summary>The point in the median interval nearest to this node's offset; that offset itself if there are no readings.</summary>
     private long Median(long own, long monotonic)
     {
         if (_middle is not { } middle || monotonic > middle.Until) _middle = middle = Middle(monotonic);

@@ -3,10 +3,10 @@ using System.Collections.Frozen;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The nodes with which this node exchanges nothing, as if the network to them were broken. Lanes and Akka's connections both ask here. Empty unless
-/// somebody tries out a partition (<c>akkakv.trials.cut-links</c>).
+/// Fault injection: the nodes that this node must not communicate with, to simulate a network partition. Both lanes and Akka connections
+/// check this set. It is empty unless <c>akkakv.trials.cut-links</c> is enabled.
 /// </summary>
-/// <remarks>A node refuses only what it sends and connects. So both ends of a link must cut it.</remarks>
+/// <remarks>A node blocks only its own sends and connection attempts, so both ends of a link must cut it.</remarks>
 internal sealed class CutLinks
 {
     private volatile FrozenSet<NodeAddress> _to = FrozenSet<NodeAddress>.Empty;

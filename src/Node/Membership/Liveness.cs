@@ -5,21 +5,21 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Decides which members can receive requests and which are down, from this node's own evidence and from the reports of other members.
+/// The failure detector. It decides which members can receive requests and which are down, from local evidence and other members' reports.
 /// </summary>
 /// <remarks>
 /// <para>A single observer is often wrong, because its link may be cut or its process may have paused. So a member is <b>down</b> only if
-/// two independent witnesses cannot reach it. This node is a witness by its own evidence (<see cref="PeerEvidence"/>). Any other member
-/// that this node hears is one by its latest sign of life, which reports only that member's own evidence. If this node hears no other
-/// member, or the cluster has two members, this node decides alone. Akka's list of unreachable members combines the views of all observers,
-/// perhaps including this node. So it is shown, but does not count as a witness.</para>
-/// <para>A suspicion refers to an incarnation. A member that learns that it is suspected raises its incarnation. Nodes that hear it then
-/// ignore suspicions of the older one, even if a node behind a cut link keeps repeating them.</para>
+/// two independent witnesses cannot reach it. This node is a witness based on its local evidence (<see cref="PeerEvidence"/>). Any other
+/// member that it hears from is a witness through its latest heartbeat, which carries only that member's own evidence. If this node hears
+/// from no other member, or the cluster has two members, it decides alone. Akka's unreachable list combines all observers' views, possibly
+/// including this node's, so it is displayed but does not count as a witness.</para>
+/// <para>A suspicion refers to an incarnation. A member refutes a suspicion by raising its incarnation. Nodes that hear from it then ignore
+/// suspicions of the older incarnation, even if a node behind a cut link keeps repeating them.</para>
 /// <para>While messages between this node and a member arrive on time in both directions, this node sends it requests, whatever others
-/// report. If only this node suspects a member, the link between them is cut. The member is then not down, but gets no requests from here.
-/// So no request waits for a verdict, or fails because of one.</para>
-/// <para>Thread-safe. A pure state machine: monotonic milliseconds come as arguments. It stores one entry for each member, and one
-/// suspicion for each pair of members.</para>
+/// report. If only this node suspects a member, the link between them is cut: the member is not down, but receives no requests from this
+/// node. So no request waits for a verdict or fails because of one.</para>
+/// <para>Thread-safe. A pure state machine: callers pass the time in monotonic milliseconds. It stores one entry per member, and at most
+/// one suspicion per pair of members.</para>
 /// </remarks>
 internal sealed class Liveness
 {
@@ -31,7 +31,7 @@ internal sealed class Liveness
     // By observer: the members that it suspects, and when it reported that.
     private readonly Dictionary<ReplicaId, Dictionary<ReplicaId, (Incarnation Incarnation, long SaidAt)>> _said = [];
 
-    // The members whose latest sign says that they cannot reach this node.
+    // The members whose latest heartbeat reports that they cannot reach this node.
     private readonly HashSet<ReplicaId> _doubters = [];
 
     private FrozenSet<ReplicaId> _hinted = [];
@@ -42,9 +42,9 @@ internal sealed class Liveness
     private volatile Verdicts _verdicts = new([], []);
 
     /// <summary>Starts without any evidence.</summary>
-    /// <param name="self">The replica id of this node.</param>
-    /// <param name="starts">How often a node was started with its data directory.</param>
-    /// <param name="settings">The time limits.</param>
+    /// <param name="self">This node's replica ID.</param>
+    /// <param name="starts">How many times a node has been started on this data directory.</param>
+    /// <param name="settings">The timeouts.</param>
     public Liveness(ReplicaId self, ulong starts, LivenessSettings settings)
     {
         _self = self;
@@ -80,7 +80,7 @@ internal sealed class Liveness
         return null;
     }
 
-    /// <summary>Sets the members of the ring. This node may be among them.</summary>
+    /// <summary>Sets the ring members, which may include this node.</summary>
     public void Use(Guid cluster, IEnumerable<ReplicaId> members, long now)
     {
         lock (_gate)
@@ -98,13 +98,13 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Notes that this node has a new actor system. Suspicions of the old one are void.</summary>
+    /// <summary>Records that this node has a new actor system, which invalidates suspicions of the old one.</summary>
     public void Restart()
     {
         lock (_gate) _own = _own with { Count = _own.Count + 1 };
     }
 
-    /// <summary>Notes that a message of a member came over its lane.</summary>
+    /// <summary>Records that a message arrived on a member's lane.</summary>
     public void Heard(ReplicaId peer, long now)
     {
         lock (_gate)
@@ -113,7 +113,7 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Notes that a member has acknowledged messages of its lane.</summary>
+    /// <summary>Records that a member acknowledged messages on its lane.</summary>
     public void Answered(ReplicaId peer, long now)
     {
         lock (_gate)
@@ -124,13 +124,13 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>When the latest message of a member came; null if the replica is not a member.</summary>
+    /// <summary>When a member's latest message arrived; null if the replica is not a member.</summary>
     public long? HeardAt(ReplicaId peer)
     {
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.HeardAt : null;
     }
 
-    /// <summary>Notes whether the lane to a member is open.</summary>
+    /// <summary>Records whether the lane to a member is open.</summary>
     public void Lane(ReplicaId peer, bool isOpen, long now)
     {
         lock (_gate)
@@ -146,7 +146,7 @@ internal sealed class Liveness
         lock (_gate) _hinted = hinted;
     }
 
-    /// <summary>When the latest sign of life of a member came; null if there was none.</summary>
+    /// <summary>When a member's latest heartbeat arrived; null if there was none.</summary>
     public long? HeartbeatAt(ReplicaId peer)
     {
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.HeartbeatAt : null;
@@ -161,43 +161,38 @@ internal sealed class Liveness
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.ExchangesHeartbeats(now);
     }
 
-    /// <summary>The latest sign of life of a member; null if there was none.</summary>
+    /// <summary>A member's latest heartbeat; null if there was none.</summary>
     public SignOfLife? LatestOf(ReplicaId peer)
     {
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.Sign : null;
     }
 
-    /// <summary>True if a member's latest sign says that it can reach this node.</summary>
+    /// <summary>True if a member's latest heartbeat reports that it can reach this node.</summary>
     public bool IsTrustedBy(ReplicaId peer)
     {
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !_doubters.Contains(peer);
     }
 
-    /// <summary>
-    /// True if an actor system of a member is proven dead, because a newer one of the same replica has connected. Akka identifies actor
-    /// systems by a number.
-    /// </summary>
+    /// <summary>True if a member's actor system is proven dead, because a newer system of the same replica has connected.</summary>
     public bool IsSucceeded(ReplicaId peer, int akkaUid)
     {
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.IsSucceeded(akkaUid);
     }
 
-    /// <summary>Creates this node's sign of life for a member. The caller adds the state of the Akka cluster.</summary>
+    /// <summary>Creates this node's heartbeat for a member. The caller adds the Akka cluster state.</summary>
     public SignOfLife HeartbeatFor(ReplicaId peer, long now)
     {
         lock (_gate)
         {
             var echo = _peers.TryGetValue(peer, out var evidence) ? evidence.Echo : 0;
-            return new SignOfLife(_cluster, _self, _own, now, echo) { Suspicions = OwnSuspicions(out var isPartial), IsPartial = isPartial };
+            var suspicions = OwnSuspicions(out var isPartial);
+            return new SignOfLife(_cluster, _self, _own, now, echo) { Suspicions = suspicions, IsPartial = isPartial };
         }
     }
 
-    /// <summary>Handles a member's sign of life.</summary>
-    /// <param name="sign">The sign.</param>
-    /// <param name="now">The time at which it came.</param>
-    /// <returns>
-    /// How many milliseconds later than the interval it came after the one before. Null if it was the member's first, or was ignored.
-    /// </returns>
+    /// <summary>Handles a member's heartbeat.</summary>
+    /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds. Null if this heartbeat is the first from
+    /// its process, or is ignored.</returns>
     public long? Take(SignOfLife sign, long now)
     {
         lock (_gate)
@@ -210,14 +205,13 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Judges all members. The caller must do this once in each interval.</summary>
+    /// <summary>Evaluates all members. Call it once per interval.</summary>
     /// <returns>The members with a new verdict.</returns>
     public IReadOnlyList<PeerStanding> Tick(long now)
     {
         lock (_gate)
         {
-            // If this process was paused, or was still opening its stores, it could hear nobody. That proves nothing about the other
-            // members.
+            // This process receives nothing while it is paused or still opening its stores, so that silence does not count.
             var paused = _lastTick is { } last ? now - last - _settings.Interval : now;
             if (paused > _settings.Interval)
             {
@@ -241,7 +235,8 @@ internal sealed class Liveness
             }
 
             _verdicts = new Verdicts(
-                standings.ToImmutable(), standings.Where(standing => standing.Kind != StandingKind.Up).Select(standing => standing.Replica).ToFrozenSet());
+                standings.ToImmutable(),
+                standings.Where(standing => standing.Kind != StandingKind.Up).Select(standing => standing.Replica).ToFrozenSet());
             return changed;
         }
     }
@@ -258,8 +253,8 @@ internal sealed class Liveness
     }
 
     /// <summary>
-    /// For each member, the heard members that cannot reach it. Only recent reports count. If this node hears the member itself, only
-    /// reports about its present incarnation count.
+    /// For each member, the live observers that cannot reach it. Only recent reports count. If this node hears from the member itself, only
+    /// reports about its current incarnation count.
     /// </summary>
     private Dictionary<ReplicaId, List<ReplicaId>> Doubts(long now)
     {
@@ -299,7 +294,7 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Raises this node's incarnation, so that nodes which hear it ignore this suspicion.</summary>
+    /// <summary>Raises this node's incarnation, so that nodes that hear from it ignore this suspicion.</summary>
     private void Contradict(Incarnation suspected)
     {
         if (suspected.Starts == _own.Starts && suspected.Count >= _own.Count) _own = _own with { Count = suspected.Count + 1 };

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The address under which other nodes reach a node.</summary>
+/// <summary>The address at which other nodes reach a node.</summary>
 internal readonly record struct NodeAddress(string Host, int Port)
 {
     /// <summary>The address of a member in the ring document.</summary>
@@ -12,14 +12,12 @@ internal readonly record struct NodeAddress(string Host, int Port)
 }
 
 /// <summary>
-/// The present addresses of the members. The ring has the address that each member had when the ring was decided. A node that is restarted
-/// elsewhere announces its new address with its replica id, and this address counts from then on. A later change of the ring adopts it
+/// The members' current addresses. The ring holds the address that each member had when the ring was decided. A node that restarts
+/// elsewhere announces its new address with its replica ID, and that address takes precedence until a later ring change adopts it
 /// (<see cref="Corrected"/>).
 /// </summary>
-/// <remarks>
-/// Thread-safe. It stores one present address for each node that was heard, and up to <see cref="FormerLimit"/> former ones.
-/// </remarks>
-/// <param name="self">The replica id of this node.</param>
+/// <remarks>Thread-safe. It stores one current address per known node, and up to <see cref="FormerLimit"/> former addresses.</remarks>
+/// <param name="self">This node's replica ID.</param>
 internal sealed class MemberAddresses(ReplicaId self)
 {
     private const int FormerLimit = 1024;
@@ -29,14 +27,14 @@ internal sealed class MemberAddresses(ReplicaId self)
     private readonly ConcurrentDictionary<ReplicaId, int> _lanePorts = new();
     private int _version;
 
-    /// <summary>Changes with every change of an address, so that callers can cache what they derive from addresses.</summary>
+    /// <summary>Changes whenever an address changes, so that callers can cache what they derive from addresses.</summary>
     public int Version => Volatile.Read(ref _version);
 
-    /// <summary>The present address of a member.</summary>
+    /// <summary>A member's current address.</summary>
     public NodeAddress Of(RingMember member) => _told.TryGetValue(member.ReplicaId, out var told) ? told : NodeAddress.InRing(member);
 
     /// <summary>
-    /// Notes the address that a node has announced. REQUIRES: the announcement does not come from a copy of a node that is heard elsewhere.
+    /// Records the address that a node has announced. The caller must ignore announcements from a copy of a node that is alive elsewhere.
     /// </summary>
     public void Note(ReplicaId replica, NodeAddress address)
     {
@@ -48,10 +46,10 @@ internal sealed class MemberAddresses(ReplicaId self)
         Interlocked.Increment(ref _version);
     }
 
-    /// <summary>The port on which a member accepts the connections of lanes; 0 if unknown.</summary>
+    /// <summary>The port on which a member accepts lane connections; 0 if unknown.</summary>
     public int LanePortOf(ReplicaId replica) => _lanePorts.GetValueOrDefault(replica);
 
-    /// <summary>Notes the port on which a member, or this node, accepts the connections of lanes.</summary>
+    /// <summary>Records the port on which a member, or this node, accepts lane connections.</summary>
     public void NoteLane(ReplicaId replica, int port) => _lanePorts[replica] = port;
 
     /// <summary>Handles a new ring. If it changes the address of a member, that address is newer than the announced one.</summary>
@@ -64,9 +62,7 @@ internal sealed class MemberAddresses(ReplicaId self)
         }
     }
 
-    /// <summary>
-    /// The member at each present or former address. Where several members had the same address, the one that is there now counts.
-    /// </summary>
+    /// <summary>The member at each current or former address. If several members have used an address, its current user wins.</summary>
     public IReadOnlyDictionary<NodeAddress, ReplicaId> Owners(Ring ring)
     {
         var owners = new Dictionary<NodeAddress, ReplicaId>();
@@ -81,8 +77,8 @@ internal sealed class MemberAddresses(ReplicaId self)
     }
 
     /// <summary>
-    /// Corrects the addresses of this node and of other moved members in the ring. Null if this node's address is right. Also null if two
-    /// members would have the same address: the other one must have moved as well, and has not announced its new address yet.
+    /// Updates the ring with the addresses of this node and of other members that have moved. Null if this node's address is already
+    /// correct. Also null if two members would share an address: the other one must have moved too, but has not announced it yet.
     /// </summary>
     public RingDocument? Corrected(RingDocument ring)
     {

@@ -4,29 +4,29 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The evidence that one node itself has about one member: its signs of life, its acknowledgements, and the state of its lane. The member
-/// is suspected when any of them is overdue, and trusted again after a probation. A pure state machine: monotonic milliseconds come as
-/// arguments.
+/// This node's own evidence about one member: its heartbeats, its acknowledgments, and the state of its lane. The member is suspected when
+/// any of them is overdue, and trusted again after a probation period. A pure state machine: callers pass the time in monotonic
+/// milliseconds.
 /// </summary>
 /// <remarks>
-/// <para>It is not enough to hear a member. If only one direction of a link is cut, this node still hears the member, but the member hears
-/// nothing. So every sign of life echoes the latest one that its sender has received, and an old echo counts like silence.</para>
-/// <para>The probation keeps requests from switching back and forth while a link is unstable. A restarted member is trusted at once.</para>
+/// <para>Receiving messages from a member is not enough. If only one direction of a link is cut, the member's messages still arrive, but it
+/// receives nothing. So every heartbeat echoes the latest one that its sender received, and a stale echo counts as silence.</para>
+/// <para>Probation keeps request routing from flapping while a link is unstable. A restarted member is trusted immediately.</para>
 /// </remarks>
 internal sealed class PeerEvidence
 {
     private const long LossWindow = 60_000;
     private const int LossLimit = 4;
 
-    /// <summary>The limit for remembered actor systems of the member.</summary>
+    /// <summary>How many of the member's actor systems are remembered.</summary>
     private const int SystemLimit = 8;
 
     private readonly LivenessSettings _settings;
 
-    // When the member was lost, for the latest <see cref="LossLimit"/> times.
+    // The times of the member's last LossLimit failures.
     private readonly Queue<long> _losses = new();
 
-    // Akka's numbers of the member's actor systems, the present one last.
+    // The UIDs of the member's actor systems, with the current one last.
     private readonly List<int> _systems = [];
 
     private Incarnation _suspectedAs;
@@ -43,22 +43,22 @@ internal sealed class PeerEvidence
         HeardAt = AnsweredAt = _closedAt = now;
     }
 
-    /// <summary>When the latest message of the member came.</summary>
+    /// <summary>When the member's latest message arrived.</summary>
     public long HeardAt { get; private set; }
 
-    /// <summary>When the latest message was sent that the member is known to have received.</summary>
+    /// <summary>The send time of the latest message that the member is known to have received.</summary>
     public long AnsweredAt { get; private set; }
 
-    /// <summary>When the latest sign of life came; null before the first.</summary>
+    /// <summary>When the latest heartbeat arrived; null before the first.</summary>
     public long? HeartbeatAt { get; private set; }
 
-    /// <summary>The sender's clock in the latest sign of life. This node echoes it.</summary>
+    /// <summary>The sender's clock reading in the latest heartbeat. This node echoes it.</summary>
     public long Echo { get; private set; }
 
-    /// <summary>The latest incarnation of the member; the default before the first sign.</summary>
+    /// <summary>The member's latest incarnation; the default before the first heartbeat.</summary>
     public Incarnation Known { get; private set; }
 
-    /// <summary>The latest sign of life; null before the first.</summary>
+    /// <summary>The latest heartbeat; null before the first.</summary>
     public SignOfLife? Sign { get; private set; }
 
     /// <summary>True while this node suspects the member.</summary>
@@ -67,26 +67,26 @@ internal sealed class PeerEvidence
     /// <summary>The suspicion that this node reports to other members.</summary>
     public Suspicion SuspicionOf(ReplicaId subject) => new(subject, Known);
 
-    /// <summary>True if the member was heard recently enough for its reports to count.</summary>
+    /// <summary>True if the member's latest message is recent enough for its reports to count.</summary>
     public bool IsHeard(long now) => now - HeardAt <= _settings.SuspectAfter;
 
     /// <summary>True if a recent heartbeat echoed a new heartbeat of this node. Lane traffic does not count.</summary>
     public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter;
 
-    /// <summary>True if a message of the member, or its echo, is late. The member may not be suspected yet.</summary>
+    /// <summary>True if the member's next message or echo is late. The member may not be suspected yet.</summary>
     public bool IsLate(long now) => now - Math.Min(HeardAt, AnsweredAt) > _settings.LateAfter;
 
     /// <summary>True if a newer actor system of the same replica has connected after this one.</summary>
     public bool IsSucceeded(int akkaUid) => _systems.Count > 1 && _systems[^1] != akkaUid && _systems.Contains(akkaUid);
 
-    /// <summary>Notes that a message of the member came.</summary>
+    /// <summary>Records that a message arrived from the member.</summary>
     public void Heard(long now) => HeardAt = Math.Max(HeardAt, now);
 
-    /// <summary>Notes that the member has received a message that was sent at a given time.</summary>
+    /// <summary>Records that the member received a message that was sent at the given time.</summary>
     public void Answered(long sentAt) => AnsweredAt = Math.Max(AnsweredAt, sentAt);
 
-    /// <summary>Handles a sign of life.</summary>
-    /// <returns>False if the sign is ignored, because it is from an earlier process or actor system.</returns>
+    /// <summary>Handles a heartbeat.</summary>
+    /// <returns>False if the heartbeat is ignored because it is from an earlier process or actor system.</returns>
     public bool Take(SignOfLife sign, long now)
     {
         if (sign.Incarnation < Known) return false;
@@ -102,12 +102,12 @@ internal sealed class PeerEvidence
         if (sign.Echo != Sign?.Echo) _echoChangedAt = now;
         (Known, Echo, Sign, HeartbeatAt) = (sign.Incarnation, sign.SentAt, sign, now);
         Heard(now);
-        // The echo may be of a clock reading from before this machine was restarted, and then lie in the future.
+        // The echo may be a clock reading from before this machine rebooted, and can then be in the future.
         if (sign.Echo <= now) Answered(sign.Echo);
         return true;
     }
 
-    /// <summary>Notes whether the member's lane is open.</summary>
+    /// <summary>Records whether the member's lane is open.</summary>
     public void Lane(bool isOpen, long now)
     {
         if (_isLaneOpen && !isOpen) _closedAt = now;
@@ -115,7 +115,7 @@ internal sealed class PeerEvidence
         _wasLaneOpen |= isOpen;
     }
 
-    /// <summary>Excuses the member for a time in which this process was paused.</summary>
+    /// <summary>Extends the member's deadlines by the time for which this process was paused.</summary>
     public void Forgive(long milliseconds, long now)
     {
         HeardAt = Math.Min(now, HeardAt + milliseconds);
@@ -123,7 +123,7 @@ internal sealed class PeerEvidence
         _closedAt = Math.Min(now, _closedAt + milliseconds);
     }
 
-    /// <summary>Updates the suspicion. The caller must do this once in each interval.</summary>
+    /// <summary>Updates the suspicion. Call it once per interval.</summary>
     public void Conclude(long now)
     {
         var overdue = WhyOverdue(now, IsSuspected ? _settings.LateAfter : _settings.SuspectAfter) is not null;
@@ -139,7 +139,7 @@ internal sealed class PeerEvidence
         }
         else if (_healthySince is not null)
         {
-            // The member was lost again during its probation.
+            // The member failed again during its probation.
             _healthySince = null;
             NoteLoss(now);
         }
@@ -156,9 +156,9 @@ internal sealed class PeerEvidence
         NoteLoss(now);
     }
 
-    /// <summary>What is wrong with the member by this evidence, for people; empty if nothing is.</summary>
+    /// <summary>A human-readable description of what is wrong with the member; empty if nothing is.</summary>
     public string Describe(long now) =>
-        WhyOverdue(now, _settings.LateAfter) ?? (IsSuspected ? "it is heard again, but not yet for long enough" : "");
+        WhyOverdue(now, _settings.LateAfter) ?? (IsSuspected ? "it is responding again, but has not been stable for long enough" : "");
 
     private void NoteLoss(long now)
     {
@@ -174,11 +174,11 @@ internal sealed class PeerEvidence
 
     private string? WhyOverdue(long now, long limit)
     {
-        if (now - HeardAt > limit) return Text($"it is silent for {now - HeardAt} ms");
-        if (now - AnsweredAt > limit) return Text($"it is heard, but has received nothing for {now - AnsweredAt} ms");
+        if (now - HeardAt > limit) return Text($"it has been silent for {now - HeardAt} ms");
+        if (now - AnsweredAt > limit) return Text($"its messages arrive, but it has received nothing for {now - AnsweredAt} ms");
         if (_isLaneOpen) return null;
-        // If a connection was open, broke, and nothing has come since, the member is suspected sooner. If a connection only cannot be
-        // opened, the full time applies.
+        // Suspect the member sooner if an open connection broke and nothing has arrived since. If the connection merely cannot be opened,
+        // the full timeout applies.
         var isBroken = _wasLaneOpen && HeardAt <= _closedAt && now - _closedAt > _settings.SuspectAfter / 4;
         return isBroken || now - _closedAt > _settings.SuspectAfter ? Text($"its lane has been closed for {now - _closedAt} ms") : null;
     }

@@ -9,27 +9,26 @@ namespace AkkaKv.Node;
 internal sealed record Downing(Address Address, string Reason);
 
 /// <summary>
-/// Decides which members are removed from the Akka cluster. A pure state machine: Akka's view, the verdicts and the time come as arguments.
+/// Decides which members to remove from the Akka cluster. A pure state machine: callers pass Akka's view, the verdicts and the time.
 /// </summary>
 /// <remarks>
-/// <para>While any member is unreachable, Akka cannot change its membership. A restarted node, for example, cannot join while another node
-/// is away. So dead members must be removed eventually. A removed node loses its actor system, because the others quarantine it, but no
-/// data. Still, a removal happens late, and never on both sides of a network partition.</para>
-/// <para>Two kinds of members are removed at once: an actor system that is proven dead, because a newer one of the same replica has
-/// connected; and an unreachable one whose member a majority has already removed from the ring.</para>
-/// <para>Any other member must have been unreachable to Akka, and down by two witnesses, for a long time without a gap. During all of that
-/// time, this node must have reached more than half of the ring's members. For a member of the Akka cluster that is not in the ring there
-/// are no witnesses, so Akka's report is enough. A node never removes itself.</para>
+/// <para>Akka cannot change its membership while any member is unreachable. For example, a restarted node cannot join while another node is
+/// down. So dead members must eventually be removed. A removed node loses its actor system, because the others quarantine it, but no data.
+/// Even so, removal happens late, and never on both sides of a network partition.</para>
+/// <para>Two kinds of members are removed immediately: an actor system that is proven dead because a newer one of the same replica has
+/// connected, and an unreachable one whose member a majority has already removed from the ring.</para>
+/// <para>Any other member must have been unreachable to Akka and down according to two witnesses, continuously and for a long time.
+/// Throughout that time, this node must have reached a majority of the ring. An Akka member that is not in the ring has no witnesses, so
+/// Akka's report is enough. A node never removes itself.</para>
 /// </remarks>
 internal sealed class RingMajorityDowning
 {
     private readonly long _after;
 
-    // For each member that is away: since when it is, and since when this node has also reached a majority.
+    // For each member that is down: since when, and since when this node has also reached a majority.
     private readonly Dictionary<(Address, int), Clock> _clocks = [];
 
-    /// <summary>Starts without any member being away.</summary>
-    /// <param name="after">How long a member must be away before it is removed.</param>
+    /// <param name="after">How long a member must be down before it is removed.</param>
     public RingMajorityDowning(TimeSpan after) => _after = (long)after.TotalMilliseconds;
 
     private sealed record Clock(long Since, long? WithMajoritySince)
@@ -38,7 +37,7 @@ internal sealed class RingMajorityDowning
     }
 
     /// <summary>Decides which members to remove now. Must be called about once a second.</summary>
-    /// <param name="akka">The present Akka cluster.</param>
+    /// <param name="akka">The current Akka cluster.</param>
     /// <param name="ring">The ring.</param>
     /// <param name="liveness">The verdicts about the members.</param>
     /// <param name="isReachable">Whether this node can reach a member of the ring; true for itself.</param>
@@ -53,7 +52,8 @@ internal sealed class RingMajorityDowning
         var hasMajority = 2 * reached > total;
         var (downings, kept) = (new List<Downing>(), new List<Address>());
         var candidates = akka.Members
-            .Where(member => member.Address != akka.SelfAddress && member.Status is not (MemberStatus.Down or MemberStatus.Removed)).ToList();
+            .Where(member => member.Address != akka.SelfAddress && member.Status is not (MemberStatus.Down or MemberStatus.Removed))
+            .ToList();
         foreach (var gone in _clocks.Keys.Except(candidates.Select(member => (member.Address, member.Uid))).ToList()) _clocks.Remove(gone);
 
         foreach (var member in candidates)
@@ -83,7 +83,8 @@ internal sealed class RingMajorityDowning
             if (now - clock.WithMajoritySince >= _after)
             {
                 downings.Add(new Downing(member.Address, string.Create(
-                    CultureInfo.InvariantCulture, $"it was unreachable for {(now - clock.Since) / 1000} s, and this node reaches {reached} of {total} members of the ring")));
+                    CultureInfo.InvariantCulture,
+                    $"it was unreachable for {(now - clock.Since) / 1000} s, and this node reaches {reached} of {total} ring members")));
             }
             else if (!hasMajority && !clock.IsTold && now - clock.Since >= _after)
             {

@@ -1,23 +1,23 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Decides when to close the connection to a node that has not been heard for a long time, so that both sides connect again. Repeats this
-/// while the node stays silent. A pure state machine.
+/// Decides when to close the connection to a node that has long been silent, so that both sides reconnect. This repeats while the node
+/// stays silent. A pure state machine.
 /// </summary>
 /// <typeparam name="T">Identifies a node.</typeparam>
 internal sealed class SilentNodes<T>
     where T : notnull
 {
     /// <summary>
-    /// How long a node must be silent before its connection is closed, and before it is closed again, in milliseconds. This is longer than
-    /// a short disturbance, and costs little if the node is really gone.
+    /// How long a node must be silent before its connection is closed, and between repeats, in milliseconds. It outlasts a brief
+    /// disruption, and costs little if the node is really gone.
     /// </summary>
     public const long Patience = 10_000;
 
     private readonly Dictionary<T, long> _since = [];
 
     /// <summary>Returns the nodes whose connections should be closed now.</summary>
-    /// <param name="nodes">All relevant nodes, and whether each is heard. Others are forgotten.</param>
+    /// <param name="nodes">All relevant nodes, and whether each is responding. Other nodes are forgotten.</param>
     /// <param name="now">In monotonic milliseconds.</param>
     public IReadOnlyList<T> Due(IEnumerable<(T Node, bool IsHeard)> nodes, long now)
     {

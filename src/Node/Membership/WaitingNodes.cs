@@ -4,29 +4,29 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A node outside of the ring that asks to be let in.</summary>
-/// <param name="Card">What it says of itself.</param>
-/// <param name="Since">When this node first heard it, without a pause since then.</param>
+/// <summary>A node outside the ring that wants to join.</summary>
+/// <param name="Card">The node's description of itself.</param>
+/// <param name="Since">When its current unbroken series of announcements began.</param>
 internal sealed record WaitingNode(MemberCard Card, DateTimeOffset Since)
 {
     public string Name => Card.Name;
 }
 
 /// <summary>
-/// The nodes that have introduced themselves lately. One outside of the ring does so every half second, so it is forgotten soon after it has stopped. Any
-/// thread.
+/// The nodes that have announced themselves recently. A node outside the ring does so every half second, so it is forgotten soon after it
+/// stops. Thread-safe.
 /// </summary>
 internal sealed class WaitingNodes(TimeProvider time)
 {
-    /// <summary>A node that is silent for longer does not wait any more.</summary>
+    /// <summary>A node that is silent for longer than this is no longer considered waiting.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Silent nodes are forgotten when there are more than these.</summary>
+    /// <summary>Silent nodes are evicted when this many nodes are tracked.</summary>
     private const int Limit = 1_024;
 
     private readonly ConcurrentDictionary<ulong, (MemberCard Card, DateTimeOffset Since, long LastAt)> _heard = new();
 
-    /// <summary>Notes that a node has introduced itself.</summary>
+    /// <summary>Records a node's announcement.</summary>
     public void Note(MemberCard card)
     {
         if (_heard.Count >= Limit)
@@ -42,7 +42,7 @@ internal sealed class WaitingNodes(TimeProvider time)
         if (_heard.Count < Limit || before.Card is not null) _heard[card.Replica] = (card, first, now);
     }
 
-    /// <summary>The nodes that wait outside of a ring, by name; without a ring all of them.</summary>
+    /// <summary>The waiting nodes that are not in the ring, ordered by name. Without a ring, all waiting nodes.</summary>
     public ImmutableArray<WaitingNode> Outside(Ring? ring) =>
     [
         .. _heard.Values.Where(heard => !IsSilent(heard.LastAt) && ring?.StateOf(new ReplicaId(heard.Card.Replica)) is null)

@@ -65,7 +65,7 @@ public sealed class PeerLaneActorTests : TestKit
 
         // None of them has opened anything.
         _lane.Tell(FrameOf());
-        Assert.Contains("say hello", Expect<LaneRefused>().Reason, StringComparison.Ordinal);
+        Assert.Contains("a new handshake is required", Expect<LaneRefused>().Reason, StringComparison.Ordinal);
         Assert.False(Peer.IsOpen);
 
         void Refused(LaneHello hello, string reason)
@@ -278,7 +278,7 @@ public sealed class PeerLaneActorTests : TestKit
         var session = Open();
         _lane.Tell(new LaneRefused(session + 1, "another one"));
         Assert.True(Peer.IsOpen);
-        _lane.Tell(new LaneRefused(session, "say hello"));
+        _lane.Tell(new LaneRefused(session, "a new handshake is required"));
 
         LostByAll();
         ExpectHelloBeside(session);

@@ -32,7 +32,7 @@ public sealed class LaneClientTests(SharedCluster shared)
         var answer = new TaskCompletionSource<IProtocolMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         connection.Listen(message => answer.TrySetResult(message), reason => ended.TrySetResult(reason), readsPreface: true);
-        Assert.Contains("leave the credentials out", Assert.IsType<LaneRefused>(await answer.Task.WaitAsync(Eventually.Limit)).Reason, StringComparison.Ordinal);
+        Assert.Contains("connect without credentials", Assert.IsType<LaneRefused>(await answer.Task.WaitAsync(Eventually.Limit)).Reason, StringComparison.Ordinal);
         await ended.Task.WaitAsync(Eventually.Limit);
     }
 

@@ -3,7 +3,8 @@ using Akka.Actor;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/findings</c>: looks at the node every few seconds. So each finding says since when it holds, and the load has a history.
+/// <c>/user/akkakv/findings</c>: samples the node's state every few seconds, to record when each finding began and to build the load
+/// history.
 /// </summary>
 internal sealed class FindingsActor : ReceiveActor, IWithTimers
 {

@@ -6,13 +6,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/liveness</c>: exchanges signs of life with all other members, and reports the verdicts of the failure detector
-/// (<see cref="Liveness"/>). The configuration gives this actor a thread of its own, so that signs of life are on time when the node is fully loaded.
+/// <c>/user/akkakv/liveness</c>: exchanges heartbeats with all other members and reports the failure detector's verdicts
+/// (<see cref="Liveness"/>). It runs on a dedicated thread, so heartbeats stay on time under full load.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Tick          updates Liveness with the state of lanes and Akka; reports changed verdicts; sends a sign of life to each member
-/// SignOfLife    of a member -> Liveness
+/// Tick          feeds lane and Akka state to Liveness, reports changed verdicts, and sends a heartbeat to each member
+/// SignOfLife    a member's heartbeat -> Liveness
 /// </code>
 /// </remarks>
 internal sealed class LivenessActor : ReceiveActor, IWithTimers
@@ -28,7 +28,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <summary>
-    /// The liveness actors of the other members, at the addresses of ring <see cref="_ringEpoch"/> and version <see cref="_addresses"/>.
+    /// The other members' liveness actors, cached for ring <see cref="_ringEpoch"/> and address version <see cref="_addresses"/>.
     /// </summary>
     private readonly Dictionary<ReplicaId, IActorRef> _others = [];
     private readonly SilentNodes<ReplicaId> _silent = new();
@@ -56,7 +56,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    /// <summary>Creates the actor as a child of the node's supervisor, under the name that the configuration and the other members expect.</summary>
+    /// <summary>Creates the actor under the name that the configuration and the other members expect.</summary>
     public static IActorRef Start(IActorContext context, NodeContext node, PeerTable peers, NodeLife life, RequestPath path) =>
         context.ActorOf(Props.Create(() => new LivenessActor(node, peers, life, path)), Name);
 
@@ -74,7 +74,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         foreach (var changed in _liveness.Tick(now))
         {
             ReportVerdict(ring, changed);
-            // The lane may still be open if only one direction is cut. Then requests or answers do not arrive, so their senders are told.
+            // The lane can stay open when only one direction is cut. Requests or responses are then lost, so notify their senders.
             if (changed.Kind == StandingKind.Up) continue;
             foreach (var sender in _path.Senders) sender.Tell(new PeerLost(changed.Replica));
         }
@@ -87,7 +87,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         _ = _life.MissingToBeReady();
     }
 
-    /// <summary>Closes Akka's connection to a member that was not heard for long: it may be dead although it is open.</summary>
+    /// <summary>Closes Akka's connection to a member that has long been silent, because it may be open but dead.</summary>
     private void Reconnect(Ring ring, ReplicaId replica)
     {
         if (ring.MemberOf(replica) is not { } member) return;
@@ -139,11 +139,11 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
                 _node.Events.Add("member-up", $"{name} is up");
                 break;
             case StandingKind.Suspected:
-                _log.Warning("{0} is suspected, by this node alone: {1}", name, standing.Reason);
+                _log.Warning("{0} is suspected by this node only: {1}", name, standing.Reason);
                 _node.Events.Add("member-suspected", $"{_node.Settings.Name} cannot reach {name}");
                 break;
             case StandingKind.Down:
-                _log.Warning("{0} is down, according to {1}: {2}", name, witnesses, standing.Reason);
+                _log.Warning("{0} is down (reported by {1}): {2}", name, witnesses, standing.Reason);
                 _node.Events.Add("member-down", witnesses.Length > 0 ? $"{name} is down (reported by {witnesses})" : $"{name} is down");
                 break;
         }

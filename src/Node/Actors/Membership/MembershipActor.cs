@@ -7,21 +7,21 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/membership</c>: detects that the other nodes have shut this one out of their Akka cluster, and reports it when it is this node's
-/// turn to join again (<see cref="NodeLife.ReportDowned"/>). If joining does not succeed, it tries other members than the seeds.
+/// <c>/user/akkakv/membership</c>: detects that the other nodes have downed this node, and triggers a rejoin after a backoff
+/// (<see cref="NodeLife.ReportDowned"/>). If joining through the seed nodes fails, it tries the other ring members.
 /// </summary>
 /// <remarks>
 /// <code>
-/// ThisActorSystemQuarantinedEvent   a peer refuses all messages of this actor system
-/// MemberDowned, MemberRemoved       if it concerns this node: the others have removed it
-/// Look                              asks DowningWatch; joins a cluster if this node is in none
+/// ThisActorSystemQuarantinedEvent   a peer rejects all messages from this actor system
+/// MemberDowned, MemberRemoved       if about this node: the other nodes have downed it
+/// Tick                              checks DowningWatch; joins a cluster if this node is not in one
 /// </code>
 /// </remarks>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A node that is in no Akka cluster for this long tries to join through all members.</summary>
+    /// <summary>After this long outside any Akka cluster, the node tries to join through all ring members.</summary>
     private const long JoinPatienceMilliseconds = 30_000;
 
     private readonly NodeContext _node;
@@ -31,7 +31,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>When it is this node's turn to join again; null while it is not shut out.</summary>
+    /// <summary>When this node will rejoin; null unless it has been downed.</summary>
     private long? _rejoinsAt;
 
     /// <summary>When this node was last in an Akka cluster, or last tried to join one.</summary>
@@ -60,14 +60,16 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, NodeLife life) => Akka.Actor.Props.Create(() => new MembershipActor(node, peers, life));
+    public static Props Props(NodeContext node, PeerTable peers, NodeLife life) =>
+        Akka.Actor.Props.Create(() => new MembershipActor(node, peers, life));
 
     /// <inheritdoc/>
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         _cluster.Subscribe(
-            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned), typeof(ClusterEvent.MemberRemoved));
+            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+            typeof(ClusterEvent.MemberDowned), typeof(ClusterEvent.MemberRemoved));
         Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
     }
 
@@ -80,17 +82,17 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private void OnQuarantined(ThisActorSystemQuarantinedEvent quarantined)
     {
-        var by = quarantined.RemoteAddress;
-        if (_node.Ring is { } ring && _peers.Addresses.Owners(ring).TryGetValue(new NodeAddress(by.Host ?? "", by.Port ?? 0), out var replica))
+        var by = new NodeAddress(quarantined.RemoteAddress.Host ?? "", quarantined.RemoteAddress.Port ?? 0);
+        if (_node.Ring is { } ring && _peers.Addresses.Owners(ring).TryGetValue(by, out var replica))
             _watch.Quarantined(replica, Now);
     }
 
     private void OnRemoved(Member member)
     {
-        // Akka also reports this when the node leaves by itself, as at every stop.
+        // Akka also reports this when the node leaves voluntarily, as it does on every shutdown.
         var isLeaving = _life.Phase == NodePhase.Stopping || CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
         if (member.UniqueAddress.Equals(_cluster.SelfUniqueAddress) && !isLeaving)
-            _watch.Removed("the others have removed it from their Akka cluster");
+            _watch.Removed("the other nodes removed it from the Akka cluster");
     }
 
     private void OnLook()
@@ -108,19 +110,17 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         {
             var wait = _life.Pace.Next(_watch.Turn, now);
             _rejoinsAt = now + (long)wait.TotalMilliseconds;
-            _log.Warning("This node is shut out of the Akka cluster: {0}. It joins again in {1:0.0} s", shutOut.Reason, wait.TotalSeconds);
+            _log.Warning("This node was downed: {0}. Rejoining the Akka cluster in {1:0.0} s", shutOut.Reason, wait.TotalSeconds);
         }
 
         if (now >= _rejoinsAt) _life.ReportDowned(shutOut);
     }
 
-    /// <summary>The latest sign of life of a member; null if it is overdue.</summary>
+    /// <summary>A member's latest heartbeat; null if the next one is overdue.</summary>
     private SignOfLife? Heard(ReplicaId replica, long now) =>
         now - _peers.Liveness.HeartbeatAt(replica) <= _node.Settings.Liveness.SuspectAfter ? _peers.Liveness.LatestOf(replica) : null;
 
-    /// <summary>
-    /// Keeps trying to join an Akka cluster while this node is in none: through all members of the ring, because the seeds may be gone for good.
-    /// </summary>
+    /// <summary>Keeps trying to join an Akka cluster. It tries all ring members, because the seed nodes may be permanently gone.</summary>
     private void Join(AkkaView akka, Ring ring, long now)
     {
         if (akka.IsMember || _cluster.SelfMember.Status == MemberStatus.Joining) _lastJoined = now;
@@ -131,14 +131,15 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         var heard = others.Where(member => Heard(member.ReplicaId, now) is not null).ToList();
         if (!isAnybodyIn && 2 * (heard.Count + 1) > others.Count + 1 && heard.All(member => member.ReplicaId > _node.Self))
         {
-            // After a stop of all nodes, Akka lets only the first seed form a new cluster, and that node is missing. So the member with the lowest
-            // replica id does it, once a majority of the ring is there.
-            _log.Warning("No member is in an Akka cluster, and no seed node forms one. This node forms it");
+            // After a full shutdown, Akka lets only the first seed node form a new cluster, and that node is missing. The member with the
+            // lowest replica ID forms it instead, once a majority of the ring is running.
+            _log.Warning("No member is in an Akka cluster and no seed node has formed one. Forming a new Akka cluster on this node");
             _cluster.Join(_cluster.SelfAddress);
         }
         else
         {
-            _cluster.JoinSeedNodes(others.Select(_peers.Addresses.Of).Select(at => new Address(_cluster.SelfAddress.Protocol, Context.System.Name, at.Host, at.Port)));
+            _cluster.JoinSeedNodes(others.Select(_peers.Addresses.Of)
+                .Select(at => new Address(_cluster.SelfAddress.Protocol, Context.System.Name, at.Host, at.Port)));
         }
     }
 }

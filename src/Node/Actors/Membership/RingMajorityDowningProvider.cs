@@ -6,30 +6,32 @@ using Akka.Event;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Makes Akka use <see cref="RingMajorityDowning"/> to remove dead nodes. The setting <c>akka.cluster.downing-provider-class</c> names this type.
+/// Makes Akka use <see cref="RingMajorityDowning"/> to down dead nodes. The setting <c>akka.cluster.downing-provider-class</c> names this
+/// type.
 /// </summary>
 internal sealed class RingMajorityDowningProvider : IDowningProvider
 {
     private readonly Cluster _cluster;
     private readonly NodeParts _node;
 
-    /// <summary>Called by Akka; throws <see cref="ConfigurationException"/> in an actor system that belongs to no node.</summary>
+    /// <summary>Called by Akka. Throws <see cref="ConfigurationException"/> if the actor system does not belong to a node.</summary>
     public RingMajorityDowningProvider(ActorSystem system, Cluster cluster)
     {
         _cluster = cluster;
         var setup = system.Settings.Setup.Get<NodeSetup>();
         _node = setup.HasValue ? setup.Value.Node : throw new ConfigurationException(
-            $"{nameof(RingMajorityDowningProvider)} works only in the actor system of an AkkaKv node: leave akka.cluster.downing-provider-class to AddAkkaKv.");
+            $"{nameof(RingMajorityDowningProvider)} works only in the actor system of an AkkaKv node. " +
+            "Remove your akka.cluster.downing-provider-class setting; AddAkkaKv sets it.");
     }
 
-    /// <summary>Zero, because cluster singletons and repair jobs do no harm if two of the same kind run for a while.</summary>
+    /// <summary>Zero, because it is safe for two instances of a cluster singleton or repair job to overlap.</summary>
     public TimeSpan DownRemovalMargin => TimeSpan.Zero;
 
     /// <inheritdoc/>
     public Props DowningActorProps => Props.Create(() => new DowningActor(_cluster, _node.Context, _node.Peers));
 }
 
-/// <summary>Checks once a second which nodes must be removed from the Akka cluster, and removes them.</summary>
+/// <summary>Checks once a second which nodes must be removed from the Akka cluster, and downs them.</summary>
 internal sealed class DowningActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
@@ -65,10 +67,11 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         if (_node.Ring is not { } ring) return;
         var akka = AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses);
         if (!akka.IsMember) return;
-        var downings = _downing.Decide(akka, ring, _peers.Liveness, _peers.IsReachable, Monotonic.Milliseconds(_node.Time), out var withheld);
+        var now = Monotonic.Milliseconds(_node.Time);
+        var downings = _downing.Decide(akka, ring, _peers.Liveness, _peers.IsReachable, now, out var withheld);
         foreach (var downing in downings)
         {
-            _log.Warning("{0} is removed from the Akka cluster: {1}", downing.Address, downing.Reason);
+            _log.Warning("Removing {0} from the Akka cluster: {1}", downing.Address, downing.Reason);
             _node.Meters.Downings.Add(1);
             _cluster.Down(downing.Address);
         }
@@ -76,8 +79,8 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         foreach (var address in withheld)
         {
             _log.Warning(
-                "{0} has been unreachable for long. It stays in the Akka cluster, because this node does not reach a majority of the ring. " +
-                "Data is served, but a node that is started again cannot join the Akka cluster until that node is back.", address);
+                "{0} has been unreachable for a long time, but stays in the Akka cluster because this node cannot reach a majority of " +
+                "the ring. Data is still served, but restarted nodes cannot join the Akka cluster until that node returns.", address);
         }
     }
 }

@@ -12,28 +12,27 @@ internal sealed record PeerOpened(ReplicaId Replica) : INoSerializationVerificat
 internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificationNeeded;
 
 /// <summary>
-/// Hinted handoff: hands over the records that this node holds for other nodes, as soon as their targets are reachable. Also tells the members for
-/// which partitions this node has hints for them, and merges hints into ranges when there are too many.
+/// Hinted handoff: replays hints as soon as their targets are reachable. It also reports to each member which partitions have hints for it,
+/// and collapses hints into ranges when there are too many.
 /// </summary>
 /// <remarks>
-/// <para><see cref="Handoff"/> hands over single hints, <see cref="StrayCopies"/> ranges of hints and stray copies. They run on the thread pool, one
-/// run at a time for each target.</para>
+/// <para><see cref="Handoff"/> replays individual hints. <see cref="StrayCopies"/> handles hinted ranges and stray copies. Both run on the
+/// thread pool, one run at a time per target.</para>
 /// <code>
-/// PeerOpened      sends that member a HintReport
-/// StrayCopiesFound     of a purge that they block: hands them over to the owners, then removes them
-/// Tick            begins runs for reachable targets, sends changed reports, merges hints
+/// PeerOpened         sends that member a HintReport
+/// StrayCopiesFound   from a purge that they block: hands the copies off to the owners, then removes them
+/// Tick               starts runs for reachable targets, sends changed reports, and collapses hints
 /// </code>
 /// </remarks>
 internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 {
-    /// <summary>Shorter than for exchanges: a target that does not answer is overloaded, and should get a pause.</summary>
+    /// <summary>Shorter than for exchanges: a target that does not respond is overloaded, so back off early.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
 
     private const long BackOffMilliseconds = 100;
 
     /// <summary>
-    /// The pause before a range of hints is tried again that contains a record which cannot be delivered. Each attempt reads all of this node's
-    /// records in the range.
+    /// The delay before retrying a hinted range that contains an undeliverable record. Each attempt reads all local records in the range.
     /// </summary>
     private const long RangesAgainMilliseconds = 60_000;
 
@@ -49,13 +48,15 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
     private readonly HashSet<ReplicaId> _running = [];
 
-    /// <summary>When the ranges of a target are tried again, if one of them contains a record that cannot be delivered.</summary>
+    /// <summary>When to retry each target's ranges after one of them contained an undeliverable record.</summary>
     private readonly Dictionary<ReplicaId, long> _rangesNotBefore = [];
     private readonly HintReports _reports;
     private bool _isCollapsing;
     private bool _isClearing;
 
-    public HandoffActor(NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaClient questions)
+    public HandoffActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
+        ReplicaClient questions)
     {
         _node = node;
         _disk = disk;
@@ -64,7 +65,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _questions = questions.Within(AnswerLimit);
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
-            disk.Hints, new StoredHints(disk.Stores, (settle, stop) => _questions.AskAsync(node.Self, settle, stop)), _questions.AskAsync,
+            disk.Hints,
+            new StoredHints(disk.Stores, (settle, stop) => _questions.AskAsync(node.Self, settle, stop)),
+            _questions.AskAsync,
             new RepairRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {
             Time = node.Time,
@@ -72,8 +75,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             PurgeNumberOf = range => disk.Directory.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
         };
-        _copies = new StrayCopies(
-            disk.Hints, node.Self, new StoredCopies(disk.Stores, node.Self, _questions.AskAsync, _questions.SettleStoresAsync), exchange, node.Time)
+        var stored = new StoredCopies(disk.Stores, node.Self, _questions.AskAsync, _questions.SettleStoresAsync);
+        _copies = new StrayCopies(disk.Hints, node.Self, stored, exchange, node.Time)
         {
             NewestRing = () => node.Ring,
         };
@@ -83,7 +86,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         {
             _reports.Opened(opened.Replica);
             Report();
-            // The failures that made this member's hints wait are over.
+            // The member is back, so reset its backoff.
             if (!_running.Contains(opened.Replica)) _windows.Remove(opened.Replica);
         });
         Receive<Tick>(_ => OnTick());
@@ -113,7 +116,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange, ReplicaClient questions) =>
+        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
+        ReplicaClient questions) =>
         Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, administration, exchange, questions));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
@@ -136,12 +140,13 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (_disk.Hints.Bytes > _node.Settings.Hints.LimitBytes) BeginCollapse(ring);
     }
 
-    /// <summary>Tells each member for which partitions this node has hints for it, if that has changed since the last report.</summary>
+    /// <summary>Tells each member which partitions have hints for it, if that has changed since the last report.</summary>
     private void Report()
     {
         if (_node.Ring is not { } ring) return;
         var self = _self;
-        foreach (var (member, report) in _reports.Due(ring, _node.Self, member => _peers.States.TryGetValue(member, out var peer) && peer.IsOpen))
+        var due = _reports.Due(ring, _node.Self, member => _peers.States.TryGetValue(member, out var peer) && peer.IsOpen);
+        foreach (var (member, report) in due)
         {
             _questions.AskAsync(member, report, _stopping.Token).ContinueWith(
                 told =>
@@ -168,7 +173,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             try
             {
                 report = await _handoff.RunAsync(target, _node.Self, ring, shape, window, stopping).ConfigureAwait(false);
-                if (report.Failure is null && withRanges) report = report with { Failure = await _copies.SettleRangesAsync(ring, target, stopping).ConfigureAwait(false) };
+                if (report.Failure is null && withRanges)
+                    report = report with { Failure = await _copies.SettleRangesAsync(ring, target, stopping).ConfigureAwait(false) };
             }
             catch (Exception e)
             {
@@ -186,14 +192,14 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (ended.Report.Records > 0)
         {
             _node.Meters.HintsHandedOver.Add(ended.Report.Records);
-            _log.Info("{0} records that this node held for {1} were handed over", ended.Report.Records, name);
+            _log.Info("Replayed {0} hints to {1}", ended.Report.Records, name);
             _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {name}");
         }
 
         if (ended.Report.Withheld > 0)
         {
             _log.Warning(
-                "{0} records for {1} cannot be delivered. This node keeps them and tries again later; other records do not wait for them. The first: {2}",
+                "{0} hints for {1} cannot be delivered. They will be retried later and do not block other hints. First error: {2}",
                 ended.Report.Withheld, name, ended.Report.Because);
         }
 
@@ -201,11 +207,11 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (RowDelivery.IsOfContent(failure))
         {
             _rangesNotBefore[ended.Target] = Now + RangesAgainMilliseconds;
-            _log.Warning("A range of records for {0} cannot be handed over yet: {1}", name, failure.Detail);
+            _log.Warning("Cannot hand off a hinted range to {0}; will retry: {1}", name, failure.Detail);
         }
 
         _windows[ended.Target].Failed(Now, Random.Shared.NextDouble());
-        _log.Debug("The handoff to {0} pauses: {1} {2}", name, failure.Reason, failure.Detail);
+        _log.Debug("Hinted handoff to {0} is backing off: {1} {2}", name, failure.Reason, failure.Detail);
     }
 
     private void BeginCollapse(Ring ring)
@@ -232,12 +238,12 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private void OnCollapsed(Collapsed collapsed)
     {
         _isCollapsing = false;
-        if (collapsed.Failure is { } failure) _log.Warning("Hints could not be merged into a range: {0}", failure.Message);
+        if (collapsed.Failure is { } failure) _log.Warning("Failed to collapse hints into a range: {0}", failure.Message);
     }
 
     /// <summary>
-    /// Hands over the stray copies of one partition. While that runs, messages about other partitions are ignored: the next purge repeats them.
-    /// Copies with hints stay until the hints are handed over.
+    /// Hands off one partition's stray copies. Meanwhile, messages about other partitions are ignored; the next purge sends them again.
+    /// Copies that have hints stay until those hints are replayed.
     /// </summary>
     private void OnStrayCopies(StrayCopiesFound found)
     {
@@ -263,6 +269,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private void OnCleared(Cleared cleared)
     {
         _isClearing = false;
-        if (cleared.Failure is { } failure) _log.Debug("Stray copies of partition {0} cannot be handed over yet: {1}", cleared.Partition, failure);
+        if (cleared.Failure is { } failure)
+            _log.Debug("Cannot hand off stray copies of partition {0} yet: {1}", cleared.Partition, failure);
     }
 }

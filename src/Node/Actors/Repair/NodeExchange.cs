@@ -4,20 +4,21 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Runs the exchanges that this node begins: one at a time with each peer, all together within <c>akkakv.repair.bytes-per-second</c>. Records their
-/// results.
+/// Runs the exchanges that this node initiates, one at a time per peer, and records their results. All of them share the rate limit
+/// <c>akkakv.repair.bytes-per-second</c>.
 /// </summary>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="administration">Where operators see the results.</param>
-/// <param name="near">This node's side of the exchanges.</param>
-/// <param name="ask">Sends requests to the peers.</param>
-internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide near, AskReplica ask) : IPartitionExchange
+/// <param name="administration">Records the results for operators.</param>
+/// <param name="near">The local side of each exchange.</param>
+/// <param name="ask">Sends requests to peers.</param>
+internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide near, AskReplica ask)
+    : IPartitionExchange
 {
     private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
 
     /// <summary>
-    /// Lets one exchange with each peer run at a time. Not disposed, because without a wait handle a semaphore holds no system resources.
+    /// Allows one exchange per peer at a time. Never disposed: a semaphore holds no system resources unless its wait handle is used.
     /// </summary>
     private readonly ConcurrentDictionary<ReplicaId, SemaphoreSlim> _turns = new();
 
@@ -26,10 +27,12 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
         CompareAsync(partition, node.Ring?.Document.Partitions.Length ?? 0, peer, mode, cancellation);
 
     /// <inheritdoc/>
-    public async Task<ExchangeReport> CompareAsync(int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
+    public async Task<ExchangeReport> CompareAsync(
+        int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         if (node.Ring is not { } ring) return Failed(RefusalReason.StaleRing, "this node has no ring yet");
-        if (ring.Document.Partitions.Length != partitions) return Failed(RefusalReason.StaleRing, $"there are {ring.Document.Partitions.Length} partitions by now");
+        if (ring.Document.Partitions.Length != partitions)
+            return Failed(RefusalReason.StaleRing, $"the partition count has changed to {ring.Document.Partitions.Length}");
         ArgumentOutOfRangeException.ThrowIfNegative(partition);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(partition, partitions);
         var range = RangeOf(node, ring, partition);
@@ -42,16 +45,17 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
         }
         catch (OperationCanceledException)
         {
-            return Failed(RefusalReason.Expired, "it was cancelled before its turn");
+            return Failed(RefusalReason.Expired, "the exchange was canceled before it started");
         }
 
         try
         {
-            report = await PartitionExchange.RunAsync(near, new PeerSide(peer, ask, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number)), _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
+            var far = new PeerSide(peer, ask, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number));
+            report = await PartitionExchange.RunAsync(near, far, _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            report = Failed(RefusalReason.Expired, "it was cancelled");
+            report = Failed(RefusalReason.Expired, "the exchange was canceled");
         }
         finally
         {
@@ -62,7 +66,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
         return report;
     }
 
-    /// <summary>The leaves of the hash tree that belong to a partition.</summary>
+    /// <summary>The Merkle tree leaves that cover a partition.</summary>
     public static RepairRange RangeOf(NodeContext node, Ring ring, int partition)
     {
         var shape = new LeafShape(node.Settings.Repair.LeafBits);
@@ -91,12 +95,12 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     private static KeyValuePair<string, object?> Received => new("direction", "received");
 
     /// <summary>
-    /// The peer's side of an exchange. If the peer refuses this node's purge number as too old, this node adopts the peer's, so that the next
-    /// exchange succeeds.
+    /// The peer's side of an exchange. If the peer rejects this node's purge number as stale, this node adopts the peer's number so that
+    /// the next exchange succeeds.
     /// </summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="ask">Sends requests to it.</param>
-    /// <param name="adopt">Makes the peer's purge number durable here.</param>
+    /// <param name="ask">Sends requests to the peer.</param>
+    /// <param name="adopt">Persists the peer's purge number locally.</param>
     private sealed class PeerSide(ReplicaId peer, AskReplica ask, Action<ulong> adopt) : IRepairSide
     {
         public async Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)

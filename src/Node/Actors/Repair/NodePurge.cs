@@ -2,28 +2,28 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Runs the steps of purges for partitions that this node owns, when a repair job asks for it or the node itself does.</summary>
+/// <summary>Runs purge steps for partitions that this node owns, for a repair job or for the node itself.</summary>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="server">This node's part in purges.</param>
-/// <param name="near">Answers the requests that this node sends to itself.</param>
+/// <param name="server">The local purge participant.</param>
+/// <param name="near">Handles the requests that this node sends to itself.</param>
 /// <param name="ask">Sends requests to the other members.</param>
 internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide near, AskReplica ask)
 {
     private readonly PurgeCandidates _candidates = new(NewId);
 
     /// <summary>
-    /// Purges a partition from the first step to the last. Another purge of the partition may run at the same time: the one with the higher purge
-    /// number voids the other.
+    /// Runs all steps of a partition's purge. Another purge of the partition may run concurrently; the one with the higher purge number
+    /// supersedes the other.
     /// </summary>
-    /// <returns>True if the purge has ended and nothing blocked it.</returns>
+    /// <returns>True if the purge finished without being blocked.</returns>
     public async Task<bool> RunAsync(int partition, CancellationToken cancellation)
     {
         var run = await PurgeRun.ToEndAsync(run => TakeStepAsync(partition, run, cancellation), NewId, node.Time).ConfigureAwait(false);
         return run is { Phase: PurgePhase.Ended, BlockedBy: "" };
     }
 
-    /// <summary>Runs the next step of a purge. Throws only if it is cancelled.</summary>
+    /// <summary>Runs the next step of a purge. Throws only if canceled.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="run">The purge; its phase is the step to run.</param>
     /// <param name="cancellation">Cancels the step.</param>
@@ -42,8 +42,9 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
             };
         }
 
-        // The earlier steps asked the members and owners of the ring with which the purge began. If others have come, it must begin again.
-        if (run.RingDigest != ring.PurgeDigestOf(partition)) return new PurgeReport(PurgeOutcome.Overtaken, "members or owners have changed");
+        // Earlier steps contacted the members and owners of the ring that the purge started with. If those changed, it must restart.
+        if (run.RingDigest != ring.PurgeDigestOf(partition))
+            return new PurgeReport(PurgeOutcome.Overtaken, "members or owners have changed");
         var round = new PurgeRound(
             range,
             run,

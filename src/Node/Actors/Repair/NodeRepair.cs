@@ -3,23 +3,24 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// This node's part in exchanges and purges: what answers those of other nodes, and runs its own. Made once for each actor system, and shared by the
-/// actors that repair, pull and hand over.
+/// This node's anti-entropy and purge components, which serve other nodes' requests and run this node's own. Created once per actor system,
+/// and shared by the repair, transfer and handoff actors.
 /// </summary>
 internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 {
     private readonly NodeContext _node;
     private readonly ReplicaClient _questions;
 
-    /// <summary>Puts the parts together.</summary>
+    /// <summary>Wires up the components.</summary>
     /// <param name="node">This node.</param>
-    /// <param name="disk">Its stores and hash trees.</param>
+    /// <param name="disk">Its stores and Merkle trees.</param>
     /// <param name="administration">Records the results of exchanges.</param>
     /// <param name="questions">Sends requests to this node's stores and to other nodes.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
-        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient questions, IRegisterSettler settler, Action<TokenRange> copiesFound)
+        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient questions, IRegisterSettler settler,
+        Action<TokenRange> copiesFound)
     {
         (_node, _questions) = (node, questions);
         Reads = new RepairRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
@@ -43,10 +44,10 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <summary>Limits the rate at which repair reads this node's disk.</summary>
     public RepairRateLimiter Reads { get; }
 
-    /// <summary>Answers the requests of exchanges and purges.</summary>
+    /// <summary>Serves exchange and purge requests.</summary>
     public RepairServer Server { get; }
 
-    /// <summary>Runs the exchanges that this node begins.</summary>
+    /// <summary>Runs the exchanges that this node initiates.</summary>
     public IPartitionExchange Exchange { get; }
 
     /// <summary>Runs the steps of the purges that this node leads.</summary>
@@ -57,15 +58,17 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         _questions.AskAsync(_node.Self, store, ringEpoch, cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation) => _questions.AskAsync(_node.Self, request, cancellation);
+    public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation) =>
+        _questions.AskAsync(_node.Self, request, cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation) => _questions.AskAsync(_node.Self, request, cancellation);
+    public Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation) =>
+        _questions.AskAsync(_node.Self, request, cancellation);
 
     /// <inheritdoc/>
     public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _questions.SettleStoresAsync(cancellation);
 
-    /// <summary>Whether this node owns a partition, and in which ring; null if the range is no partition of this node's ring.</summary>
+    /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
     private PurgeStanding? StandingOf(RepairRange range)
     {
         if (_node.Ring is not { } ring || 1L << (int)range.LeafBits < ring.Document.Partitions.Length) return null;

@@ -6,20 +6,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Keeps this node's partitions equal to those of the other owners (anti-entropy): begins exchanges that are due and answers those of peers. Also has
-/// the leaves of the hash trees checked, and long version vectors pruned.
+/// Anti-entropy: starts exchanges with other owners when they are due, and serves the exchanges that peers start. It also schedules scrubs
+/// of the Merkle tree leaves and pruning of long version vectors.
 /// </summary>
 /// <remarks>
-/// <para>Exchanges and checks run on the thread pool. The actor begins one exchange at a time by itself; other parts of the node run more of them
-/// through <see cref="NodeRepair.Exchange"/>.</para>
+/// <para>Exchanges and scrubs run on the thread pool. This actor starts one exchange at a time; other components run more through
+/// <see cref="NodeRepair.Exchange"/>.</para>
 /// <code>
-/// ReplicaWork     a request of a peer's exchange or purge  -> Answer to the peer's lane
-/// RingChanged     other partitions must be compared
-/// TakeNumbers     while this node has no purge numbers: asks other members for theirs
-/// Tick            begins exchanges, checks and prunings that are due
+/// ReplicaWork     a peer's exchange or purge request  -> Answer to the peer's lane
+/// RingChanged     updates the set of partitions to compare
+/// TakeNumbers     while this node has no purge numbers: fetches them from another member
+/// Tick            starts the exchanges, scrubs and pruning that are due
 /// </code>
-/// <para>Bounds: <see cref="ServingLimit"/> requests of peers at a time, beyond which they are refused. Each exchange of this node has one request
-/// under way, and each push of a peer up to <see cref="RecordPush.MaximumRows"/> writes to this node's stores.</para>
+/// <para>Bounds: <see cref="ServingLimit"/> concurrent peer requests; more are rejected. Each local exchange has one request in flight, and
+/// each push from a peer has up to <see cref="RecordPush.MaximumRows"/> writes to the local stores in flight.</para>
 /// </remarks>
 internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 {
@@ -44,7 +44,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isPruning;
     private bool _isTakingNumbers;
 
-    public RepairActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaClient questions)
+    public RepairActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
+        ReplicaClient questions)
     {
         (_node, _disk, _peers, _administration, _repair) = (node, disk, peers, administration, repair);
         _self = Self;
@@ -96,7 +98,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair, ReplicaClient questions) =>
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
+        ReplicaClient questions) =>
         Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, administration, repair, questions));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
@@ -138,26 +141,28 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         });
     }
 
-    /// <summary>Why a peer's request is refused; null if it is not.</summary>
+    /// <summary>The rejection for a peer's request; null if the request can be served.</summary>
     private ReplicaRefusal? RefusalOf(RepairRequest request)
     {
-        if (_serving >= ServingLimit) return new ReplicaRefusal(RefusalReason.Overloaded, "too many exchanges are under way");
-        if (!_disk.Identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node waits for {_disk.Identity.WaitingFor}");
+        if (_serving >= ServingLimit) return new ReplicaRefusal(RefusalReason.Overloaded, "too many exchanges are in progress");
+        if (!_disk.Identity.IsConfirmed)
+            return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
         if (_disk.Gate.WhyUnverified(request) is { } unverified) return unverified;
         if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
         if (request is PurgeNumbersQuery query)
         {
             return ring.Document.Epoch >= query.RingEpoch
                 ? null
-                : new ReplicaRefusal(RefusalReason.StaleRing, $"this node has the ring of epoch {ring.Document.Epoch}");
+                : new ReplicaRefusal(RefusalReason.StaleRing, $"this node is still on ring epoch {ring.Document.Epoch}");
         }
 
-        // A purge asks all members, including those that do not own the partition.
+        // A purge involves all members, including those that do not own the partition.
         if (request is PurgeRequest) return null;
         var range = request.Range;
         var shape = new LeafShape((int)Math.Min(range.LeafBits, LeafShape.SliceBits));
         var partitions = ring.Document.Partitions.Length;
-        if (shape.Leaves < partitions) return new ReplicaRefusal(RefusalReason.NotComparable, "a leaf of the hash tree covers several partitions");
+        if (shape.Leaves < partitions)
+            return new ReplicaRefusal(RefusalReason.NotComparable, "a Merkle tree leaf covers more than one partition");
         if (shape.StartOf((int)Math.Min(range.FromLeaf, int.MaxValue)) is not { } start) return null;
         var partition = ring.PartitionOf(start);
         var isOwn = shape.RangeOf(partition, partitions) == new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf)
@@ -165,10 +170,14 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         // Until the stores use the ring with the move, they still accept writes whose coordinators do not know the new owner.
         if (request is TransferQuery transfer && transfer.RingEpoch > _disk.RingTaken.Epoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {transfer.RingEpoch} yet");
-        // The new owner may pull from this node alone, so this node must have all rows of the partition.
-        if (request is TransferQuery && isOwn && shape.RowsOf(shape.RangeOf(partition, partitions)) is var (from, until) && _disk.Gate.IsLost(from, until))
-            return new ReplicaRefusal(RefusalReason.Rebuilding, "its rows there were lost, and are being fetched from the other owners");
-        return isOwn ? null : new ReplicaRefusal(RefusalReason.StaleRing, $"this node owns no such partition in epoch {ring.Document.Epoch}");
+        // The new owner may stream from this node alone, so this node must have all of the partition's rows.
+        if (request is TransferQuery && isOwn
+            && shape.RowsOf(shape.RangeOf(partition, partitions)) is var (from, until) && _disk.Gate.IsLost(from, until))
+        {
+            return new ReplicaRefusal(RefusalReason.Rebuilding, "the node is rebuilding lost rows of this partition from the other owners");
+        }
+
+        return isOwn ? null : new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not own the partition in ring {ring.Epoch}");
     }
 
     private void OnRing(Ring ring)
@@ -177,7 +186,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(TakeNumbers), TakeNumbers.Instance, TakeInterval);
     }
 
-    /// <summary>Takes the purge numbers of another member. A new member cannot serve before that.</summary>
+    /// <summary>Fetches another member's purge numbers. A new member cannot serve requests without them.</summary>
     private void OnTakeNumbers()
     {
         if (!_disk.Identity.LacksPurgeNumbers) Timers.Cancel(nameof(TakeNumbers));
@@ -203,7 +212,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private void OnNumbersTaken(NumbersTaken taken)
     {
         _isTakingNumbers = false;
-        if (taken.Failure is { } failure && !_stopping.IsCancellationRequested) _log.Warning("The purge numbers of another member cannot be taken over: {0}", failure.Message);
+        if (taken.Failure is { } failure && !_stopping.IsCancellationRequested)
+            _log.Warning("Failed to fetch purge numbers from another member; will retry: {0}", failure.Message);
     }
 
     private void OnTick()
@@ -282,7 +292,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
             }
             catch (Exception e)
             {
-                // For example, the ring has changed meanwhile. The next tick plans with the new ring.
+                // For example, the ring changed in the meantime. The next tick plans with the new ring.
                 report = new ExchangeReport { Outcome = ExchangeOutcome.Failed, Detail = e.Message };
             }
 
@@ -297,16 +307,16 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         if (report.Outcome == ExchangeOutcome.Mended)
         {
             _log.Info(
-                "Partition {0} differed from that of {1} in {2} keys; {3} records were sent, {4} fetched",
+                "Repaired partition {0} with {1}: {2} keys differed, {3} records sent, {4} received",
                 partition, _node.Ring?.NameOf(peer), report.Differences, report.RecordsSent, report.RecordsReceived);
         }
         else if (report.Outcome == ExchangeOutcome.Failed)
         {
-            _log.Debug("Partition {0} was not compared with {1}: {2}", partition, _node.Ring?.NameOf(peer), report.Detail);
+            _log.Debug("Failed to compare partition {0} with {1}: {2}", partition, _node.Ring?.NameOf(peer), report.Detail);
             return;
         }
 
-        // The next exchange begins at once if one is due. Exchanges limit their own rate, so a pause would only make the round longer.
+        // Start the next exchange immediately if one is due. Exchanges are rate-limited, so a pause would only lengthen the round.
         BeginExchange();
     }
 }

@@ -3,13 +3,13 @@ using Akka.Actor;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The cluster singleton that limits how many repair jobs work at once (<see cref="RepairBudget"/>). Without it no job begins an exchange, but
-/// nothing else is affected.
+/// The cluster singleton that limits the number of concurrent repair jobs (<see cref="RepairBudget"/>). While it is unavailable, no job
+/// starts an exchange; nothing else is affected.
 /// </summary>
 /// <remarks>
 /// <code>
-/// PlaceWanted     of a repair job   -> PlaceGranted, if there is a place for it
-/// PlaceReturned   of a repair job
+/// PlaceWanted     from a repair job   -> PlaceGranted, if a slot is available
+/// PlaceReturned   from a repair job
 /// </code>
 /// </remarks>
 internal sealed class RepairBudgetActor : ReceiveActor

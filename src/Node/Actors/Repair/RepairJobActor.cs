@@ -7,20 +7,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The repair job of one partition: has its owners compared in rounds, and deleted records purged. It sends orders to the owners, which do the
-/// work (<see cref="RepairWorkerActor"/>).
+/// The repair job for one partition. It schedules rounds of comparisons between the owners, and purges of deleted records. The owners do
+/// the work (<see cref="RepairWorkerActor"/>).
 /// </summary>
 /// <remarks>
-/// <para>Cluster sharding keeps one job for each partition in the whole cluster. Its state is in the journal, so that it goes on after it was started
-/// again on another node. A job that cannot reach the journal, the owners or the budget waits and tries again; nothing else is affected. In a network
-/// partition there may be two jobs for one partition. The second one compares owners that are equal already, and the journal stops one of the jobs at
-/// its next event.</para>
+/// <para>Cluster sharding runs one job per partition across the cluster. Its state is in the journal, so it resumes after moving to another
+/// node. A job that cannot reach the journal, the owners or the budget waits and retries; nothing else is affected. During a network
+/// partition, two jobs may run for the same partition. The second only compares owners that already match, and the journal stops one of the
+/// two at its next event.</para>
 /// <code>
-/// RepairOrder     of an operator or a node   -> RepairShown; may change the job's state
-/// Step            if work is due: asks the budget for a place
-/// PlaceGranted    of the budget              begins the next exchange or purge step
-/// ExchangeDone    of an owner                is persisted; then the next exchange
-/// PurgeDone       of an owner                is persisted; then the next step of the purge
+/// RepairOrder     from an operator or a node   -> RepairShown; may change the job's state
+/// Step            if work is due, requests a slot from the budget
+/// PlaceGranted    from the budget              starts the next exchange or purge step
+/// ExchangeDone    from an owner                persists the result, then starts the next exchange
+/// PurgeDone       from an owner                persists the result, then starts the next purge step
 /// </code>
 /// </remarks>
 internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
@@ -38,13 +38,13 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private bool _hasPlace;
     private long _placeUntil;
 
-    /// <summary>The exchange under way. For a step of a purge, both places have the owner that runs it.</summary>
+    /// <summary>The exchange in flight. For a purge step, both source and target are the owner that runs it.</summary>
     private RepairPair? _inFlight;
 
-    /// <summary>The purge whose step is under way; null during an exchange.</summary>
+    /// <summary>The purge whose step is in flight; null during an exchange.</summary>
     private PurgeRun? _purging;
 
-    /// <summary>The number of the latest order. Reports on earlier orders are ignored.</summary>
+    /// <summary>The number of the latest order. Results of earlier orders are ignored.</summary>
     private long _number;
     private long _exchangeUntil;
     private long _notBefore;
@@ -68,8 +68,10 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         Command<Step>(_ => OnStep());
         Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
         Command<DeleteMessagesSuccess>(_ => { });
-        Command<DeleteMessagesFailure>(failure => _log.Debug("Old events of the repair job of partition {0} cannot be deleted: {1}", partition, failure.Cause.Message));
-        Command<SaveSnapshotFailure>(failure => _log.Debug("The snapshot of the repair job of partition {0} cannot be saved: {1}", partition, failure.Cause.Message));
+        Command<DeleteMessagesFailure>(failure =>
+            _log.Debug("Failed to delete old events of the repair job for partition {0}: {1}", partition, failure.Cause.Message));
+        Command<SaveSnapshotFailure>(failure =>
+            _log.Debug("Failed to save a snapshot of the repair job for partition {0}: {1}", partition, failure.Cause.Message));
     }
 
     private sealed class Step
@@ -88,7 +90,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <summary>Monotonic milliseconds, for deadlines.</summary>
     private long MonotonicNow => Monotonic.Milliseconds(_node.Time);
 
-    /// <summary>Milliseconds since 1970 (UTC), for the state that is persisted.</summary>
+    /// <summary>Unix time in milliseconds, for persisted state.</summary>
     private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public static Props Props(int partition, NodeContext node, PeerTable peers, IActorRef budget) =>
@@ -112,11 +114,11 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     /// <inheritdoc/>
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
-        _log.Info("The repair of partition {0} pauses, because its state cannot be written: {1}", _job.Partition, cause.Message);
+        _log.Info("Repair of partition {0} is interrupted because its state cannot be written: {1}", _job.Partition, cause.Message);
 
     /// <inheritdoc/>
     protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
-        _log.Info("The repair of partition {0} cannot begin yet, because its state cannot be read: {1}", _job.Partition, reason.Message);
+        _log.Info("Repair of partition {0} cannot start yet because its state cannot be read: {1}", _job.Partition, reason.Message);
 
     private void OnOrder(RepairOrder order)
     {
@@ -140,15 +142,15 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private void OnStep()
     {
         if (_inFlight is { } purging && _purging is not null && MonotonicNow > _exchangeUntil)
-            Fail($"{NameOf(purging.Source)} has not taken the next step of a purge within {Settings.ExchangeLimit}");
+            Fail($"{NameOf(purging.Source)} did not finish a purge step within {Settings.ExchangeLimit}");
         else if (_inFlight is { } pair && MonotonicNow > _exchangeUntil)
-            Fail($"{NameOf(pair.Source)} has not compared itself with {NameOf(pair.Target)} within {Settings.ExchangeLimit}");
+            Fail($"{NameOf(pair.Source)} did not finish the comparison with {NameOf(pair.Target)} within {Settings.ExchangeLimit}");
         if (_hasPlace && MonotonicNow > _placeUntil) _hasPlace = false;
         if (_inFlight is null && !_job.IsDue(Now, _interval)) Rest("");
         else if (_inFlight is null && MonotonicNow < _notBefore) ReturnPlace();
         else
         {
-            if (!_hasPlace) _waitingFor = $"one of {Settings.Places} places";
+            if (!_hasPlace) _waitingFor = $"one of {Settings.Places} repair slots";
             _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasPlace || _inFlight is not null));
         }
     }
@@ -160,7 +162,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         if (_inFlight is null) Proceed();
     }
 
-    /// <summary>Begins the next exchange or purge step, if one is due and this job has a place.</summary>
+    /// <summary>Starts the next exchange or purge step, if one is due and this job holds a slot.</summary>
     private void Proceed()
     {
         if (!_hasPlace || _inFlight is not null || !_job.IsDue(Now, _interval))
@@ -202,21 +204,20 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        // With an unreachable owner, the exchange would keep the place until its time limit.
-        if (new[] { pair.Source, pair.Target }.Where(owner => !_peers.IsReachable(owner)).Select(NameOf).FirstOrDefault() is { } away)
+        // With an unreachable owner, the exchange would hold the slot until it times out.
+        if (new[] { pair.Source, pair.Target }.Where(owner => !_peers.IsReachable(owner)).Select(NameOf).FirstOrDefault() is { } down)
         {
-            Fail($"{away} to be reachable");
+            Fail($"{down} to be reachable");
             return;
         }
 
         _inFlight = pair;
-        _waitingFor = $"{source.Name} to compare itself with {NameOf(pair.Target)}";
+        _waitingFor = $"{source.Name} to compare its data with {NameOf(pair.Target)}";
         _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
-        Context.ActorSelection($"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{source.Host}:{source.Port}{RepairWorkerActor.Path}")
-            .Tell(new ExchangeOrder(++_number, _job.Partition, pair.Target));
+        WorkerOn(source).Tell(new ExchangeOrder(++_number, _job.Partition, pair.Target));
     }
 
-    /// <summary>Has an owner take the next step of the purge.</summary>
+    /// <summary>Tells an owner to run the next purge step.</summary>
     private void Purge(Ring ring)
     {
         if (_inFlight is not null || _job is not { IsPaused: false, Purge: { } run }) return;
@@ -228,19 +229,18 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         }
 
         (_purging, _inFlight) = (run, new RepairPair(owner.ReplicaId, owner.ReplicaId));
-        _waitingFor = $"{owner.Name} to take a step of a purge ({run.Phase.ToString().ToLowerInvariant()})";
+        _waitingFor = $"{owner.Name} to run a purge step ({run.Phase.ToString().ToLowerInvariant()})";
         _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
-        Context.ActorSelection($"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{owner.Host}:{owner.Port}{RepairWorkerActor.Path}")
-            .Tell(new PurgeOrder(++_number, _job.Partition, run));
+        WorkerOn(owner).Tell(new PurgeOrder(++_number, _job.Partition, run));
     }
 
     private void OnPurged(PurgeDone done)
     {
         if (_purging is not { } run || done.Number != _number) return;
         var failed = done.Report.Outcome == PurgeOutcome.Failed;
-        // The last step tells all members that the purge has ended. After enough failures the job gives up on members that it cannot tell: the next
-        // purge tells them. Until then, repair sends deleted records to no replica that lacks them. A blocked purge has removed nothing, so one
-        // failure is enough.
+        // The last step tells all members that the purge has ended. After enough failures, the job gives up on members that it cannot
+        // reach, and the next purge tells them. Until then, repair does not send deleted records to replicas that lack them. A blocked
+        // purge has removed nothing, so one failure is enough.
         var isLeftOpen = failed && run.Phase == PurgePhase.Close && (run.BlockedBy.Length > 0 || _failures >= MaximumCloseAttempts);
         if (!failed || isLeftOpen) _failures = 0;
         Keep(isLeftOpen ? _job.PurgeLeftOpen(Now) : _job.PurgeStepped(run, done.Report, NewId(), Now), () =>
@@ -253,7 +253,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
             (_inFlight, _purging) = (null, null);
             if (_job.LastPurge is { BlockedBy.Length: > 0 } last && _job.Purge is null)
-                _log.Info("The purge of partition {0} was given up: {1}", _job.Partition, last.BlockedBy);
+                _log.Info("Abandoned the purge of partition {0}: {1}", _job.Partition, last.BlockedBy);
             Proceed();
         });
     }
@@ -265,7 +265,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         if (_inFlight is not { } pair || _purging is not null || done.Number != _number) return;
         if (done.Report.Outcome == ExchangeOutcome.Failed)
         {
-            Fail($"{NameOf(pair.Source)} could not compare itself with {NameOf(pair.Target)}: {done.Report.Detail}");
+            Fail($"{NameOf(pair.Source)} failed to compare its data with {NameOf(pair.Target)}: {done.Report.Detail}");
             return;
         }
 
@@ -277,20 +277,21 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         });
     }
 
-    /// <summary>Returns the place and tries again later, after a longer pause with each failure.</summary>
+    /// <summary>Releases the slot and retries later, with exponential backoff.</summary>
     private void Fail(string why)
     {
         (_inFlight, _purging) = (null, null);
         _number++;
-        _notBefore = MonotonicNow + (long)Settings.StepInterval.TotalMilliseconds * Math.Min(1 << Math.Min(_failures++, 6), MaximumBackoffSteps);
+        var steps = Math.Min(1 << Math.Min(_failures++, 6), MaximumBackoffSteps);
+        _notBefore = MonotonicNow + ((long)Settings.StepInterval.TotalMilliseconds * steps);
         _waitingFor = why;
         ReturnPlace();
     }
 
-    /// <summary>Returns the place, because there is nothing to do.</summary>
+    /// <summary>Releases the slot because there is nothing to do.</summary>
     private void Rest(string waitingFor)
     {
-        _waitingFor = _job.IsPaused ? "being resumed" : waitingFor;
+        _waitingFor = _job.IsPaused ? "an operator to resume it" : waitingFor;
         ReturnPlace();
     }
 
@@ -301,7 +302,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         _budget.Tell(new PlaceReturned(_job.Partition));
     }
 
-    /// <summary>Persists the job's new state if it has changed, then goes on.</summary>
+    /// <summary>Persists the job's new state if it has changed, then continues.</summary>
     private void Keep(RepairJob job, Action then)
     {
         if (ReferenceEquals(job, _job) || job == _job)
@@ -317,6 +318,9 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             then();
         });
     }
+
+    private ActorSelection WorkerOn(RingMember member) => Context.ActorSelection(
+        $"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{member.Host}:{member.Port}{RepairWorkerActor.Path}");
 
     private string NameOf(ReplicaId replica) => _node.NameOf(replica);
 }

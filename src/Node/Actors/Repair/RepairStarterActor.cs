@@ -4,8 +4,8 @@ using Akka.Cluster.Sharding;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Starts this node's shard region of repair jobs. Makes sure that every partition whose first owner is this node has a job: cluster sharding starts
-/// a job at its first message, and from then on wherever its shard moves.
+/// Starts this node's shard region for repair jobs, and ensures that every partition whose first owner is this node has a job. Cluster
+/// sharding starts a job on its first message, and restarts it wherever its shard moves.
 /// </summary>
 internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
 {

@@ -2,20 +2,20 @@ using Akka.Actor;
 
 namespace AkkaKv.Node;
 
-/// <summary>Carries out the orders of repair jobs: exchanges with other owners of a partition, and steps of purges.</summary>
+/// <summary>Runs the exchanges and purge steps that repair jobs request.</summary>
 /// <remarks>
 /// <code>
-/// ExchangeOrder   of a repair job on any node   -> ExchangeDone to the job
-/// PurgeOrder      of a repair job on any node   -> PurgeDone to the job
+/// ExchangeOrder   from a repair job on any node   -> ExchangeDone to the job
+/// PurgeOrder      from a repair job on any node   -> PurgeDone to the job
 /// </code>
-/// <para>Bound: <see cref="MaximumOrders"/> orders at a time, beyond which they are refused. The <see cref="RepairBudget"/> allows far fewer.</para>
+/// <para>Bound: <see cref="MaximumOrders"/> concurrent orders; more are rejected. The <see cref="RepairBudget"/> allows far fewer.</para>
 /// </remarks>
 internal sealed class RepairWorkerActor : ReceiveActor, IDisposable
 {
     public const string Path = "/user/akkakv/repair-worker";
 
     private const int MaximumOrders = 1024;
-    private const string TooMany = "it has too many orders of repair jobs under way";
+    private const string TooMany = "too many repair tasks are in progress on the node";
 
     private readonly CancellationTokenSource _stopped = new();
     private int _inFlight;
@@ -58,7 +58,8 @@ internal sealed class RepairWorkerActor : ReceiveActor, IDisposable
         });
     }
 
-    public static Props Props(IPartitionExchange exchange, NodePurge purge) => Akka.Actor.Props.Create(() => new RepairWorkerActor(exchange, purge));
+    public static Props Props(IPartitionExchange exchange, NodePurge purge) =>
+        Akka.Actor.Props.Create(() => new RepairWorkerActor(exchange, purge));
 
     /// <inheritdoc/>
     public void Dispose() => _stopped.Dispose();

@@ -4,14 +4,14 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Sends an actor a message from itself at the end of the event loop's turn, after everything that others send it in this turn.
+/// Sends an actor a message from itself at the end of the event loop iteration, after all other messages sent to it in that iteration.
 /// </summary>
 internal static class AtTurnEnd
 {
-    /// <summary>Sends the message. For an actor that runs on no event loop, it goes to the end of the mailbox at once.</summary>
+    /// <summary>Sends the message. If the actor does not run on an event loop, the message is enqueued immediately.</summary>
     /// <param name="self">The actor.</param>
-    /// <param name="message">The message: always the same instance of its type, because the first one is cached.</param>
-    /// <param name="when">Before or after other work at the end of the turn.</param>
+    /// <param name="message">Must always be the same instance of its type, because the first one is cached.</param>
+    /// <param name="when">The order relative to other work at the end of the iteration.</param>
     public static void Tell<T>(IActorRef self, T message, TurnEnd when)
         where T : class
     {

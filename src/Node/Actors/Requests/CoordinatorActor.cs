@@ -7,18 +7,18 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Coordinates client requests for keys that this node owns. The <see cref="Coordinator"/> decides what to ask of which replica; this actor carries
-/// the messages to the stores and lanes, and keeps the time. A node has one for each event loop, and each handles many requests at once.
+/// Coordinates client requests for keys that this node owns. The <see cref="Coordinator"/> decides what to send to each replica; this actor
+/// delivers the messages to stores and lanes, and runs the timer. There is one per event loop, and each handles many requests concurrently.
 /// </summary>
 /// <remarks>
 /// <code>
 /// CoordinatorWork   a new request            -> Answer(ClientReply) to its sender
-/// Answer            of a replica             -> the operation that sent the request
+/// Answer            a replica response       -> the operation that sent the request
 /// Batch             of either
-/// SettleRegister    of moves and rebuilds of strong keys
-/// RingChanged       for new requests, and for those whose owners have changed
-/// PeerLost          fails the requests that the peer has not answered
-/// Sweep             checks deadlines and late replicas, every 10 ms while there are requests
+/// SettleRegister    from partition moves and strong key rebuilds
+/// RingChanged       applies to new requests, and to those whose owners have changed
+/// PeerLost          fails the requests in flight to that peer
+/// Sweep             checks deadlines and slow replicas, every 10 ms while there are requests
 /// </code>
 /// </remarks>
 internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
@@ -45,8 +45,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>.</param>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its data directory and stores.</param>
-    /// <param name="peers">What it knows of the other nodes.</param>
-    /// <param name="traffic">The requests that it serves.</param>
+    /// <param name="peers">The state of the other nodes.</param>
+    /// <param name="traffic">Admission control and load statistics.</param>
     /// <param name="path">The node's stores and lanes.</param>
     public CoordinatorActor(int sender, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path)
     {
@@ -151,7 +151,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     /// <inheritdoc/>
     protected override void PreRestart(Exception reason, object message)
     {
-        _log.Error(reason, "A coordinator failed while it handled {0}. Its {1} requests are answered with a timeout", message, _clients.Count);
+        _log.Error(reason, "A coordinator failed while handling {0}. Its {1} requests in flight will time out", message, _clients.Count);
         foreach (var client in _clients.Values) client.Sender.Tell(new Answer(client.Number, new RequestTimeout(0, 0)), _self);
         base.PreRestart(reason, message);
     }
@@ -172,8 +172,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     }
 
     /// <summary>
-    /// Logs warnings that a writer gets, for the node's operator. At most one every <see cref="WarningInterval"/>: a client that creates too many
-    /// siblings does so with every write.
+    /// Copies warnings for a writer to the node's log, at most once per <see cref="WarningInterval"/>, because a client that creates too
+    /// many siblings does so on every write.
     /// </summary>
     private void Warn(ClientReply reply)
     {
@@ -196,8 +196,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         }
         catch (IOException e)
         {
-            // The request goes out again under the old number and is refused again, until the disk works or the deadline has passed.
-            _log.Warning("The purge number {0} cannot be written to disk: {1}", number, e.Message);
+            // The request is resent with the old number and rejected again, until the disk recovers or the deadline passes.
+            _log.Warning("Failed to write purge number {0} to disk: {1}", number, e.Message);
         }
     }
 

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaKv.Node;
 
-/// <summary>The Akka dispatchers of a node's event loops. <c>akkakv.conf</c> configures the first one; the others are configured like it.</summary>
+/// <summary>The Akka dispatchers for a node's event loops. <c>akkakv.conf</c> configures the first; the others mirror it.</summary>
 internal static class LoopDispatchers
 {
     private const string First = "akkakv.dispatchers.loop";
@@ -19,7 +19,8 @@ internal static class LoopDispatchers
         {
             hocon.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"{NameOf(loop)} {{ type = Dispatcher, executor = \"{typeof(LoopExecutorConfigurator).FullName}, AkkaKv.Node\", throughput = 30, loop = {loop} }}");
+                $"{NameOf(loop)} {{ type = Dispatcher, executor = \"{typeof(LoopExecutorConfigurator).FullName}, AkkaKv.Node\", " +
+                $"throughput = 30, loop = {loop} }}");
         }
 
         return hocon.ToString();

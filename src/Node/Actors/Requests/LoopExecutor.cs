@@ -4,13 +4,16 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Runs the actors of a dispatcher on an event loop of the node. The dispatcher's <c>executor</c> setting names this type.</summary>
+/// <summary>
+/// Runs a dispatcher's actors on one of the node's event loops. The dispatcher's <c>executor</c> setting names this type.
+/// </summary>
 /// <remarks>
-/// Akka creates the executor again after the dispatcher had no actors for a while, and in every new actor system of the node. The event loop stays
-/// the same.
+/// Akka recreates the executor after the dispatcher has had no actors for a while, and whenever the node restarts its actor system. The
+/// event loop stays the same.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+public sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+    : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
     public override ExecutorService Produce(string id)
@@ -18,12 +21,12 @@ public sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequis
         var setup = Prerequisites.Settings.Setup.Get<NodeSetup>();
         return new LoopExecutor(id, setup.HasValue
             ? setup.Value.Node.Traffic.Loops[Config.GetInt("loop", 0)]
-            : throw new InvalidOperationException("Only the actor system of an AkkaKv node has event loops."));
+            : throw new InvalidOperationException("This executor works only in the actor system of an AkkaKv node."));
     }
 }
 
 /// <summary>Lets a dispatcher run its actors on an event loop.</summary>
-/// <param name="id">The dispatcher's id.</param>
+/// <param name="id">The dispatcher's ID.</param>
 /// <param name="loop">The event loop. It belongs to the node, so <see cref="Shutdown"/> leaves it running.</param>
 internal sealed class LoopExecutor(string id, EventLoop loop) : ExecutorService(id)
 {

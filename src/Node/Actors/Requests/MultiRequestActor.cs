@@ -5,20 +5,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/kv/multi</c>: splits a request for several keys into one request for each key, lets the router serve them, and answers when all
-/// keys are answered.
+/// <c>/user/kv/multi</c>: splits a multi-key request into one request per key, sends them to the router, and responds when every key has a
+/// result.
 /// </summary>
 /// <remarks>
 /// <code>
-/// MultiGet, MultiPut   of any actor                     -> a MultiReply to its sender
-/// RouterRequest          with one of these                -> Answer(MultiReply) to its sender
-/// Answer               of the router, for one key       -> the reply; a key that was refused for overload waits
-/// Again                sends waiting keys again, even if no answer has made room for them
+/// MultiGet, MultiPut   from any actor                 -> MultiReply to its sender
+/// RouterRequest        containing either              -> Answer(MultiReply) to its sender
+/// Answer               from the router, for one key   -> the reply; a key that was rejected as overloaded waits
+/// Retry                resends waiting keys, even if no response has freed capacity
 /// </code>
-/// <para>An overloaded node refuses a request at once and as a whole. After that, no key fails because of overload before its deadline: a key that
-/// the router refuses for overload had no effect, so it is sent again as other keys are answered. The router watches the deadlines of the keys that
-/// it has taken.</para>
-/// <para>Bounds: no request is taken while <see cref="WaitingLimit"/> keys wait, or while the node has as many requests as it admits
+/// <para>An overloaded node rejects the whole request immediately. Once a request is accepted, no key fails from overload before its
+/// deadline: a key that the router rejects as overloaded had no effect, so it is resent as other keys complete. The router enforces the
+/// deadlines of the keys that it has accepted.</para>
+/// <para>Bounds: no request is accepted while <see cref="WaitingLimit"/> keys are waiting, or while the node is at its admission limit
 /// (<see cref="Admission"/>).</para>
 /// </remarks>
 internal sealed class MultiRequestActor : ReceiveActor
@@ -61,20 +61,21 @@ internal sealed class MultiRequestActor : ReceiveActor
         Receive<Again>(_ => OnAgain());
     }
 
-    /// <summary>A request for several keys.</summary>
+    /// <summary>A multi-key request.</summary>
     /// <param name="Client">The actor that gets the reply.</param>
     /// <param name="ListenerNumber">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
-    /// <param name="Gathering">The answers so far.</param>
+    /// <param name="Gathering">The results so far.</param>
     private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiGathering Gathering);
 
-    /// <summary>One key of a request, with its place in the request.</summary>
+    /// <summary>One key of a request, with its index in the request.</summary>
     private sealed record Key(PendingRequest Of, int Place, ClientRequest Request, long Deadline);
 
     private sealed class Again : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(IActorRef router, NodeContext node, Traffic traffic) => Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
+    public static Props Props(IActorRef router, NodeContext node, Traffic traffic) =>
+        Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
 
     private void Take(MultiRequest request, PendingRequest inFlight, TimeSpan? remaining)
     {
@@ -136,7 +137,7 @@ internal sealed class MultiRequestActor : ReceiveActor
         if (_waiting.Count > 0) _sweeper.Begin(Context);
     }
 
-    /// <summary>Sends up to this many of the waiting keys. Those whose deadline has passed are answered as <see cref="Overloaded"/>.</summary>
+    /// <summary>Sends up to this many waiting keys. Keys past their deadline fail with <see cref="Overloaded"/>.</summary>
     private void SendWaiting(int count)
     {
         var now = Now;

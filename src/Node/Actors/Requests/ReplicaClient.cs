@@ -4,15 +4,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Sends requests to replicas from any thread, and returns their answers. The <see cref="ReplicaClientActor"/> does the sending.</summary>
-/// <remarks>Every request gets an answer: from the replica, or a refusal. The work that sends requests bounds their number.</remarks>
+/// <summary>Sends requests to replicas through the <see cref="ReplicaClientActor"/> and returns their responses. Thread-safe.</summary>
+/// <remarks>Every request completes, with the replica's response or a rejection. Callers must limit their own concurrency.</remarks>
 /// <param name="actor">The <see cref="ReplicaClientActor"/>.</param>
 /// <param name="node">This node.</param>
 /// <param name="stores">How many stores this node has.</param>
-/// <param name="limit">How long to wait for an answer.</param>
+/// <param name="limit">How long to wait for a response.</param>
 internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int stores, TimeSpan limit)
 {
-    /// <summary>The same with another time limit.</summary>
+    /// <summary>Returns a client with a different timeout.</summary>
     public ReplicaClient Within(TimeSpan time) => new(actor, node, stores, time);
 
     /// <summary>Sends a request to a replica.</summary>
@@ -28,7 +28,9 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
         [.. await Task.WhenAll(Enumerable.Range(0, stores).Select(store => AskAsync(
             new ReplicaClientRequest(node.Self, request, limit) { Store = store }, cancellation))).ConfigureAwait(false)];
 
-    /// <summary>Waits until everything that this node's stores have accepted is durable. Returns <see cref="ReplicaStored"/> or a refusal.</summary>
+    /// <summary>
+    /// Waits until all writes that the local stores have accepted are durable. Returns <see cref="ReplicaStored"/> or a rejection.
+    /// </summary>
     public async Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation)
     {
         var replies = await AskStoresAsync(new StoreBarrier(), cancellation).ConfigureAwait(false);
@@ -38,9 +40,9 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
     private Task<ReplicaReply> AskAsync(ReplicaClientRequest question, CancellationToken cancellation)
     {
         actor.Tell(question, ActorRefs.NoSender);
-        // The actor may have stopped already, and then answers nothing. So the wait is bounded here as well.
+        // The actor may have stopped and would then never respond, so apply a timeout here as well.
         return question.Reply.Task.WaitAsync(2 * limit, node.Time, cancellation).ContinueWith(
-            asked => asked.IsFaulted ? new ReplicaRefusal(RefusalReason.Expired, "it was not answered in time") : asked.GetAwaiter().GetResult(),
+            task => task.IsFaulted ? new ReplicaRefusal(RefusalReason.Expired, "the request timed out") : task.GetAwaiter().GetResult(),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);

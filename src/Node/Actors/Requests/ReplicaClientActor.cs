@@ -4,36 +4,36 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A request for a replica, from work on the thread pool to the actor that sends it.</summary>
-/// <param name="Replica">The replica; this node's own for its stores.</param>
+/// <summary>A replica request from a background task to the actor that sends it.</summary>
+/// <param name="Replica">The target replica; the local replica for this node's stores.</param>
 /// <param name="Request">The request.</param>
-/// <param name="Limit">How long to wait for the answer.</param>
+/// <param name="Limit">How long to wait for the response.</param>
 internal sealed record ReplicaClientRequest(ReplicaId Replica, ReplicaRequest Request, TimeSpan Limit) : INoSerializationVerificationNeeded
 {
-    /// <summary>The store of this node that gets the request; null for the store that holds the request's row.</summary>
+    /// <summary>The local store that receives the request; null for the store that holds the request's row.</summary>
     public int? Store { get; init; }
 
     /// <summary>
-    /// The epoch of the ring under which the request was made, by this node or another one. The default is for requests that are valid with any ring, as
-    /// are those for all stores.
+    /// The ring epoch under which this node or another made the request. The default means any ring, and also applies to requests for all
+    /// stores.
     /// </summary>
     public long RingEpoch { get; init; } = long.MaxValue;
 
-    /// <summary>Completes with the answer.</summary>
+    /// <summary>Completes with the response.</summary>
     public TaskCompletionSource<ReplicaReply> Reply { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
 /// <summary>
-/// <c>/user/akkakv/questions</c>: sends requests for work on the thread pool (<see cref="ReplicaClient"/>), because stores and lanes answer the actor
-/// that sent a request. Refuses those that get no answer.
+/// <c>/user/akkakv/questions</c>: sends requests for background tasks (<see cref="ReplicaClient"/>), because stores and lanes can respond
+/// only to an actor. It fails requests that get no response.
 /// </summary>
 /// <remarks>
 /// <code>
 /// ReplicaClientRequest   -> a store or a lane
-/// Answer            completes the question; one that comes too late is ignored
-/// Batch             of Answer
-/// PeerLost          refuses the questions that the peer has not answered
-/// Sweep             refuses the questions whose time is up; every second while there are any
+/// Answer                 completes the request; a late response is ignored
+/// Batch                  of Answer
+/// PeerLost               fails the requests in flight to that peer
+/// Sweep                  fails requests past their deadline, every second while there are requests
 /// </code>
 /// </remarks>
 internal sealed class ReplicaClientActor : ReceiveActor
@@ -59,7 +59,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
         {
             foreach (var answer in batch.Items) OnResponse(answer);
         });
-        Receive<PeerLost>(lost => RefuseAll(asked => asked.Question.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
+        Receive<PeerLost>(lost =>
+            RefuseAll(asked => asked.Question.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
         Receive<RingChanged>(_ => { });
         Receive<Sweep>(_ => OnSweep());
     }
@@ -87,14 +88,15 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     private void OnResponse(Answer answer)
     {
-        if (answer.Message is ReplicaReply reply && _asked.Remove(answer.Number, out var asked)) asked.Question.Reply.TrySetResult(reply);
+        if (answer.Message is ReplicaReply reply && _asked.Remove(answer.Number, out var asked))
+            asked.Question.Reply.TrySetResult(reply);
     }
 
     private void OnSweep()
     {
         _sweeper.End();
         var now = Now;
-        RefuseAll(asked => asked.Deadline <= now, RefusalReason.Expired, "it was not answered in time");
+        RefuseAll(asked => asked.Deadline <= now, RefusalReason.Expired, "the request timed out");
         if (_asked.Count > 0) _sweeper.Begin(Context);
     }
 

@@ -4,34 +4,37 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One actor's way to all replicas: to the store here that holds the row of a request, or over the lane to the replica's node. Each request gets an
-/// <see cref="Answer"/> with its number, which is a refusal if there is no way.
+/// Sends one actor's requests to replicas: to the local store that holds the row, or over the lane to the replica's node. Each request gets
+/// an <see cref="Answer"/> with its number, which is a rejection if there is no lane.
 /// </summary>
 /// <param name="path">The stores and lanes.</param>
 /// <param name="self">This node's replica.</param>
-/// <param name="sender">The actor that sends, and gets the answers.</param>
+/// <param name="sender">The actor that sends the requests and receives the responses.</param>
 internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef sender)
 {
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
 
-    /// <summary>The latest request that went to another node, encoded once for all: a write sends the same request to each owner in turn.</summary>
+    /// <summary>The latest remote request and its encoding. A write sends the same request to each owner, so encode it once.</summary>
     private (ReplicaRequest? Request, byte[] Bytes) _encoded = (null, []);
 
-    /// <summary>Keeps a request for a replica until the next <see cref="Flush"/>.</summary>
-    /// <param name="replica">The replica; this node's own for its stores.</param>
+    /// <summary>Queues a request until the next <see cref="Flush"/>.</summary>
+    /// <param name="replica">The target replica; the local replica for this node's stores.</param>
     /// <param name="number">The request's number, with the sender's mark (<see cref="SenderMark"/>).</param>
     /// <param name="request">The request.</param>
     /// <param name="deadline">When the sender stops waiting, in monotonic milliseconds.</param>
-    /// <param name="ringEpoch">The epoch of the ring that the sender used; <see cref="long.MaxValue"/> if the request is valid with any ring.</param>
+    /// <param name="ringEpoch">The sender's ring epoch; <see cref="long.MaxValue"/> if the request is valid with any ring.</param>
     public void Enqueue(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
-        if (replica == self) _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
-        else if (path.LaneOf(replica) is { } lane) _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch, Body = Encoded(request) });
-        else sender.Tell(new Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to it")), sender);
+        if (replica == self)
+            _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
+        else if (path.LaneOf(replica) is { } lane)
+            _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch, Body = Encoded(request) });
+        else
+            sender.Tell(new Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);
     }
 
-    /// <summary>Sends what was kept: one message for each store and lane.</summary>
+    /// <summary>Sends the queued requests, in one message per store and lane.</summary>
     public void Flush()
     {
         _toStores.Flush(sender);

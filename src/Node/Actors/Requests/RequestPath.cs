@@ -14,8 +14,8 @@ internal sealed class RequestPath
     private readonly ConcurrentDictionary<ReplicaId, IActorRef> _lanes = new();
 
     /// <summary>
-    /// The actors that send requests to other nodes: the router, the coordinators and the <see cref="ReplicaClientActor"/>, in this order. An actor's
-    /// index is part of its request numbers (<see cref="SenderMark"/>), so that a lane can return the answers.
+    /// The actors that send requests to other nodes: the router, the coordinators and the <see cref="ReplicaClientActor"/>, in this order.
+    /// An actor's index is part of its request numbers (<see cref="SenderMark"/>), so that a lane can route responses back.
     /// </summary>
     public ImmutableArray<IActorRef> Senders { get; set; } = [];
 
@@ -40,8 +40,9 @@ internal sealed class RequestPath
     public IActorRef StoreOf(ReplicaRequest request) => request switch
     {
         { RowToken: { } token } => Stores[StoreIndex.Of(token, Stores.Length)],
-        // The actor of any store can scan all stores of the node.
+        // Any storage actor can scan all of the node's stores.
         ReplicaScan => Stores[0],
-        _ => throw new ArgumentException($"A {request.GetType().Name} concerns no single row. Send it to each store that it concerns.", nameof(request)),
+        _ => throw new ArgumentException(
+            $"A {request.GetType().Name} does not target a single row. Send it to each affected store.", nameof(request)),
     };
 }

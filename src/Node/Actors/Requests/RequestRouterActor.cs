@@ -5,27 +5,27 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A client's request, from the part of the node that received it: the HTTP API, a client's lane, or <see cref="MultiRequestActor"/>. Answered by
-/// <see cref="Answer"/>.
+/// A client request from the component that received it: the HTTP API, a client lane, or <see cref="MultiRequestActor"/>. The response is
+/// an <see cref="Answer"/>.
 /// </summary>
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
-/// <param name="Remaining">How long the client still waits; null for the node's default timeout.</param>
+/// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
 internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining) : INoSerializationVerificationNeeded;
 
 /// <summary>
-/// <c>/user/kv</c>: takes all client requests of this node. The <see cref="RequestRouter{TClient}"/> chooses the owner that coordinates a request;
-/// this actor sends the request to that owner's coordinator, here or over a lane, and the answer back to the client.
+/// <c>/user/kv</c>: routes this node's client requests. The <see cref="RequestRouter{TClient}"/> picks the owner that coordinates a
+/// request; this actor sends the request to that owner's coordinator, locally or over a lane, and returns the response to the client.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Put, Get, Delete, Scan   of any actor        -> a ClientReply to its sender
-/// MultiGet, MultiPut       of any actor        -> MultiRequestActor, which sends back one RouterRequest for each key
-/// RouterRequest              of HTTP, of lanes   -> Answer(ClientReply) to its sender
-/// Answer                   of a coordinator    -> the client, or the request goes to the next owner
+/// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
+/// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
+/// RouterRequest            from HTTP or a lane   -> Answer(ClientReply) to its sender
+/// Answer                   from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or Answer
-/// PeerLost                 the requests that the peer had go to the next owner
-/// RingChanged              for new requests, and for those that wait for a newer ring
+/// PeerLost                 retries that peer's requests at the next owner
+/// RingChanged              applies to new requests, and to those waiting for a newer ring
 /// Sweep                    checks deadlines, every 50 ms while there are requests
 /// </code>
 /// </remarks>
@@ -92,12 +92,13 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 
     private sealed class Sweep : IDeadLetterSuppression;
 
-    /// <summary>Where the answer to a request goes.</summary>
+    /// <summary>The destination of a response.</summary>
     /// <param name="Actor">The actor that sent the request.</param>
     /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path) => Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path));
 
     /// <inheritdoc/>
     public bool TrySend(RoutedRequest<Client> request)
@@ -115,8 +116,9 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     public void Reply(Client client, ClientReply reply)
     {
-        // If this node's own stores take no writes, that may be the cause, so the client is told.
-        if (reply is NotEnoughReplicas { Cause: "" } few && _disk.WhyReadOnly is { } outage) reply = few with { Cause = $"At {_node.Settings.Name} {outage}." };
+        // A read-only local store may be the cause, so tell the client about it.
+        if (reply is NotEnoughReplicas { Cause: "" } tooFew && _disk.WhyReadOnly is { } outage)
+            reply = tooFew with { Cause = $"On {_node.Settings.Name}, {outage}." };
         if (client.Number is { } number) _toListeners.Add(client.Actor, new Answer(number, reply));
         else client.Actor.Tell(reply);
     }
@@ -142,9 +144,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         else _router.Take(door.Request, client, door.Remaining);
     }
 
-    /// <summary>
-    /// Passes on a request for several keys. If the node is not ready, the client gets one refusal here instead of one for each key.
-    /// </summary>
+    /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>
     private void Split(object request, Client client)
     {
         if (WhyNotReady() is { } notReady) Reply(client, notReady);
@@ -152,7 +152,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     }
 
     private NotReady? WhyNotReady() =>
-        _router.Ring is null ? new NotReady($"it waits for {_life.WaitingFor}")
+        _router.Ring is null ? new NotReady($"it is waiting for {_life.WaitingFor}")
         : _life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
         : null;
 

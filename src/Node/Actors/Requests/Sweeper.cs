@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
@@ -5,7 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A timer that an actor runs only while it has deadlines to check. The timer belongs to the actor's event loop, so it wakes no other thread.
+/// A timer that runs only while an actor has deadlines to check. It uses the actor's event loop, so it wakes no other thread.
 /// </summary>
 /// <typeparam name="T">The message that the actor gets.</typeparam>
 /// <param name="interval">The time from <see cref="Begin"/> to the message.</param>
@@ -16,9 +17,10 @@ internal sealed class Sweeper<T>(TimeSpan interval)
 
     private bool _isStarted;
 
-    /// <summary>Starts the timer if it is not running. REQUIRES: called while the actor handles a message.</summary>
+    /// <summary>Starts the timer if it is not running.</summary>
     public void Begin(IActorContext context)
     {
+        Debug.Assert(context.Self.Equals(ActorCell.GetCurrentSelfOrNoSender()), "The actor must be handling a message.");
         if (_isStarted) return;
         _isStarted = true;
         if (EventLoop.Current is { } loop)
@@ -27,6 +29,6 @@ internal sealed class Sweeper<T>(TimeSpan interval)
             context.System.Scheduler.ScheduleTellOnce(interval, context.Self, _sweep, context.Self);
     }
 
-    /// <summary>The actor calls this when the message has come.</summary>
+    /// <summary>The actor calls this when it receives the message.</summary>
     public void End() => _isStarted = false;
 }

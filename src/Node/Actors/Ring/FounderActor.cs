@@ -6,16 +6,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The cluster singleton that proposes the first ring, once the expected number of nodes is present. The nodes decide it by votes that they keep on
-/// disk, so it does no harm if a founder dies, or if there are two at once.
+/// The cluster singleton that proposes the first ring once the expected number of nodes is present. The nodes decide it with votes that
+/// they persist, so it is safe for a founder to die or for two to run at once.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Step              while there is no ring: asks which nodes are present, and again for votes that are missing (FoundingProposal)
+/// Step              while there is no ring: queries which nodes are present, and retries missing votes (FoundingProposal)
 /// RingAnswer        a node is present; it may have a ring
-/// LaneHello         the features of a node's release; comes before its RingAnswer
+/// LaneHello         the features of a node's release; arrives before its RingAnswer
 /// RingPromise, RingAccepted, RingReject   the votes
-/// RingDecided       a node has a ring already
+/// RingDecided       a node already has a ring
 /// </code>
 /// </remarks>
 internal sealed class FounderActor : ReceiveActor, IWithTimers
@@ -39,7 +39,8 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _disk = disk;
         _life = life;
         _proposal = new FoundingProposal(
-            node.Self, node.Settings.Cluster, disk.Directory.ReadVote().Promised.Round, Random.Shared, (to, message) => _keepers[to].Tell(message, Self))
+            node.Self, node.Settings.Cluster, disk.Directory.ReadVote().Promised.Round, Random.Shared,
+            (to, message) => _keepers[to].Tell(message, Self))
         {
             Validate = peers.Features.Validate,
         };
@@ -62,7 +63,8 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life) => Akka.Actor.Props.Create(() => new FounderActor(node, disk, peers, life));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life) =>
+        Akka.Actor.Props.Create(() => new FounderActor(node, disk, peers, life));
 
     /// <inheritdoc/>
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
@@ -81,7 +83,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
     {
         if (answer.Ring.Length > 0)
         {
-            // A ring exists, so no other may be founded. The ring keepers spread it to all nodes.
+            // A ring exists, so no other may be created. The ring keepers spread it to all nodes.
             _isFounded = true;
             return;
         }
@@ -102,6 +104,6 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _obstacle = _proposal.Obstacle;
         if (_obstacle is null) return;
         _life.WaitingFor = _obstacle;
-        _log.Error("The first ring cannot be proposed: {0}", _obstacle);
+        _log.Error("Cannot propose the first ring: {0}", _obstacle);
     }
 }

@@ -6,14 +6,15 @@ namespace AkkaKv.Node;
 /// <summary>Asks a coordinator to settle a strong key.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="RingEpoch">The ring under which it must be settled, or a later one.</param>
-/// <param name="Settled">Completes with null once the key is settled, else with the reason why not.</param>
-internal sealed record SettleRegister(ReadOnlyMemory<byte> Key, long RingEpoch, TaskCompletionSource<RequestFailure?> Settled) : INoSerializationVerificationNeeded;
+/// <param name="Settled">Completes with null once the key is settled, or with the failure.</param>
+internal sealed record SettleRegister(ReadOnlyMemory<byte> Key, long RingEpoch, TaskCompletionSource<RequestFailure?> Settled)
+    : INoSerializationVerificationNeeded;
 
-/// <summary>Has the coordinators of this node settle strong keys. Thread-safe.</summary>
+/// <summary>Settles strong keys through this node's coordinators. Thread-safe.</summary>
 /// <param name="path">The node's coordinators.</param>
 /// <param name="ringEpoch">The epoch of the node's ring. A coordinator may get that ring a moment later.</param>
-/// <param name="limit">How long a page of keys may take. A coordinator that has stopped answers nothing.</param>
-/// <param name="time">The clock for that.</param>
+/// <param name="limit">The timeout for a page of keys. A stopped coordinator never responds.</param>
+/// <param name="time">The clock for the timeout.</param>
 internal sealed class RegisterSettler(RequestPath path, Func<long> ringEpoch, TimeSpan limit, TimeProvider time) : IRegisterSettler
 {
     /// <inheritdoc/>
@@ -22,7 +23,8 @@ internal sealed class RegisterSettler(RequestPath path, Func<long> ringEpoch, Ti
         var epoch = ringEpoch();
         var settled = keys.Select(key =>
         {
-            var request = new SettleRegister(key, epoch, new TaskCompletionSource<RequestFailure?>(TaskCreationOptions.RunContinuationsAsynchronously));
+            var request = new SettleRegister(
+                key, epoch, new TaskCompletionSource<RequestFailure?>(TaskCreationOptions.RunContinuationsAsynchronously));
             path.CoordinatorOf(Token.Of(key.Span)).Tell(request, ActorRefs.NoSender);
             return request.Settled.Task;
         }).ToList();

@@ -6,25 +6,26 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/changes</c>: proposes changes of the ring to its members, which decide them by votes. Proposes the changes that this node is asked
-/// for and, when it is this node's turn, the next steps of partition moves.
+/// <c>/user/akkakv/changes</c>: proposes ring changes, which the members decide by vote. It proposes the changes requested on this node
+/// and, while this node leads the partition moves, their next steps.
 /// </summary>
 /// <remarks>
-/// <para>Any node may propose at any time, because the votes decide exactly one ring for each epoch (<see cref="EpochProposer"/>). Proposers only
-/// delay each other. So the next steps of moves are proposed by one node: the first member in the ring's list that can be reached, as each node sees
-/// it. This needs no cluster singleton and no Akka membership.</para>
+/// <para>Any node may propose at any time, because the votes decide exactly one ring per epoch (<see cref="EpochProposer"/>). Competing
+/// proposers only delay each other. To avoid that, one node leads the moves: the first reachable member in the ring's list, as each node
+/// sees it. This needs neither a cluster singleton nor Akka membership.</para>
 /// <code>
 /// RingProposal    a change                       -> completes the proposal's task once the change is decided
-/// RingForced      a ring that an operator has decided  -> the other members
+/// RingForced      a ring forced by an operator   -> the other members
 /// EpochPromise, EpochAccepted, EpochReject       the votes
-/// RingDecided     of a voter that has a newer ring  -> this node's ring keeper
-/// RingChanged     ends the attempt; the next change, or the same one for the new ring
-/// MoveReportQuery                                -> MoveReport of this node
-/// MoveReport      how far a member has come with the moves
-/// JoinRequest     of a node outside the ring     -> proposes its join, if no operator is needed for that
-/// Step            ends attempts that take too long; proposes the next step of the moves
+/// RingDecided     from a voter with a newer ring -> the local ring keeper
+/// RingChanged     ends the attempt; starts the next change, or retries this one against the new ring
+/// MoveReportQuery                                -> this node's MoveReport
+/// MoveReport      a member's progress with the moves
+/// JoinRequest     from a node outside the ring   -> proposes its join, unless that needs an operator
+/// Step            restarts an attempt that has timed out; proposes the next step of the moves
 /// </code>
-/// <para>Bounds: <see cref="QueueLimit"/> changes wait, each for <see cref="Patience"/> and longer for a large ring; one attempt at a time.</para>
+/// <para>Bounds: one attempt at a time, and <see cref="QueueLimit"/> queued changes. Each times out after <see cref="Patience"/>, or later
+/// for a large ring.</para>
 /// </remarks>
 internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 {
@@ -46,7 +47,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private readonly MoveReports _reports = new();
     private EpochProposer? _attempt;
 
-    /// <summary>The ring that the latest attempt replaces: its members vote.</summary>
+    /// <summary>The ring that the latest attempt replaces. Its members are the voters.</summary>
     private RingDocument? _replaced;
 
     /// <summary>The ring that the latest attempt proposes, encoded.</summary>
@@ -113,7 +114,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     {
         if (_waiting.Count >= QueueLimit)
         {
-            proposal.Decided.TrySetException(new RingChangeException("Too many changes of the ring wait for their turn."));
+            proposal.Decided.TrySetException(new RingChangeException("Too many ring changes are queued. Try again later."));
             return;
         }
 
@@ -122,7 +123,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         if (_waiting.Count == 1) Begin();
     }
 
-    /// <summary>Begins an attempt for the first waiting change that is possible and still needed. Ends the changes before it.</summary>
+    /// <summary>Starts an attempt for the first queued change that is valid and still needed, and completes the ones before it.</summary>
     private void Begin()
     {
         _attempt = null;
@@ -135,10 +136,11 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             }
             else if (Now >= first.Deadline)
             {
-                var reached = ring.Members.Count(member => _peers.IsReachable(member.ReplicaId));
+                var (total, reached) = (ring.Members.Count(), ring.Members.Count(member => _peers.IsReachable(member.ReplicaId)));
                 decided.TrySetException(new RingChangeException(
-                    $"The change was not decided in {(Patience + ForSizeOf(ring)).TotalSeconds:0} s: it needs {ring.Members.Count() / 2 + 1} of the ring's {ring.Members.Count()} members, and this node reaches {reached}. " +
-                    "It may still be decided. If the others are gone for good, see 'akkakv cluster recover'."));
+                    $"The change was not decided within {(Patience + ForSizeOf(ring)).TotalSeconds:0} s: it needs {total / 2 + 1} of " +
+                    $"the ring's {total} members, and this node can reach {reached}. It may still be decided later. " +
+                    "If the other members are permanently lost, see 'akkakv cluster recover'."));
             }
             else
             {
@@ -155,7 +157,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
                 }
                 catch (Exception e)
                 {
-                    decided.TrySetException(e is RingChangeException ? e : new RingChangeException($"The change could not be made: {e.Message}"));
+                    decided.TrySetException(
+                        e is RingChangeException ? e : new RingChangeException($"The ring change failed: {e.Message}"));
                 }
             }
 
@@ -168,15 +171,15 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private void Attempt(Ring ring, byte[] proposed)
     {
-        // A ballot that is used twice could decide two rings. This node's own vote is on disk and has every ballot that the node has begun before.
+        // Reusing a ballot could decide two rings. The local vote on disk covers every ballot that this node has started.
         _round = Math.Max(_round, _disk.Directory.ReadVote(ring.Epoch + 1).Promised.Round) + 1;
         (_replaced, _proposed) = (ring.Document, proposed);
         _attempt = new EpochProposer(ring.Document, proposed, new Ballot(_round, _node.Self.Value));
-        // The limit is random, so that two proposers that delay each other do not do so again and again.
+        // Randomize the timeout so that competing proposers do not keep preempting each other.
         var limit = (AttemptLimit + ForSizeOf(ring)).TotalMilliseconds;
         _attemptEnds = Now + (long)(limit * (0.5 + Random.Shared.NextDouble()));
         _isPrepared = false;
-        // This node votes first, so that the ballot is on its disk before another node hears of it.
+        // This node votes first, so that the ballot is on its disk before any other node sees it.
         Keeper(Context.Self.Path.Address).Tell(_attempt.Begin());
     }
 
@@ -209,7 +212,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         _reports.Use(ring.Document);
         _lacksReplicas = !RingCopies.IsComplete(ring.Document) || RingCopies.Lowered(ring.Document) is not null;
         if (_attempt is null || ring.Epoch < _attempt.Epoch) return;
-        // Each epoch has only one ring. If it is not the one that was proposed here, another proposer was first, and this change is tried again.
+        // Each epoch has one ring. If it is not the one proposed here, another proposer won, and this change is retried.
         if (_waiting.TryPeek(out var first) && RingCodec.Encode(ring.Document).AsSpan().SequenceEqual(_proposed))
         {
             first.Proposal.Decided.TrySetResult(ring.Document);
@@ -221,7 +224,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private void OnForced(RingDocument ring)
     {
-        _log.Warning("Ring {0} was decided by an operator, not by the members' votes", ring.Epoch);
+        _log.Warning("Ring {0} was forced by an operator without a vote of the members", ring.Epoch);
         var taken = new RingDecided(RingCodec.Encode(ring));
         Keeper(Context.Self.Path.Address).Tell(taken);
         Send(ring.Members, taken);
@@ -245,20 +248,23 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// The ring after the next step of the moves. If there is none, the ring with the number of replicas that it had before a recovery by the first
-    /// release; null if there is no such ring either.
+    /// The ring after the next step of the moves. If there is no such step, the ring that restores a replica count lowered by the first
+    /// release's recovery. Null if neither applies.
     /// </summary>
     private RingDocument? Next(RingDocument ring) => _reports.Next(ring)
-        ?? (RingCopies.Lowered(ring) is { } edit && _peers.Features.AllKnow(NodeFeature.WantedReplicas) ? RingChange.Apply(ring, [edit]) : null);
+        ?? (RingCopies.Lowered(ring) is { } edit && _peers.Features.AllKnow(NodeFeature.WantedReplicas)
+            ? RingChange.Apply(ring, [edit])
+            : null);
 
     /// <summary>
-    /// How far this node is. While keys become strong, it counts as holding only its own once it has handed over its hints, and has compared its
-    /// partitions.
+    /// This node's progress with the moves. While keys are being converted to strong keys, the node reports that it holds only its own data
+    /// only after it has replayed its hints and compared its partitions.
     /// </summary>
     private MoveReport OwnReport()
     {
         var report = _moves.Report(_node.Self, _disk.RingTaken.Epoch);
-        var isCompared = _node.Ring is not { Conflicts.HasBecoming: true } || (_disk.Hints.Count == 0 && _repairs.IsWholeSince(report.PersistedEpoch));
+        var isCompared = _node.Ring is not { Conflicts.HasBecoming: true }
+            || (_disk.Hints.Count == 0 && _repairs.IsWholeSince(report.PersistedEpoch));
         return isCompared ? report : report with { HoldsOnlyItsOwn = false };
     }
 
@@ -269,25 +275,27 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         || ring.PartitionsWanted != 0
         || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
 
-    /// <summary>True if this node is the first member in the ring's list that it can reach.</summary>
-    private bool IsTurn(Ring ring) => ring.Members.First(member => _peers.IsReachable(member.ReplicaId) || member.ReplicaId == _node.Self).ReplicaId == _node.Self;
+    /// <summary>True if this node cannot reach any member that precedes it in the ring's list.</summary>
+    private bool IsTurn(Ring ring) =>
+        ring.Members.First(member => _peers.IsReachable(member.ReplicaId) || member.ReplicaId == _node.Self).ReplicaId == _node.Self;
 
     private void OnJoin(MemberCard card)
     {
         _peers.Waiting.Note(card);
         if (_node.Ring is not { } ring || ring.StateOf(new ReplicaId(card.Replica)) is not null || _waiting.Count > 0) return;
-        // A node that has lost its disk takes its old place again without an operator.
+        // A node that has lost its disk replaces its old replica without an operator.
         var edit = (RingEdit?)Successor.EditFor(ring, card, IsThere)
             ?? (_node.Settings.Cluster.AutoCommit && !ring.HasLeft(card.Name) ? new JoinEdit(card) : null);
         if (edit is null) return;
-        _log.Info("The node at {0}:{1} asks to join: {2}", card.Host, card.Port, edit.Text);
+        _log.Info("Join request from the node at {0}:{1}: {2}", card.Host, card.Port, edit.Text);
         var decided = new TaskCompletionSource<RingDocument>(TaskCreationOptions.RunContinuationsAsynchronously);
         var log = _log;
         decided.Task.ContinueWith(
-            failed => log.Warning("'{0}' was not let into the ring: {1}", card.Name, failed.Exception!.GetBaseException().Message),
+            failed => log.Warning("'{0}' could not join the ring: {1}", card.Name, failed.Exception!.GetBaseException().Message),
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         OnProposal(new RingProposal(
-            before => before.Members.Any(member => member.ReplicaId.Value == card.Replica) ? null : RingChange.Apply(before, [edit]), decided));
+            before => before.Members.Any(member => member.ReplicaId.Value == card.Replica) ? null : RingChange.Apply(before, [edit]),
+            decided));
 
         bool IsThere(ReplicaId replica) => _peers.States.TryGetValue(replica, out var peer) && peer.IsOpen;
     }
@@ -295,7 +303,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// <summary>Sends a message to the ring keepers of the other members, once to each address.</summary>
     private void Send(IEnumerable<RingMember> members, IControlMessage message)
     {
-        foreach (var address in members.Where(member => member.IsPresent && member.ReplicaId != _node.Self).Select(AddressOf).Distinct()) Keeper(address).Tell(message);
+        var others = members.Where(member => member.IsPresent && member.ReplicaId != _node.Self);
+        foreach (var address in others.Select(AddressOf).Distinct()) Keeper(address).Tell(message);
     }
 
     private static ActorSelection Keeper(Address address) => Context.ActorSelection(new RootActorPath(address) + RingKeeperActor.Path);

@@ -6,24 +6,24 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/ring</c>: keeps this node's ring, and its vote on the next one. Both are on disk before any other node is told of them. Asks the
-/// other nodes for newer rings.
+/// <c>/user/akkakv/ring</c>: stores this node's ring and its vote on the next one, and polls the other nodes for newer rings. The ring and
+/// the vote are on disk before any other node learns of them.
 /// </summary>
 /// <remarks>
-/// <para>A node that has a ring starts with it, even alone, and never takes part in founding another. Nodes of two clusters never mix: a node
-/// stops with the reason if it meets nodes of another cluster that reach more members of theirs than this node does of its own.</para>
+/// <para>A node that has a ring starts with it, even alone, and never helps to create another. Two clusters never mix: a node stops with an
+/// error if it meets a node of another cluster that has more connected members than its own.</para>
 /// <code>
 /// RingQuery                  -> RingAnswer
-/// RingAnswer                 takes a newer ring; notices another cluster
-/// RingPrepare, RingAccept    -> the vote on the first ring; RingDecided if there is one
-/// EpochPrepare, EpochAccept  -> the vote on the ring that follows the current one; RingDecided if this node has that ring
+/// RingAnswer                 adopts a newer ring; detects another cluster
+/// RingPrepare, RingAccept    -> the vote on the first ring, or RingDecided if a ring exists
+/// EpochPrepare, EpochAccept  -> the vote on the next ring, or RingDecided if this node already has that ring
 /// RingDecided                writes the ring to disk, then uses it
-/// LaneHello                  of a node without a ring: the features of its release
+/// LaneHello                  from a node without a ring: the features of its release
 /// RingBehind                 fetches a newer ring from the peer that has it
-/// Look                       asks the other nodes: often while there is no ring, or after a start while members are not reached
+/// Tick                       polls the other nodes; more often without a ring, or while members are unreachable after startup
 /// </code>
-/// <para>Each RingQuery and RingAnswer contains the sender's address. So members that were started again at other addresses are found, even if that
-/// happened to all of them: through the seed nodes and the Akka cluster. A member that has moved proposes a ring with its new address
+/// <para>Each RingQuery and RingAnswer contains the sender's address. Members that restart at new addresses therefore find each other
+/// through the seed nodes and the Akka cluster, even if all of them moved. A member that has moved proposes a ring with its new address
 /// (<see cref="MemberAddresses"/>).</para>
 /// </remarks>
 internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
@@ -33,7 +33,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan QuietLookInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>For this long after its start, a node asks often while it does not reach all members.</summary>
+    /// <summary>For this long after startup, the node polls frequently while any member is unreachable.</summary>
     private const long FindingMilliseconds = 60_000;
 
     private readonly NodeContext _node;
@@ -48,13 +48,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>The current ring, encoded once for all answers, because a large ring takes long to encode.</summary>
+    /// <summary>The current ring and its encoding, cached because a large ring is slow to encode.</summary>
     private (Ring? Ring, byte[] Bytes) _encoded = (null, []);
 
-    /// <summary>A decided ring without this node. While the node knows one, it takes no part in founding another.</summary>
+    /// <summary>A decided ring that does not contain this node. While it is set, the node does not help to create another.</summary>
     private RingDocument? _ringOfOthers;
 
-    /// <summary>The nodes that have answered since the last <see cref="Look"/>.</summary>
+    /// <summary>The nodes that have responded since the last tick.</summary>
     private readonly HashSet<Address> _heard = [];
     private readonly SilentNodes<Address> _silent = new();
     private readonly long _startedAt;
@@ -87,20 +87,21 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         public static Look Instance { get; } = new();
     }
 
-    /// <summary>The change of this node's address in the ring has ended.</summary>
+    /// <summary>The result of updating this node's address in the ring.</summary>
     /// <param name="Failure">Why it was not decided; null if it was.</param>
     private sealed record CorrectionEnded(string? Failure) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration) => Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, administration));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration) =>
+        Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, administration));
 
     /// <inheritdoc/>
     protected override void PreStart()
     {
         if (_node.Ring is { } kept) Publish(kept);
-        else _life.WaitingFor = $"{_node.Settings.Cluster.Expect} nodes to make the first ring";
+        else _life.WaitingFor = $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
         Timers.StartSingleTimer(nameof(Look), Look.Instance, TimeSpan.Zero);
     }
 
@@ -110,10 +111,11 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var self = _cluster.SelfAddress;
         var seeds = _node.Settings.Cluster.SeedNodes.Select(seed => Address.Parse($"{self.Protocol}://{self.System}@{seed}"));
         var query = new RingQuery(_life.Card());
-        // The Akka cluster may be split or not formed yet, so the members are also asked at their addresses.
+        // The Akka cluster may be split or not formed yet, so also query the members at their known addresses.
         var peers = _node.Ring?.Members.Where(member => member.ReplicaId != _node.Self).ToList() ?? [];
         var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) }).Select(At);
-        var others = _cluster.State.Members.Select(member => member.Address).Concat(seeds).Concat(members).Where(address => address != self).Distinct().ToList();
+        var others = _cluster.State.Members.Select(member => member.Address).Concat(seeds).Concat(members)
+            .Where(address => address != self).Distinct().ToList();
         // Once there is a ring, LivenessActor closes dead connections.
         if (_node.Ring is null)
         {
@@ -122,10 +124,11 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         }
 
         _heard.Clear();
-        var reached = peers.Where(member => _peers.IsReachable(member.ReplicaId)).Select(member => At(_peers.Addresses.Of(member))).ToHashSet();
+        var reached = peers.Where(member => _peers.IsReachable(member.ReplicaId))
+            .Select(member => At(_peers.Addresses.Of(member))).ToHashSet();
         var isFinding = reached.Count < peers.Count && now - _startedAt < FindingMilliseconds;
-        // Queries are frequent after a start, and each answer may contain a large ring. Members that are reached have told theirs, so they are left
-        // out.
+        // Polling is frequent after startup, and each response may contain a large ring. Skip reachable members, which have already
+        // reported their ring.
         foreach (var address in others.Where(address => !isFinding || !reached.Contains(address)))
         {
             var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
@@ -139,7 +142,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         Address At(NodeAddress at) => new(self.Protocol, self.System, at.Host, at.Port);
     }
 
-    /// <summary>Proposes a ring with this node's address, if the node was started again at another one.</summary>
+    /// <summary>Proposes a ring with this node's address, if the node has restarted at a new one.</summary>
     private void CorrectAddress()
     {
         if (_isCorrecting || _life.Phase != NodePhase.Serving || _administration.Changes is not { } changes) return;
@@ -153,16 +156,18 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnCorrected(CorrectionEnded ended)
     {
         _isCorrecting = false;
-        if (ended.Failure is null) _log.Info("The ring has this node's new address now, {0}:{1}", _node.Settings.PublicHost, _life.PublicPort);
-        else _log.Warning("The ring still has this node's old address, which could not be changed yet: {0}", ended.Failure);
+        if (ended.Failure is null)
+            _log.Info("Updated this node's address in the ring to {0}:{1}", _node.Settings.PublicHost, _life.PublicPort);
+        else
+            _log.Warning("Failed to update this node's address in the ring; will retry: {0}", ended.Failure);
     }
 
-    /// <summary>Notes another node and its address.</summary>
+    /// <summary>Records another node and its address.</summary>
     private void Meet(MemberCard card)
     {
         _peers.Waiting.Note(card);
         var replica = new ReplicaId(card.Replica);
-        // While the lane to a member is open, another node with its replica id runs on a copy of its disk.
+        // While the lane to a member is open, a node with its replica ID at another address must be running on a copy of its disk.
         if (replica != _node.Self && !(_peers.States.TryGetValue(replica, out var peer) && peer.IsOpen))
             _peers.Addresses.Note(replica, new NodeAddress(card.Host, card.Port));
     }
@@ -171,20 +176,22 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         Meet(query.Card);
         Introduce(Sender);
-        // Members ask every few seconds, and a ring with many partitions takes a megabyte. So it is not sent to a member that has it.
+        // Members poll every few seconds, and a ring with many partitions can take a megabyte. Omit it if the member already has it.
         var hasIt = _node.Ring is { } ring && _peers.States.TryGetValue(new ReplicaId(query.Card.Replica), out var peer)
             && peer is { IsOpen: true, IsOpenFromThere: true } && peer.RingEpoch >= ring.Epoch;
         Sender.Tell(new RingAnswer(_life.Card(), hasIt ? [] : Encoded(), _peers.ConnectedMembers));
     }
 
     /// <summary>
-    /// Tells another node the features of this node's release. This must come before the node's <see cref="MemberCard"/>, which has no field for
-    /// them. Only a node without a ring does this, because members say it on their lanes. Older releases ignore the message.
+    /// Tells another node the features of this node's release. This must precede the node's <see cref="MemberCard"/>, which has no field
+    /// for them. Only a node without a ring does this, because members send their features on their lanes. Older releases ignore the
+    /// message.
     /// </summary>
     private void Introduce(ICanTell keeper)
     {
-        if (_node.Ring is null)
-            keeper.Tell(new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts) { Features = NodeFeatures.Own }, Self);
+        if (_node.Ring is not null) return;
+        var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts) { Features = NodeFeatures.Own };
+        keeper.Tell(hello, Self);
     }
 
     private void OnResponse(RingAnswer answer)
@@ -196,9 +203,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (_node.Ring is { } own && own.Document.ClusterId != theirs.ClusterId && answer.ConnectedMembers > _peers.ConnectedMembers)
         {
             var reason =
-                $"The data directory {_node.Settings.DataDirectory} belongs to the cluster {own.Document.ClusterId}, and the nodes around " +
-                $"'{answer.Card.Name}' ({answer.Card.Host}:{answer.Card.Port}) are the cluster {theirs.ClusterId}. Start this node with its own " +
-                "directory, or with the seed nodes of its own cluster.";
+                $"The data directory {_node.Settings.DataDirectory} belongs to the cluster {own.Document.ClusterId}, but " +
+                $"'{answer.Card.Name}' ({answer.Card.Host}:{answer.Card.Port}) and its peers belong to the cluster {theirs.ClusterId}. " +
+                "Start this node with the correct data directory, or with the seed nodes of its own cluster.";
             _log.Error(reason);
             _life.Refuse(reason);
             return;
@@ -211,12 +218,12 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         if ((_node.Ring?.Document ?? _ringOfOthers) is { } decided)
         {
-            // The first ring is decided. A founder that still asks gets it.
+            // The first ring is already decided, so send it to the founder.
             Sender.Tell(new RingDecided(RingCodec.Encode(decided)));
             return;
         }
 
-        // This node belongs to a cluster and has only lost its ring, so it must not found another one.
+        // This node belongs to a cluster and has only lost its ring, so it must not help to create another cluster.
         if (_disk.Directory.ClusterId is not null) return;
         var answer = vote();
         _disk.Directory.WriteVote(_vote);
@@ -231,7 +238,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var answer = _next.Take(asked, ring.Document, out var isChanged);
         if (isChanged) _disk.Directory.WriteVote(_next.Acceptor, _next.Epoch);
         if (answer is not null) Sender.Tell(answer);
-        // The proposer has a newer ring than this node, which must fetch it before it can vote. The proposer asks again.
+        // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
         else Context.ActorSelection(new RootActorPath(Sender.Path.Address) + Path).Tell(new RingQuery(_life.Card()));
     }
 
@@ -240,13 +247,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (_node.Ring is { } own && (own.Document.ClusterId != document.ClusterId || own.Document.Epoch >= document.Epoch)) return;
         if (_disk.Directory.ClusterId is { } mine && mine != document.ClusterId)
         {
-            _life.WaitingFor = $"its ring: this node belongs to the cluster {mine}, and {source} to {document.ClusterId}";
+            _life.WaitingFor = $"its ring: this node belongs to the cluster {mine}, but {source} belongs to {document.ClusterId}";
             return;
         }
 
         if (NodeFeatures.Obstacle(document) is { } obstacle)
         {
-            _log.Error("{0} ({1} has it)", obstacle, source);
+            _log.Error("{0} (ring received from {1})", obstacle, source);
             _life.Refuse(obstacle);
             return;
         }
@@ -259,24 +266,28 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         }
 
         _disk.Directory.WriteRing(document);
-        _log.Info("This node uses ring {0} of cluster {1} with {2} members, received from {3}", document.Epoch, document.ClusterId, ring.Members.Count(), source);
+        _log.Info(
+            "Using ring {0} of cluster {1} with {2} members, received from {3}",
+            document.Epoch, document.ClusterId, ring.Members.Count(), source);
         Publish(ring);
     }
 
     private void OnRingOfOthers(Ring ring, string source)
     {
         _ringOfOthers = ring.Document;
-        _life.WaitingFor = $"a place in the ring: the cluster {ring.Document.ClusterId} has a ring without this node ({source} has it)"
-            + (ring.HasLeft(_node.Settings.Name) ? $"; '{_node.Settings.Name}' has left it, and joins again only by 'akkakv cluster join'" : "");
+        var name = _node.Settings.Name;
+        _life.WaitingFor = $"a place in the ring: this node is not a member of cluster {ring.Document.ClusterId} (reported by {source})"
+            + (ring.HasLeft(name) ? $"; '{name}' has left the ring, and can rejoin only with 'akkakv cluster join'" : "");
         if (ring.StateOf(_node.Self) is { } state)
         {
+            var fate = state == RingMemberState.Lost ? "declared lost" : "removed";
             _life.Retire(
-                $"ring {ring.Epoch} of cluster {ring.Document.ClusterId} has {(state == RingMemberState.Lost ? "given up" : "removed")} the replica {_node.Self}",
+                $"replica {_node.Self} was {fate} in ring {ring.Epoch} of cluster {ring.Document.ClusterId}",
                 startsAgain: !_disk.Identity.IsConfirmed);
         }
         else if (_node.Ring is null && !Sender.IsNobody())
         {
-            // The member that gets this request decides whether this node joins at once or waits for an operator.
+            // The member that receives this request decides whether this node joins immediately or waits for an operator.
             Context.ActorSelection(new RootActorPath(Sender.Path.Address) + RingChangesActor.Path).Tell(new JoinRequest(_life.Card()));
         }
     }

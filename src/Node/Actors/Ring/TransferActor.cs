@@ -6,19 +6,19 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/transfers</c>: pulls the partitions that move to this node. Hands over the partitions that this node no longer owns, then drops
-/// their rows.
+/// <c>/user/akkakv/transfers</c>: streams in the partitions that move to this node. It also hands off the partitions that this node no
+/// longer owns, and then drops their rows.
 /// </summary>
 /// <remarks>
-/// <para>A few pulls at a time run on the thread pool (<see cref="PartitionPull"/>). One that fails is tried again from where it stopped. Before this
-/// node drops a partition, it sends every owner what that owner lacks (<see cref="RangeHandover"/>). If the partition was written to meanwhile, it
-/// stays and is handed over again later.</para>
+/// <para>A few inbound transfers run concurrently on the thread pool (<see cref="PartitionPull"/>). A failed transfer resumes where it
+/// stopped. Before this node drops a partition, it sends each owner the records that the owner lacks (<see cref="RangeHandover"/>). If the
+/// partition was written to in the meantime, it is kept and handed off again later.</para>
 /// <code>
-/// RingChanged   cancels the pulls that the new ring does not need
-/// Pulled        a pull has ended or failed
-/// Handed        a partition was handed over and dropped, or not
-/// Looked        which partitions this node holds rows of and does not own
-/// Tick          begins pulls and handovers that are due
+/// RingChanged   cancels the transfers that the new ring does not need
+/// Pulled        an inbound transfer has finished or failed
+/// Handed        a partition was handed off and dropped, or the attempt failed
+/// Looked        lists the partitions that have rows here but that this node does not own
+/// Tick          starts the transfers and handoffs that are due
 /// </code>
 /// </remarks>
 internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
@@ -26,10 +26,10 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>After a failed handover, <see cref="RetryPause"/> doubles with each further failure, up to this many times.</summary>
+    /// <summary><see cref="RetryPause"/> doubles with each consecutive handoff failure, up to this many times.</summary>
     private const int MostDoublings = 9;
 
-    /// <summary>A pull that has failed so often in a row is worth a warning.</summary>
+    /// <summary>Log a warning when a transfer has failed this many times in a row.</summary>
     private const int RetryingPulls = 60;
 
     private readonly NodeContext _node;
@@ -44,24 +44,25 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<(int Partition, long Epoch), CancellationTokenSource> _pulls = [];
 
-    /// <summary>The pulls that have failed: how often in a row, and when each is tried again.</summary>
+    /// <summary>Failed inbound transfers, each with its consecutive failure count and retry time.</summary>
     private readonly Dictionary<(int Partition, long Epoch), (int Times, long NotBefore)> _failedPulls = [];
 
-    /// <summary>The partitions of which this node holds stray copies; null until it has looked for them.</summary>
+    /// <summary>The partitions with stray copies on this node; null before the first scan.</summary>
     private HashSet<int>? _stray;
     private bool _isLooking;
     private bool _isHandingOver;
 
-    /// <summary>The partitions that could not be handed over: how often in a row, and when each is tried again.</summary>
+    /// <summary>Failed handoffs by partition, each with its consecutive failure count and retry time.</summary>
     private readonly Dictionary<int, (int Times, long NotBefore)> _failedHandovers = [];
 
-    /// <summary>The epoch of the ring for which <see cref="_stray"/> was found.</summary>
+    /// <summary>The ring epoch for which <see cref="_stray"/> was computed.</summary>
     private long _lookedAtEpoch;
 
-    /// <summary>The moves for which this node must pull a partition, and the epoch of the ring with these moves.</summary>
+    /// <summary>The moves that bring a partition to this node, and the ring epoch for which they were computed.</summary>
     private (long Epoch, IReadOnlyList<(int Partition, long Epoch)> Moves) _arriving = (0, []);
 
-    public TransferActor(NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler)
+    public TransferActor(
+        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler)
     {
         _node = node;
         _disk = disk;
@@ -78,7 +79,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Tick>(_ => OnTick());
     }
 
-    /// <summary>Limits the rate of pulls, and counts their bytes.</summary>
+    /// <summary>Rate-limits inbound transfers and counts their bytes.</summary>
     private sealed class CountingRateLimiter(RepairRateLimiter pace, NodeMeters meters) : IRateLimiter
     {
         public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
@@ -119,7 +120,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     /// <inheritdoc/>
     protected override void PostStop() => _stopping.Cancel();
 
-    /// <summary>The moves of a ring for which this node must pull a partition. Found once for each ring, because every pull asks for them.</summary>
+    /// <summary>The moves that bring a partition to this node. Cached per ring, because every transfer needs them.</summary>
     private IReadOnlyList<(int Partition, long Epoch)> Arriving(Ring ring)
     {
         if (_arriving.Epoch == ring.Epoch) return _arriving.Moves;
@@ -128,8 +129,8 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         for (var number = 0; number < ring.Document.Partitions.Length; number++)
         {
             var partition = ring.PartitionAt(number);
-            if (partition.Phase == MovePhase.Pending && partition.Next.Contains(self) && RingMoves.PullersOf(ring.Document, partition).Contains(self))
-                moves.Add((number, partition.ChangedInEpoch));
+            if (partition.Phase != MovePhase.Pending || !partition.Next.Contains(self)) continue;
+            if (RingMoves.PullersOf(ring.Document, partition).Contains(self)) moves.Add((number, partition.ChangedInEpoch));
         }
 
         _arriving = (ring.Epoch, moves);
@@ -145,7 +146,9 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         foreach (var over in _pulls.Keys.Where(move => !arriving.Contains(move)).ToList())
         {
             _pulls[over].Cancel();
-            _log.Info("The pull of partition {0} is cancelled, because the move that began with ring {1} has changed or ended", over.Partition, over.Epoch);
+            _log.Info(
+                "Canceled the transfer of partition {0}: the move that started in ring {1} has changed or ended",
+                over.Partition, over.Epoch);
         }
 
         foreach (var over in _failedPulls.Keys.Where(move => !arriving.Contains(move)).ToList()) _failedPulls.Remove(over);
@@ -172,8 +175,12 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
             var progress = Log.Of(move.Partition, move.Epoch);
             if (progress.IsComplete) continue;
             var partition = ring.PartitionAt(move.Partition);
-            ImmutableArray<ReplicaId> sources = [.. RingMoves.SourcesOf(ring.Document, partition, PlaceIn(ring)).Select(source => ring.Document.Members[source].ReplicaId)];
-            if (progress.Bytes == 0) _log.Info("Partition {0} is pulled from {1}", move.Partition, string.Join(", ", sources.Select(ring.NameOf)));
+            ImmutableArray<ReplicaId> sources =
+            [
+                .. RingMoves.SourcesOf(ring.Document, partition, PlaceIn(ring)).Select(source => ring.Document.Members[source].ReplicaId),
+            ];
+            if (progress.Bytes == 0)
+                _log.Info("Streaming partition {0} from {1}", move.Partition, string.Join(", ", sources.Select(ring.NameOf)));
             var ending = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             _pulls.Add(move, ending);
             var leaves = _shape.RangeOf(move.Partition, ring.Document.Partitions.Length);
@@ -210,14 +217,16 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
         var times = _failedPulls.GetValueOrDefault(pulled.Move).Times + 1;
         _failedPulls[pulled.Move] = (times, Now + (long)RetryPause.TotalMilliseconds);
-        if (times == RetryingPulls) _log.Warning("The pull of partition {0} still waits: {1}", pulled.Move.Partition, pulled.Failure);
-        else _log.Debug("The pull of partition {0} pauses: {1}", pulled.Move.Partition, pulled.Failure);
+        if (times == RetryingPulls)
+            _log.Warning("The transfer of partition {0} keeps failing; still retrying: {1}", pulled.Move.Partition, pulled.Failure);
+        else
+            _log.Debug("The transfer of partition {0} failed; will retry: {1}", pulled.Move.Partition, pulled.Failure);
     }
 
-    /// <summary>Finds the partitions of which this node holds stray copies: once for each ring.</summary>
+    /// <summary>Finds the partitions with stray copies on this node, once per ring.</summary>
     private void BeginLook(Ring ring)
     {
-        // A store that has yet to take the ring may still accept a write for a partition that the ring gives to other nodes.
+        // A store that is still on an older ring may accept a write for a partition that has moved to other nodes.
         if (_isLooking || _lookedAtEpoch >= ring.Epoch || _disk.RingTaken.Epoch < ring.Epoch) return;
         _isLooking = true;
         var self = Self;
@@ -253,17 +262,19 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         NoteProgress();
     }
 
-    /// <summary>Begins to hand over the next partition with stray copies.</summary>
+    /// <summary>Starts handing off the next partition with stray copies.</summary>
     private void BeginHandover(Ring ring)
     {
         if (_isHandingOver || _moves.IsPaused || _lookedAtEpoch != ring.Epoch || _stray is not { Count: > 0 } stray) return;
         // While the owners of a partition change, this node's copies of it may still be needed.
-        var partition = stray.Where(number => ring.PartitionAt(number).Phase == MovePhase.None && Now >= _failedHandovers.GetValueOrDefault(number).NotBefore)
+        var partition = stray
+            .Where(number => ring.PartitionAt(number).Phase == MovePhase.None && Now >= _failedHandovers.GetValueOrDefault(number).NotBefore)
             .DefaultIfEmpty(-1).Min();
         if (partition < 0) return;
         _isHandingOver = true;
         var partitions = ring.Document.Partitions.Length;
-        var handover = new RangeHandover(_repair.Exchange, _questions.AskStoresAsync, _shape.RowsOf(_shape.RangeOf(partition, partitions)), partitions);
+        var rows = _shape.RowsOf(_shape.RangeOf(partition, partitions));
+        var handover = new RangeHandover(_repair.Exchange, _questions.AskStoresAsync, rows, partitions);
         var (self, stopping) = (Self, _stopping.Token);
         Task.Run(async () =>
         {
@@ -286,18 +297,20 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         _isHandingOver = false;
         if (handed.Failure is null)
         {
-            _log.Info("Partition {0} was handed over to its owners and dropped here", handed.Partition);
+            _log.Info("Handed off partition {0} to its owners and dropped the local copy", handed.Partition);
             _node.Meters.DroppedPartitions.Add(1);
             _failedHandovers.Remove(handed.Partition);
-            // If the number of partitions has changed meanwhile, this number now means another range. Then the next look starts from the beginning.
+            // If the partition count has changed, this number now means another range, and the next scan starts over.
             if (_node.Ring?.Document.Partitions.Length == handed.Partitions) _stray?.Remove(handed.Partition);
         }
         else
         {
             var times = _failedHandovers.GetValueOrDefault(handed.Partition).Times;
             _failedHandovers[handed.Partition] = (times + 1, Now + ((long)RetryPause.TotalMilliseconds << Math.Min(times, MostDoublings)));
-            if (times == MostDoublings) _log.Warning("Partition {0} still cannot be handed over to its owners, and stays here: {1}", handed.Partition, handed.Failure);
-            else _log.Debug("Partition {0} cannot be handed over yet: {1}", handed.Partition, handed.Failure);
+            if (times == MostDoublings)
+                _log.Warning("Still cannot hand off partition {0} to its owners; keeping it here: {1}", handed.Partition, handed.Failure);
+            else
+                _log.Debug("Cannot hand off partition {0} yet: {1}", handed.Partition, handed.Failure);
         }
 
         OnTick();

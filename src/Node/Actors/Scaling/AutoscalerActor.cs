@@ -7,24 +7,24 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The cluster singleton that adds and removes nodes by the load of all members. <see cref="Autoscaler"/> decides how many nodes there should be,
-/// <see cref="Fleet"/> which step comes next, and an <see cref="INodeProvider"/> starts and stops the nodes.
+/// The cluster singleton that adds and removes nodes based on the members' load. <see cref="Autoscaler"/> picks the node count,
+/// <see cref="Fleet"/> picks the next step, and an <see cref="INodeProvider"/> starts and stops the nodes.
 /// </summary>
 /// <remarks>
-/// <para>To remove a node, it first hands over its data and leaves the ring, then it is stopped. To add a node, it is first started, then it joins
-/// the ring. Each step changes the ring like an operator's command, so two of these singletons at once, or none for a while, do no harm.</para>
+/// <para>A departing node hands off its data and leaves the ring before it is stopped. A new node is started before it joins the ring. Each
+/// step changes the ring the way an operator's command does, so it is safe to have two singletons, or none, for a while.</para>
 /// <code>
-/// Look         asks the members for their load, and the provider how many nodes it runs
-/// LoadReport   of a member
-/// Counted      the provider has answered: begins the next step
-/// Acted        the step is done or has failed
+/// Tick         queries the members for their load, and the provider for its node count
+/// LoadReport   from a member
+/// Counted      the provider's response; starts the next step
+/// Acted        the step has finished or failed
 /// </code>
 /// </remarks>
 internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 {
     /// <summary>
-    /// How many intervals a member's report stays valid, but at least for <see cref="LeastPatience"/>: a busy member reports late, and its load
-    /// matters most.
+    /// How many intervals a member's report stays valid, but no less than <see cref="LeastPatience"/>. A busy member reports late, and its
+    /// load matters most.
     /// </summary>
     private const int ReportsKept = 3;
 
@@ -41,11 +41,11 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<ulong, (LoadReport Report, long At)> _reports = [];
 
-    /// <summary>How many nodes the provider should run, as this actor has decided; null before its first decision.</summary>
+    /// <summary>The provider's target node count; null before this actor's first decision.</summary>
     private int? _wanted;
     private bool _isBusy;
 
-    /// <summary>The last message in the log, or its verdict.</summary>
+    /// <summary>The last message logged, or its verdict.</summary>
     private string _said = "";
 
     public AutoscalerActor(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider)
@@ -76,9 +76,10 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider) => Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, administration, provider));
+    public static Props Props(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider) =>
+        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, administration, provider));
 
-    /// <summary>Creates the provider that the settings name; null if they name none or the autoscaler may change nothing.</summary>
+    /// <summary>Creates the configured provider; null if there is none, or the autoscaler is off or in dry-run mode.</summary>
     public static INodeProvider? ProviderOf(AutoscaleSettings settings) =>
         settings.Mode != AutoscaleMode.On ? null
         : settings.Local is { } local ? new LocalNodeProvider(local)
@@ -92,7 +93,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PreStart()
     {
         _log.Info(
-            "The autoscaler runs on this node{0}: from {1} to {2} nodes", _settings.Mode == AutoscaleMode.DryRun ? ", and changes nothing" : "", _settings.Least, _settings.Most);
+            "The autoscaler is running on this node{0}: {1} to {2} nodes",
+            _settings.Mode == AutoscaleMode.DryRun ? " in dry-run mode" : "", _settings.Least, _settings.Most);
         Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _settings.Interval);
     }
 
@@ -135,7 +137,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         if (_node.Ring is not { Document: var ring } || _provider is not { } provider) return;
         if (counted.Failure is not null)
         {
-            Say($"Nothing is done, because the provider that starts and stops nodes does not answer: {counted.Failure}");
+            Say($"Scaling is on hold because the node provider is not responding: {counted.Failure}");
             return;
         }
 
@@ -146,7 +148,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
                 Change(counted.Count, counted.Count - 1, $"{name} has left the ring");
                 break;
             case FleetStep.Join { Cards: var cards }:
-                Propose($"nodes that have been started join the ring: {string.Join(", ", cards.Select(card => card.Name))}", before =>
+                Propose($"Adding new nodes to the ring: {string.Join(", ", cards.Select(card => card.Name))}", before =>
                 {
                     var due = cards.Where(card => before.Members.All(member => member.ReplicaId.Value != card.Replica)).ToList();
                     return due.Count == 0 ? null : RingChange.Apply(before, [.. due.Select(card => new JoinEdit(card))]);
@@ -164,11 +166,12 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private void Decide(RingDocument ring, string? change, int count)
     {
         var isMoving = change is null && ring.Partitions.Any(partition => partition.Phase != MovePhase.None);
-        var decision = _autoscaler.Decide(LoadOf(ring, isMoving ? "partitions move" : change), Now);
+        var decision = _autoscaler.Decide(LoadOf(ring, isMoving ? "partitions are moving" : change), Now);
         if (_provider is not { } provider)
         {
             var isChange = decision.Verdict is ScaleVerdict.Grow or ScaleVerdict.Shrink;
-            Say(isChange ? $"{decision.Nodes} nodes would be asked for: {decision.Reason}" : $"{decision.Verdict}: {decision.Reason}", decision.Verdict);
+            var action = isChange ? $"Would scale to {decision.Nodes} nodes" : decision.Verdict.ToString();
+            Say($"{action}: {decision.Reason}", decision.Verdict);
             return;
         }
 
@@ -178,12 +181,16 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
                 Change(count, count + decision.Nodes - ring.Members.Count(member => member.TakesShare), decision.Reason);
                 break;
             case ScaleVerdict.Shrink when count == 0:
-                Say("There should be fewer nodes, but the provider runs none of the ring's nodes");
+                Say("Cannot scale in, because the provider manages none of the ring's nodes");
                 break;
             case ScaleVerdict.Shrink:
                 var name = provider.NameOf(count - 1);
-                Propose($"{name} leaves. {decision.Reason}", before => Fleet.LatestOf(before, name) is { State: RingMemberState.Member }
-                    ? RingChange.Apply(before, [new LeaveEdit(name)]) : null, count - 1);
+                Propose(
+                    $"Removing {name} from the ring. {decision.Reason}",
+                    before => Fleet.LatestOf(before, name) is { State: RingMemberState.Member }
+                        ? RingChange.Apply(before, [new LeaveEdit(name)])
+                        : null,
+                    count - 1);
                 break;
             default:
                 Say($"{decision.Verdict}: {decision.Reason}", decision.Verdict);
@@ -201,7 +208,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
             {
                 var report = _reports[member.ReplicaId.Value].Report;
                 return new NodeLoad(
-                    member.Name, report.RequestsPerSecond, TimeSpan.FromMicroseconds(report.P99Microseconds), report.DataBytes, report.FreeBytes);
+                    member.Name, report.RequestsPerSecond, TimeSpan.FromMicroseconds(report.P99Microseconds), report.DataBytes,
+                    report.FreeBytes);
             }),
         ];
         return new ClusterLoad(
@@ -210,11 +218,11 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         bool IsKnown(RingMember member) => _reports.TryGetValue(member.ReplicaId.Value, out var known) && known.At >= since;
     }
 
-    /// <summary>Asks the provider for another number of nodes.</summary>
+    /// <summary>Tells the provider to change the node count.</summary>
     private void Change(int from, int to, string reason)
     {
         var provider = _provider!;
-        var what = FormattableString.Invariant($"{to} nodes are asked for instead of {from}: {reason}");
+        var what = FormattableString.Invariant($"Scaling from {from} to {to} nodes: {reason}");
         Begin(what, async cancellation =>
         {
             await provider.ChangeAsync(from, to, reason, cancellation).ConfigureAwait(false);
@@ -222,10 +230,10 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         });
     }
 
-    /// <summary>Proposes a change of the ring.</summary>
-    /// <param name="what">The change, for the log.</param>
+    /// <summary>Proposes a ring change.</summary>
+    /// <param name="what">A description for the log.</param>
     /// <param name="change">The change.</param>
-    /// <param name="wanted">How many nodes the provider should run once the change is decided; null to leave that as it is.</param>
+    /// <param name="wanted">The provider's target node count once the change is decided; null to leave it unchanged.</param>
     private void Propose(string what, ChangeOfRing change, int? wanted)
     {
         var changes = _administration.Changes!;
@@ -248,13 +256,13 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _isBusy = false;
         if (acted.Wanted is { } wanted) _wanted = wanted;
         if (acted.Failure is null) return;
-        _log.Warning("Autoscaler: a step has failed and is tried again later ({0}): {1}", acted.What, acted.Failure);
+        _log.Warning("Autoscaler: a step failed and will be retried ({0}): {1}", acted.What, acted.Failure);
         _autoscaler.Rest(Now);
     }
 
     /// <summary>Logs a message, unless it repeats the last one.</summary>
     /// <param name="what">The message.</param>
-    /// <param name="verdict">If given, a message with the same verdict counts as a repetition, although its numbers differ.</param>
+    /// <param name="verdict">If set, a message with the same verdict counts as a duplicate even if its numbers differ.</param>
     private void Say(string what, object? verdict = null)
     {
         var said = verdict?.ToString() ?? what;

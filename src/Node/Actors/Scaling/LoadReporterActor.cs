@@ -4,7 +4,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>/user/akkakv/load</c>: reports this node's load and disk space to the autoscaler, and more of itself to members that show a status.</summary>
+/// <summary>
+/// <c>/user/akkakv/load</c>: reports this node's load and disk space to the autoscaler, and a detailed report to members that serve a
+/// status request.
+/// </summary>
 /// <remarks>
 /// <code>
 /// LoadQuery         -> LoadReport
@@ -25,7 +28,7 @@ internal sealed class LoadReporterActor : ReceiveActor
 
     public static Props Props(NodeParts node) => Akka.Actor.Props.Create(() => new LoadReporterActor(node));
 
-    /// <summary>Asks the reporter of a member. Returns null if it does not answer in time, or this node's actor system ends.</summary>
+    /// <summary>Queries a member's reporter. Returns null on timeout, or if the local actor system terminates.</summary>
     public static async Task<NodeReport?> AskAsync(ActorSystem system, NodeAddress member, NodeReportQuery query)
     {
         var self = Cluster.Get(system).SelfAddress;
@@ -49,6 +52,7 @@ internal sealed class LoadReporterActor : ReceiveActor
         var p99 = reads.P99 > writes.P99 ? reads.P99 : writes.P99;
         // While the free space is unknown the disk may be full, and the autoscaler must not remove a node.
         var free = DiskSpace.Of(node.Context.Settings.DataDirectory)?.Free ?? 0;
-        return new LoadReport(node.Context.Self.Value, (long)Math.Round(reads.PerSecond + writes.PerSecond), (long)p99.TotalMicroseconds, data, free);
+        var requestsPerSecond = (long)Math.Round(reads.PerSecond + writes.PerSecond);
+        return new LoadReport(node.Context.Self.Value, requestsPerSecond, (long)p99.TotalMicroseconds, data, free);
     }
 }

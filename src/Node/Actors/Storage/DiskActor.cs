@@ -4,18 +4,18 @@ using Akka.Event;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/disks</c>: watches the node's stores. Restores lost rows from the other owners, and logs why a store takes no writes. If the
-/// cause has passed, for example when a full disk has space again, the node is started again.
+/// <c>/user/akkakv/disks</c>: monitors the node's stores. It rebuilds lost rows from the other owners and logs why a store has become
+/// read-only. When the cause clears, such as when a full disk has space again, it restarts the node.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Look      every akkakv.disks.look-interval: begins a check on the thread pool, unless one runs
-/// Looked    the check has ended (RangeRebuild, DiskSpace)
+/// Tick      every akkakv.disks.look-interval: starts a check on the thread pool, unless one is running
+/// Checked   the check has finished (RangeRebuild, DiskSpace)
 /// </code>
 /// </remarks>
 internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
 {
-    /// <summary>How many intervals must pass after a start before the node may be started again. A disk that was full may end this early.</summary>
+    /// <summary>The minimum number of intervals between startup and a restart. It does not apply to a disk that was full.</summary>
     private const int StartsApart = 10;
 
     private readonly NodeContext _node;
@@ -35,8 +35,9 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
         _disk = disk;
         _life = life;
         _startedAt = Monotonic.Milliseconds(node.Time);
-        _rebuild = new RangeRebuild(
-            node, disk, questions.AskAsync, new StrongRebuild(node, disk, questions.AskAsync, settler, changes), new RepairRateLimiter(node.Settings.Disks.RebuildBytesPerSecond, node.Time));
+        var strong = new StrongRebuild(node, disk, questions.AskAsync, settler, changes);
+        var rateLimiter = new RepairRateLimiter(node.Settings.Disks.RebuildBytesPerSecond, node.Time);
+        _rebuild = new RangeRebuild(node, disk, questions.AskAsync, strong, rateLimiter);
         Receive<Look>(_ => OnLook());
         Receive<Looked>(OnLooked);
     }
@@ -80,7 +81,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
             }
             catch (Exception e)
             {
-                // For example, the node is stopping. Otherwise the next check goes on with what is left.
+                // For example, the node is stopping. Otherwise the next check resumes the remaining work.
                 waitingFor = e.Message;
             }
             finally
@@ -91,16 +92,16 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     /// <summary>
-    /// Has the node started again if a store has stopped taking writes and the cause has passed. A store takes writes again only after it was opened
-    /// again. The start opens all stores and raises the dot epoch, as after any unclean stop.
+    /// Restarts the node if a store is read-only and the cause has cleared, because a store must be reopened to accept writes again. The
+    /// restart reopens all stores and raises the dot epoch, as after any unclean shutdown.
     /// </summary>
     private void RestartIfRecovered()
     {
         if (_disk.Stores.FirstOrDefault(store => StoreOutage.MayPass(store.State.Cause)) is not { } stopped) return;
-        // A cause that returns after every start must not keep the node restarting. A full disk cannot: HasSpaceAgain requires enough free space.
+        // A recurring cause must not produce a restart loop. A full disk cannot, because HasSpaceAgain requires enough free space.
         var isSoon = Monotonic.Milliseconds(_node.Time) - _startedAt < StartsApart * _node.Settings.Disks.LookInterval.TotalMilliseconds;
         if ((isSoon && !DiskSpace.IsFull(stopped.State.Cause)) || !_disk.HasSpaceAgain()) return;
-        _life.Refuse($"A store took no writes ({stopped.State.Cause!.Message}), and the cause has passed", canStartAgain: true);
+        _life.Refuse($"A store stopped accepting writes ({stopped.State.Cause!.Message}), and the cause has cleared", canStartAgain: true);
     }
 
     private void LogOutage()
@@ -108,18 +109,21 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
         var outage = _disk.WhyReadOnly;
         if (outage == _outageTold) return;
         _outageTold = outage;
-        if (outage is not null) _log.Error("{0}. Reads go on", string.Concat(outage[..1].ToUpperInvariant(), outage.AsSpan(1)));
+        if (outage is not null) _log.Error("{0}. Reads are still served", string.Concat(outage[..1].ToUpperInvariant(), outage.AsSpan(1)));
     }
 
     private void OnLooked(Looked looked)
     {
         _isAtWork = false;
-        foreach (var damage in _disk.Rebuild.TakeDamage()) _log.Error("{0}. Its rows are fetched from the other owners", damage);
+        foreach (var damage in _disk.Rebuild.TakeDamage()) _log.Error("{0}. Rebuilding its rows from the other owners", damage);
         var waitingFor = looked.WaitingFor ?? "";
-        if (waitingFor != _disk.Rebuild.WaitingFor && waitingFor.Length > 0) _log.Warning("Fetching lost rows waits for {0}", waitingFor);
+        if (waitingFor != _disk.Rebuild.WaitingFor && waitingFor.Length > 0)
+            _log.Warning("The rebuild of lost rows is waiting for {0}", waitingFor);
         _disk.Rebuild.WaitingFor = waitingFor;
         if (_disk.Rebuild.RangesDone == _rangesTold) return;
-        _log.Info("{0} lost ranges are restored, with {1} rows; {2} are left", _disk.Rebuild.RangesDone - _rangesTold, _disk.Rebuild.Rows, _disk.Lost.Sum(lost => lost.All.Length));
+        _log.Info(
+            "Rebuilt {0} lost ranges ({1} rows so far); {2} ranges remain",
+            _disk.Rebuild.RangesDone - _rangesTold, _disk.Rebuild.Rows, _disk.Lost.Sum(lost => lost.All.Length));
         _rangesTold = _disk.Rebuild.RangesDone;
     }
 }

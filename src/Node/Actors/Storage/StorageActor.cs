@@ -7,18 +7,18 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads and writes one store, as its only writer. The <see cref="StoreReplica"/> decides how requests change the store; this actor carries its
-/// messages, commits its batches, and reads rows from disk on other threads.
+/// The single writer of one store. The <see cref="StoreReplica"/> decides how requests change the store; this actor delivers its messages,
+/// commits its batches, and runs disk reads on other threads.
 /// </summary>
 /// <remarks>
 /// <code>
 /// ReplicaWork, Batch(ReplicaWork)  -> Answer, Batch(Answer): see StoreReplica
-/// RingChanged                      from now on, requests that were routed by an older ring may be refused (RingFence)
-/// Drain                            the turn's writes become a batch
-/// Committed, Fetched, ScanDone     the disk has done its part
+/// RingChanged                      requests routed with an older ring may be rejected from now on (RingFence)
+/// Drain                            batches the writes of this event loop iteration
+/// Committed, Fetched, ScanDone     a disk operation has finished
 /// </code>
-/// <para>Answers that become ready together go to each sender of requests as one <see cref="Batch{T}"/>.</para>
-/// <para>Bounds: <see cref="ReadLimit"/> reads that wait for the disk, <see cref="ScanLimit"/> scans. Further ones are refused.</para>
+/// <para>Responses that become ready together are sent to each caller as one <see cref="Batch{T}"/>.</para>
+/// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans; more are rejected.</para>
 /// </remarks>
 internal sealed class StorageActor : ActorBase, IStorePort
 {
@@ -42,13 +42,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="index">The store that this actor writes.</param>
     /// <param name="merge">Merges a write with the record that the store holds.</param>
     /// <param name="time">The clock, for deadlines.</param>
-    /// <param name="keepsLeaves">True if the store has a hash tree. Each batch then carries the changes of its leaves.</param>
-    /// <param name="taken">Is told which ring the store uses; null if nobody needs to know.</param>
+    /// <param name="keepsLeaves">True if the store has a Merkle tree. Each batch then includes its leaf changes.</param>
+    /// <param name="taken">Records which ring the store uses; may be null.</param>
     /// <param name="hints">Adds hints to the batches; null for a store without hints.</param>
-    /// <param name="gate">Refuses requests while the disk cannot be trusted; null to refuse none.</param>
+    /// <param name="gate">Rejects requests while the disk cannot be trusted; null to accept all.</param>
     public StorageActor(
-        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, RingTaken? taken = null,
-        HintKeeper? hints = null, ReplicaGate? gate = null)
+        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
+        RingTaken? taken = null, HintKeeper? hints = null, ReplicaGate? gate = null)
     {
         _stores = stores;
         _engine = stores[index];
@@ -82,8 +82,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private sealed record Fetched(IReadOnlyList<FetchedRow> Rows);
 
     public static Props Props(
-        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, RingTaken? taken = null,
-        HintKeeper? hints = null, ReplicaGate? gate = null) =>
+        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
+        RingTaken? taken = null, HintKeeper? hints = null, ReplicaGate? gate = null) =>
         Akka.Actor.Props.Create(() => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate));
 
     /// <inheritdoc/>
@@ -125,7 +125,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     void IStorePort.Answer(object caller, Answer answer) => _answers.Add((IActorRef)caller, answer);
 
-    /// <summary>Drains at the end of the event loop's turn, so that all writes of the turn form one batch.</summary>
+    /// <summary>Drains at the end of the event loop iteration, so that all of the iteration's writes form one batch.</summary>
     void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, TurnEnd.Commit);
 
     void IStorePort.Commit(WriteBatch batch)
@@ -142,13 +142,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
         _readers.TryRead(rowKey, ((IActorRef)caller, number, read, purgeNumber));
 
-    /// <summary>Scans on the thread pool, because a scan may read from disk all the time, and answers from there.</summary>
+    /// <summary>Scans and responds on the thread pool, because a scan may spend all its time on disk reads.</summary>
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan)
     {
         var sender = (IActorRef)caller;
         if (_scans >= ScanLimit)
         {
-            _answers.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are under way")));
+            _answers.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress")));
             return;
         }
 
@@ -158,7 +158,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
             ReplicaReply reply;
             try
             {
-                // The purge number is read before the rows, so the reply never names a purge that the rows may have missed.
+                // Read the purge number before the rows, so that the response never claims a purge that the rows do not reflect.
                 var first = RowKey.TokenAt(scan.From.Span);
                 _purges.Adopt(first, scan.PurgeNumber);
                 var purge = _purges.NumberOf(first);
@@ -182,7 +182,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
         var answers = new Outgoing<Answer>();
         foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
-            var reply = failure is null ? StoreReplica.ReplyOf(read, value, purge) : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
+            var reply = failure is null
+                ? StoreReplica.ReplyOf(read, value, purge)
+                : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
             answers.Add(caller, new Answer(number, reply));
         }
 

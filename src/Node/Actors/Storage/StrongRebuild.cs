@@ -3,16 +3,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Restores this node's votes on strong keys, after <see cref="RangeRebuild"/> has fetched its lost rows. With them the node has forgotten what it had
-/// promised, so something old could still be agreed on with its vote.
+/// Restores this node's votes on strong keys after <see cref="RangeRebuild"/> has fetched its lost rows. The node's promises were lost with
+/// those rows, so its vote could otherwise let an old proposal succeed.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Renew    has a ring decided in which the partitions count as changed: that voids everything older
-/// Settle   the other owners agree on each strong key that one of them holds. This takes a majority of all owners, without this node
-/// Remove   the range is off the list of lost ones, and the node votes again
+/// Renew    decide a ring that marks the partitions as changed, which invalidates all older proposals
+/// Settle   the other owners agree on each strong key that any of them holds; needs a majority of all owners without this node
+/// Remove   take the range off the lost list, so that the node votes again
 /// </code>
-/// <para>Bound: one page of a peer at a time.</para>
+/// <para>Bound: one page from a peer at a time.</para>
 /// </remarks>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
@@ -24,11 +24,11 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
     private const int PageRows = 512;
     private const int PageBytes = 48 * 1024;
 
-    /// <summary>The owners whose keys are settled, for each part of a store and the ring that has voided its promises.</summary>
+    /// <summary>The owners whose keys are settled, for each part of a store and the ring that invalidated its promises.</summary>
     private readonly HashSet<(int Store, int Partition, long RingEpoch, ReplicaId Owner)> _settled = [];
 
-    /// <summary>Restores what can be restored now in a store.</summary>
-    /// <returns>What the rest waits for, for people; null for nothing.</returns>
+    /// <summary>Restores as many of a store's votes as is possible now.</summary>
+    /// <returns>A description of what the remaining work is waiting for; null if it is not waiting.</returns>
     public async Task<string?> RunAsync(Ring ring, int store, CancellationToken cancellation)
     {
         if (!disk.Lost[store].All.Any(range => range.IsFetched)) return null;
@@ -42,14 +42,15 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
             }
             catch (RegisterNotSettledException e)
             {
-                waitingFor = $"a majority of the owners without this node, to settle the strong keys of partition {part.Partition} ({e.Message})";
+                waitingFor =
+                    $"a majority of the owners, excluding this node, to settle the strong keys of partition {part.Partition} ({e.Message})";
             }
         }
 
         return waitingFor;
     }
 
-    /// <summary>Has a ring decided that voids what the node may have promised in lost rows, unless there is one.</summary>
+    /// <summary>Proposes a ring that invalidates any promises in the lost rows, unless the current ring already does.</summary>
     /// <returns>The node's ring.</returns>
     private async Task<Ring> RenewAsync(Ring ring, int store, CancellationToken cancellation)
     {
@@ -57,21 +58,25 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
         var lostIn = new Dictionary<int, long>();
         foreach (var range in disk.Lost[store].All)
         {
-            foreach (var partition in LostPart.PartitionsOf(ring, range).Where(partition => LostPart.OthersOf(ring, partition, node.Self) is { IsEmpty: false }))
-                lostIn[partition] = Math.Max(lostIn.GetValueOrDefault(partition), range.RingEpoch);
+            foreach (var partition in LostPart.PartitionsOf(ring, range))
+            {
+                if (LostPart.OthersOf(ring, partition, node.Self) is { IsEmpty: false })
+                    lostIn[partition] = Math.Max(lostIn.GetValueOrDefault(partition), range.RingEpoch);
+            }
         }
 
         if (StrongOwners.Renewed(ring.Document, lostIn) is null) return ring;
-        // With another number of partitions, each is another range. Then the next look begins with that ring.
+        // A different partition count changes every partition's range. The next check then starts over with that ring.
         var partitions = ring.Document.Partitions.Length;
-        await changes.ProposeAsync(next => next.Partitions.Length == partitions ? StrongOwners.Renewed(next, lostIn) : null, cancellation).ConfigureAwait(false);
+        await changes.ProposeAsync(next => next.Partitions.Length == partitions ? StrongOwners.Renewed(next, lostIn) : null, cancellation)
+            .ConfigureAwait(false);
         return node.Ring is { } renewed && renewed.Document.Partitions.Length == partitions
             ? renewed
             : throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "the number of partitions has changed"));
     }
 
-    /// <summary>Has the strong keys of a part settled, and removes it from the list.</summary>
-    /// <returns>The owner that is still waited for, for people; null if the part is removed or has no other owner.</returns>
+    /// <summary>Settles a part's strong keys and removes it from the lost list.</summary>
+    /// <returns>A description of what is still pending; null if the part is removed or has no other owner.</returns>
     private async Task<string?> SettleAsync(Ring ring, int store, LostPart part, CancellationToken cancellation)
     {
         var renewedIn = ring.PartitionAt(part.Partition).ChangedInEpoch;
@@ -87,7 +92,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
                 _settled.Add((store, part.Partition, renewedIn, other));
             }
 
-            // From then on this node votes again, and must not do so under a ring that is void.
+            // The node votes again after this, and must not do so under an invalidated ring.
             if (renewedIn > disk.RingTaken.Epoch) return $"this node's stores to use ring {ring.Epoch}";
         }
 
@@ -97,7 +102,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
         return null;
     }
 
-    /// <summary>Has the strong keys settled that another owner holds.</summary>
+    /// <summary>Settles the strong keys that another owner holds.</summary>
     private async Task<ReplicaRefusal?> SettleAsync(Ring ring, ReplicaId other, int store, LostPart part, CancellationToken cancellation)
     {
         if (await WhyNotReadyAsync(ring, part.Partition, other, cancellation).ConfigureAwait(false) is { } notReady) return notReady;
@@ -105,7 +110,12 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
         {
             var scan = new ReplicaScan(from, part.Until, PageRows, PageBytes) { TakesPartial = true, OmitsValues = true };
             var reply = await ask(other, scan, cancellation).ConfigureAwait(false);
-            if (reply is not ReplicaRows page) return reply as ReplicaRefusal ?? new ReplicaRefusal(RefusalReason.NotComparable, $"the answer was a {reply.GetType().Name}");
+            if (reply is not ReplicaRows page)
+            {
+                return reply as ReplicaRefusal
+                    ?? new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}");
+            }
+
             var keys = RegisterCodec.KeysIn(page.Rows.Where(row => RowKey.IsRecord(row.RowKey.Span)
                 && StoreIndex.Of(RowKey.TokenOf(row.RowKey.Span), disk.Stores.Length) == store));
             if (keys.Count > 0) await settler.SettleAsync(keys, cancellation).ConfigureAwait(false);
@@ -115,13 +125,16 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
     }
 
     /// <summary>
-    /// Null once the stores of another owner use the ring in which a partition last changed. Before that, something may still be agreed on with a vote that
-    /// this node has forgotten, behind the rows that are read. The source of a move checks the same, so it is asked for a single row of one.
+    /// Returns null once another owner's stores use the ring in which the partition last changed. Until then, a proposal could still
+    /// succeed with a vote that this node has forgotten, after its row has been scanned. The source of a partition move makes the same
+    /// check, so this sends a transfer query for a single row.
     /// </summary>
     private async Task<ReplicaRefusal?> WhyNotReadyAsync(Ring ring, int partition, ReplicaId other, CancellationToken cancellation)
     {
-        var query = new TransferQuery(NodeExchange.RangeOf(node, ring, partition), default, LimitBytes: 1, ring.PartitionAt(partition).ChangedInEpoch);
-        // An owner that has lost rows itself says so only under that ring.
-        return await ask(other, query, cancellation).ConfigureAwait(false) is ReplicaRefusal { Reason: not RefusalReason.Rebuilding } refusal ? refusal : null;
+        var range = NodeExchange.RangeOf(node, ring, partition);
+        var query = new TransferQuery(range, default, LimitBytes: 1, ring.PartitionAt(partition).ChangedInEpoch);
+        var reply = await ask(other, query, cancellation).ConfigureAwait(false);
+        // An owner reports that it is rebuilding only after it has passed the ring check.
+        return reply is ReplicaRefusal { Reason: not RefusalReason.Rebuilding } refusal ? refusal : null;
     }
 }

@@ -5,15 +5,15 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/clients</c>: opens lanes for clients outside the cluster. On a lane, as between nodes, large values travel in pieces and small
-/// messages share frames.
+/// <c>/user/akkakv/clients</c>: opens lanes for clients outside the cluster. As between nodes, a lane splits large values into chunks and
+/// packs small messages into shared frames.
 /// </summary>
 /// <remarks>
 /// <code>
-/// LaneHello            of a client that uses Akka     -> a new ClientLaneActor, or LaneRefused
-/// ConnectionAccepted   of LaneListener                    -> the lane of that session, or a new one
+/// LaneHello            from a client that uses Akka   -> a new ClientLaneActor, or LaneRefused
+/// ConnectionAccepted   from LaneListener              -> that session's lane, or a new one
 /// </code>
-/// <para>Bounds: <see cref="ClientLimit"/> clients at a time, and fewer if the process may open few files (<see cref="Descriptors"/>).</para>
+/// <para>Bounds: <see cref="ClientLimit"/> concurrent clients, or fewer if the open file limit is low (<see cref="Descriptors"/>).</para>
 /// </remarks>
 internal sealed class ClientGateActor : ReceiveActor
 {
@@ -23,8 +23,8 @@ internal sealed class ClientGateActor : ReceiveActor
     private readonly Func<IActorRef, LaneHello, Props> _laneOf;
 
     /// <summary>Creates the actor.</summary>
-    /// <param name="traffic">Says whether there is room for another client.</param>
-    /// <param name="laneOf">The lane for a client's actor and its hello.</param>
+    /// <param name="traffic">Tells whether there is capacity for another client.</param>
+    /// <param name="laneOf">Creates the lane's props from a client's actor and its hello.</param>
     public ClientGateActor(Traffic traffic, Func<IActorRef, LaneHello, Props> laneOf)
     {
         (_traffic, _laneOf) = (traffic, laneOf);
@@ -52,12 +52,13 @@ internal sealed class ClientGateActor : ReceiveActor
         _laneOf(client, hello).WithDispatcher(LoopDispatchers.NameOf((int)(hello.Session % (ulong)_traffic.Loops.Length))),
         NameOf(hello));
 
-    /// <summary>Why a client gets no lane; null if it gets one.</summary>
+    /// <summary>Why a client is rejected; null if it is accepted.</summary>
     private string? RefusalOf(LaneHello hello) =>
-        hello.Version != LaneHello.ProtocolVersion ? $"this node speaks version {LaneHello.ProtocolVersion} of the lane protocol"
-        : hello.Credentials.Length > 0 ? "this node has no users, so it cannot check credentials: leave the credentials out"
-        : Context.GetChildren().Count() >= ClientLimit ? $"this node has {ClientLimit} clients already"
+        hello.Version != LaneHello.ProtocolVersion ? $"this node requires version {LaneHello.ProtocolVersion} of the lane protocol"
+        : hello.Credentials.Length > 0 ? "this node has no users and cannot check credentials; connect without credentials"
+        : Context.GetChildren().Count() >= ClientLimit ? $"this node has reached its limit of {ClientLimit} clients"
         : !_traffic.Descriptors.AllowClient
-            ? $"this node's process may open {_traffic.Descriptors.Limit} files and connections (ulimit -n), and keeps the rest for its stores and the other nodes"
+            ? $"this node is near its limit of {_traffic.Descriptors.Limit} open files and connections (ulimit -n), " +
+                "and reserves the rest for its stores and the other nodes"
         : null;
 }

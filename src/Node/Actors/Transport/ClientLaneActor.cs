@@ -5,20 +5,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The lane of one client: passes its requests to the coordinators and the router, and the answers back. Also tells the client the ring. Stops
-/// when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
+/// One client's lane. It passes the client's requests to the coordinators or the router, returns the responses, and serves the ring. It
+/// stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
 /// </summary>
 /// <remarks>
-/// <para>A request that this node coordinates goes directly to the coordinator. The router would cost two more messages, and its task is to
-/// try another owner after a failure, which such a client does itself.</para>
+/// <para>A request that this node coordinates goes directly to the coordinator. The router would add two messages, and its job is to retry
+/// at another owner after a failure, which these clients do themselves.</para>
 /// <code>
-/// LaneFrame            of the client: requests   -> coordinators, the router; LaneAck
-/// Answer               to a request              -> the client
+/// LaneFrame            the client's requests     -> coordinators, the router; LaneAck
+/// Answer               a response                -> the client
 /// Batch                of Answer
-/// LaneAck              of the client: it has room for more answers
+/// LaneAck              the client has capacity for more responses
 /// ConnectionAccepted   the client's TCP connection, which is used from now on
 /// ConnectionEnded      stops the lane
-/// LanePump             sends the answers of this turn
+/// LanePump             sends the responses queued in this event loop iteration
 /// LaneTick             checks whether the client is silent
 /// </code>
 /// </remarks>
@@ -47,41 +47,42 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private LaneConnection? _connection;
     private long _lastHeard;
 
-    /// <summary>When the client last acknowledged frames with answers.</summary>
+    /// <summary>When the client last acknowledged response frames.</summary>
     private long _lastTaken;
     private bool _isPumpScheduled;
 
-    /// <summary>Requests that went directly to coordinators and are not answered yet.</summary>
+    /// <summary>The number of requests in flight that went directly to coordinators.</summary>
     private int _inFlight;
 
     /// <summary>
-    /// The acknowledgement that the client waits for. It is held back while the node has as many requests as it admits: the client's window stays
-    /// full, so the client keeps further requests to itself.
+    /// The pending acknowledgment. It is withheld while the node is at its admission limit, which keeps the client's window full and so
+    /// applies backpressure.
     /// </summary>
     private LaneAck? _heldAck;
 
-    /// <summary>The large requests that are not answered yet, by number.</summary>
+    /// <summary>The large requests in flight, by number.</summary>
     private readonly Dictionary<ulong, (int Bytes, long TakenAt)> _large = [];
 
-    /// <summary>The bytes of this lane's outbox that <see cref="Traffic.Unread"/> counts already.</summary>
+    /// <summary>The bytes in this lane's outbox that are already counted in <see cref="Traffic.Unread"/>.</summary>
     private int _unread;
 
-    /// <summary>The request whose duration is measured for <see cref="Admission"/>: one at a time.</summary>
+    /// <summary>The one request whose duration is being sampled for <see cref="Admission"/>.</summary>
     private (ulong Number, long TakenAt) _sample;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Opens the lane of a client.</summary>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its data directory and stores.</param>
-    /// <param name="peers">What it knows of the other nodes.</param>
-    /// <param name="traffic">The requests that it serves.</param>
-    /// <param name="life">The course of its life.</param>
-    /// <param name="path">Its coordinators.</param>
-    /// <param name="router">Its router.</param>
-    /// <param name="client">The client's actor; <see cref="ActorRefs.Nobody"/> if the client uses no Akka and said hello on its TCP
-    /// connection.</param>
+    /// <param name="peers">The state of the other nodes.</param>
+    /// <param name="traffic">Admission control and load statistics.</param>
+    /// <param name="life">This node's lifecycle.</param>
+    /// <param name="path">This node's coordinators.</param>
+    /// <param name="router">This node's router.</param>
+    /// <param name="client">The client's actor; <see cref="ActorRefs.Nobody"/> if the client sent its hello over TCP without Akka.</param>
     /// <param name="hello">The client's hello.</param>
-    public ClientLaneActor(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router, IActorRef client, LaneHello hello)
+    public ClientLaneActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
+        IActorRef client, LaneHello hello)
     {
         _node = node;
         _disk = disk;
@@ -105,7 +106,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private LaneWelcome Welcome => new(
         _session,
-        new LaneHello(_node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
+        new LaneHello(
+            _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
         });
@@ -115,7 +117,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     /// <summary>Sent with every frame, so that a client with an older ring asks for the current one.</summary>
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router, IActorRef client, LaneHello hello) =>
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
+        IActorRef client, LaneHello hello) =>
         Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, router, client, hello));
 
     /// <inheritdoc/>
@@ -188,7 +192,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         if (_inbox.Accept(frame, out var messages) is { } ack && frame.NeedsAck) _heldAck = ack;
         foreach (var item in messages)
         {
-            // Refused before it is decoded: an overloaded node may get many requests, so a refusal must be cheap.
+            // Reject before decoding: an overloaded node may receive many requests, so a rejection must be cheap.
             var isCounted = IsAdmittedHere(item.Kind);
             if (isCounted && !_traffic.Admission.TryEnter())
             {
@@ -218,7 +222,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                         Take(item, request);
                         break;
                     case ClientRingQuery:
-                        SendResponse(item.Number, _node.Ring is { } ring ? ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf) : new NotReady($"it waits for {_life.WaitingFor}"));
+                        SendResponse(item.Number, _node.Ring is { } ring
+                            ? ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf)
+                            : new NotReady($"it is waiting for {_life.WaitingFor}"));
                         break;
                     default:
                         SendResponse(item.Number, new BadRequest($"A message of kind {item.Kind} is not a request."));
@@ -237,7 +243,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         Acknowledge();
     }
 
-    /// <summary>True for the requests that count as under way here, until a coordinator has answered them or the router has taken them.</summary>
+    /// <summary>True for requests that this lane counts as in flight until a coordinator responds or the router takes them over.</summary>
     private static bool IsAdmittedHere(MessageKind kind) => kind is MessageKind.Put or MessageKind.Get or MessageKind.Delete;
 
     private void Acknowledge()
@@ -265,15 +271,15 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     }
 
     /// <summary>
-    /// The coordinator for a valid request that this node coordinates, as the client expected; null for every other request, which the router
-    /// checks and answers.
+    /// The coordinator for a valid request that this node coordinates, as the client expected. Null for any other request, which the router
+    /// validates and handles.
     /// </summary>
     private IActorRef? CoordinatorHere(IProtocolMessage request) =>
         request is Get or Put { WriteId: not null } or Delete { WriteId: not null }
         && _node.Ring is { } ring && _life.Phase != NodePhase.Stopping
         && RequestCheck.Validate(request, _node.Settings.ValueBytesLimit) is null
         && RequestCheck.ValidateQuorum(request, ring, ring.DataCenterOf(_node.Self)) is null
-        // The router gives writes of strong keys another id.
+        // The router assigns a different write ID to writes of strong keys.
         && !(request is WriteRequest write && ring.Conflicts.IsStrong(write.Key.Span))
         && Routing.TokenOf(request) is { } token
         && Routing.CoordinatorOf(ring, token, request, _node.Self, _isReachable, _isBehind) == _node.Self
@@ -293,7 +299,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         SendResponse(answer.Number, answer.Message);
     }
 
-    /// <summary>A coordinator has answered a request that this lane had admitted.</summary>
+    /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
     private void OnCoordinated(ulong number)
     {
         _inFlight--;
@@ -307,7 +313,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         Acknowledge();
     }
 
-    private void SendResponse(ulong number, IProtocolMessage reply) => SendResponse(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
+    private void SendResponse(ulong number, IProtocolMessage reply) =>
+        SendResponse(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
 
     private void SendResponse(ulong number, MessageKind kind, byte[] reply)
     {
@@ -316,7 +323,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         if (isFull && Now - _lastTaken >= UnreadResponses.Patience.TotalMilliseconds)
         {
             _log.Warning(
-                "A client is cut off because it does not read its answers: {0} bytes wait for it, and {1} for all clients (akkakv.http.untaken-bytes)",
+                "Disconnecting a client that is not reading its responses: {0} bytes are queued for it, and {1} for all clients " +
+                "(akkakv.http.untaken-bytes)",
                 _outbox.QueuedBytes, _traffic.Unread.Bytes);
             Context.Stop(Self);
             return;
@@ -328,7 +336,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        // A response that can be neither queued nor refused is dropped. The client's own deadline ends the request.
+        // A response that can be neither queued nor replaced by a rejection is dropped. The client's deadline ends the request.
         if (!isFull && _outbox.TryEnqueue(number, kind, reply, long.MaxValue))
         {
             CountUnread();
@@ -336,13 +344,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         }
         else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage)
         {
-            // A burst of large reads has filled the queue. The client retries a refusal much sooner than a missing response.
+            // A burst of large reads has filled the queue. The client retries a rejection much sooner than a missing response.
             SendResponse(number, MessageKind.Failure, Refusal);
         }
         else if (Now - _lastWarning > WarningMilliseconds)
         {
             _lastWarning = Now;
-            _log.Warning("A client does not read its answers fast enough; some are dropped");
+            _log.Warning("Dropping responses for a client that is not reading them fast enough");
         }
     }
 
@@ -369,7 +377,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnTick()
     {
-        // If none of this lane's own requests ends, nothing else notices that the node has room again.
+        // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
         if (Now - _lastHeard > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
     }

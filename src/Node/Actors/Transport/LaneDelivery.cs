@@ -50,7 +50,7 @@ internal sealed class LaneDelivery(
         var now = Monotonic.Milliseconds(node.Time);
         if (ringEpoch <= _ringQuery.Epoch && now - _ringQuery.At < node.Settings.LaneHeartbeat.TotalMilliseconds) return;
         _ringQuery = (ringEpoch, now);
-        log.Debug("{0} uses ring {1}, this node ring {2}", peer.Name, ringEpoch, node.Ring?.Epoch ?? 0);
+        log.Debug("{0} is on ring {1}, but this node is on ring {2}", peer.Name, ringEpoch, node.Ring?.Epoch ?? 0);
         receivers.RingKeeper.Tell(new RingBehind(address.Remote), lane);
     }
 

@@ -7,10 +7,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Listens for the TCP connections of lanes, from other nodes and from clients. Reads the hello of each connection, then passes it to the lane
-/// that it belongs to.
+/// Accepts lane connections from other nodes and from clients. It reads each connection's hello, then passes the connection to its lane.
 /// </summary>
-/// <remarks>Bounds: <see cref="UnknownLimit"/> connections that have not said hello yet, each for at most <see cref="HelloLimit"/>.</remarks>
+/// <remarks>
+/// Bounds: <see cref="UnknownLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloLimit"/>.
+/// </remarks>
 internal sealed class LaneListener : IDisposable
 {
     private const int UnknownLimit = 256;
@@ -27,15 +28,15 @@ internal sealed class LaneListener : IDisposable
     private readonly CancellationTokenSource _closing = new();
     private int _unknown;
 
-    /// <summary>Starts to listen.</summary>
+    /// <summary>Starts listening.</summary>
     /// <param name="host">The address to listen on.</param>
     /// <param name="port">The port; 0 for a free one.</param>
     /// <param name="self">This node, which determines the free port that is tried first.</param>
-    /// <param name="tls">How both ends identify each other; null for plain text.</param>
+    /// <param name="tls">The mutual TLS settings; null for plaintext.</param>
     /// <param name="path">The lanes to other members.</param>
     /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
     /// <param name="log">The log.</param>
-    /// <param name="descriptors">Says whether the process has descriptors left for a connection, beside those that its stores need.</param>
+    /// <param name="descriptors">Tells whether a file descriptor is available beyond those reserved for the stores.</param>
     /// <param name="loop">Reads and writes the connections; null to use the thread pool.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
     public LaneListener(
@@ -104,8 +105,8 @@ internal sealed class LaneListener : IDisposable
             }
             catch (SocketException e)
             {
-                // The other side may have given up before, or the process has no descriptors left. Later connections may succeed.
-                _log.Warning("A connection could not be accepted: {0}", e.Message);
+                // The other side may have given up, or the process is out of file descriptors. Later connections may succeed.
+                _log.Warning("Failed to accept a lane connection: {0}", e.Message);
                 await Task.WhenAny(Task.Delay(100), Task.Delay(Timeout.Infinite, _closing.Token)).ConfigureAwait(false);
             }
         }
@@ -131,7 +132,7 @@ internal sealed class LaneListener : IDisposable
         }
         catch (IOException e)
         {
-            _log.Debug("A connection from {0} is closed: {1}", from, e.Message);
+            _log.Debug("Closed a lane connection from {0}: {1}", from, e.Message);
         }
         finally
         {

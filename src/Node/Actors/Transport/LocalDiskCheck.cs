@@ -20,7 +20,7 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife l
 
     public void OnRefused(LaneRefused refused)
     {
-        var report = $"{peer.Name} says: {refused.Reason}";
+        var report = $"{peer.Name} reports: {refused.Reason}";
         switch (refused.Verdict)
         {
             case LaneVerdict.Outdated or LaneVerdict.Removed:
@@ -28,7 +28,7 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife l
                 break;
             case LaneVerdict.Repeated:
                 if (disk.Identity.IsOutlived(peer.ReplicaId, report))
-                    life.Retire($"more than half of its peers say, like {peer.Name}: {refused.Reason}, and that process is gone");
+                    life.Retire($"a majority of its peers, including {peer.Name}, report: {refused.Reason}, and that process is gone");
                 break;
             case LaneVerdict.Copied:
                 StopAsCopy(report);
@@ -53,6 +53,6 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife l
 
     /// <summary>Stops this node but leaves its directory untouched, because it may be the original.</summary>
     private void StopAsCopy(string report) => life.Refuse(
-        $"Two nodes run on copies of one data directory ({report}), so this one stops. Give it a name of its own, and an " +
+        $"Two nodes are running on copies of one data directory ({report}), so this node is stopping. Give it a unique name and an " +
         $"empty directory instead of {node.Settings.DataDirectory}.");
 }

@@ -5,17 +5,18 @@ using Akka.Remote.Transport;
 
 namespace AkkaKv.Node;
 
-/// <summary>Remembers the connections that Akka.Remote has made to other nodes, so that this node can close one that is open but dead.</summary>
+/// <summary>Tracks Akka.Remote's outgoing connections, so that this node can close one that is open but dead.</summary>
 /// <remarks>
-/// <para>If two nodes connect to each other at the same moment and packets are lost, Akka may stop reading a connection on which the other node still
-/// writes. The connection stays open, and this node never hears the other again. After it is closed, both nodes connect again. Unlike a quarantine,
-/// this loses no message whose delivery Akka guarantees.</para>
-/// <para>A connection can only be closed from below Akka's protocol. That is why this class needs the transport <see cref="Adapter"/>.</para>
+/// <para>If two nodes connect to each other simultaneously and packets are lost, Akka may stop reading a connection that the other node
+/// still writes to. The connection stays open, and this node receives nothing more from that node. Closing it makes both nodes reconnect.
+/// Unlike a quarantine, this loses no message whose delivery Akka guarantees.</para>
+/// <para>A connection can be closed only from below Akka's protocol layer, which is why this class needs the transport
+/// <see cref="Adapter"/>.</para>
 /// </remarks>
 internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtension
 {
     /// <summary>
-    /// Far more than a cluster has nodes. Beyond it all connections are forgotten. A forgotten one cannot be closed here until Akka connects again.
+    /// Far above any cluster size. At this limit all connections are forgotten, and cannot be closed here until Akka reconnects.
     /// </summary>
     private const int Limit = 4096;
 
@@ -52,7 +53,7 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
 
     private ILoggingAdapter Log => Logging.GetLogger(system, typeof(OutgoingConnections));
 
-    /// <summary>The node; null in an actor system that belongs to none.</summary>
+    /// <summary>The node; null if the actor system does not belong to one.</summary>
     private NodeParts? Node
     {
         get
@@ -75,19 +76,22 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
         public override OutgoingConnections CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
-    /// <summary>Closes new incoming connections while the process has descriptors left only for its stores.</summary>
-    private sealed class IncomingGuard(IAssociationEventListener inner, Descriptors descriptors, ILoggingAdapter log) : IAssociationEventListener
+    /// <summary>Closes new incoming connections while the remaining file descriptors are reserved for the stores.</summary>
+    private sealed class IncomingGuard(IAssociationEventListener inner, Descriptors descriptors, ILoggingAdapter log)
+        : IAssociationEventListener
     {
         public void Notify(IAssociationEvent ev)
         {
-            if (ev is InboundAssociation inbound && !descriptors.AllowPeer) inbound.Association.Disassociate("the process may open no more files (ulimit -n)", log);
-            else inner.Notify(ev);
+            if (ev is InboundAssociation inbound && !descriptors.AllowPeer)
+                inbound.Association.Disassociate("the process has reached its open file limit (ulimit -n)", log);
+            else
+                inner.Notify(ev);
         }
     }
 
     /// <summary>
-    /// Wraps Akka's transport: remembers each outgoing connection, and refuses incoming ones when the process runs out of descriptors. Unlike most
-    /// adapters, it leaves the scheme of addresses unchanged.
+    /// Wraps Akka's transport to track outgoing connections, and to reject incoming ones when the process runs out of file descriptors.
+    /// Unlike most adapters, it leaves the address scheme unchanged.
     /// </summary>
     internal sealed class Adapter(Transport transport, OutgoingConnections connections) : Transport
     {
@@ -103,7 +107,8 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
             _ = GuardAsync();
             return (address, listener);
 
-            async Task GuardAsync() => listens.TrySetResult(new IncomingGuard(await listener.Task.ConfigureAwait(false), descriptors, connections.Log));
+            async Task GuardAsync() =>
+                listens.TrySetResult(new IncomingGuard(await listener.Task.ConfigureAwait(false), descriptors, connections.Log));
         }
 
         public override bool IsResponsibleFor(Address remote) => transport.IsResponsibleFor(remote);
@@ -112,10 +117,10 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
         {
             var connection = await transport.Associate(remoteAddress).ConfigureAwait(false);
             connections.Add(remoteAddress, connection);
-            // Asked only now, so that no connection slips through that was being made when the link was cut.
+            // Check after connecting, to catch a connection that was being opened when the link was cut.
             if (!connections.IsCut(remoteAddress)) return connection;
             connections.Close(remoteAddress.Host, remoteAddress.Port);
-            throw new InvalidAssociationException("the link is cut for a trial");
+            throw new InvalidAssociationException("the link is cut by fault injection");
         }
 
         public override Task<bool> Shutdown() => transport.Shutdown();

@@ -19,7 +19,7 @@ internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer 
     {
         if (peer.IsRemovedFrom(node.Ring))
         {
-            reason = $"the ring of epoch {node.Ring!.Epoch} has removed the replica {peer.ReplicaId}, which is never let in again";
+            reason = $"replica {peer.ReplicaId} was removed from the ring (epoch {node.Ring!.Epoch}) and can never rejoin";
             return LaneVerdict.Removed;
         }
 
@@ -29,7 +29,7 @@ internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer 
 
         // A node that restarted at another address is accepted once its old process is silent. If both stay alive, one runs on a copy.
         if (!IsAliveElsewhere(hello, sender)) return LaneVerdict.None;
-        reason = $"another process with its replica id is alive at {address.Remote}";
+        reason = $"another process with the same replica ID is running at {address.Remote}";
         return LaneVerdict.Occupied;
     }
 

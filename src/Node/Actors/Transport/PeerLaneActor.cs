@@ -76,7 +76,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peerDisk = new PeerDiskCheck(node, peers, _peer, _address, _lane.Outbox);
         _localDisk = new LocalDiskCheck(node, disk, life, _peer);
         peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
-        peers.States[peer.ReplicaId] = new PeerState(false, "not heard yet");
+        peers.States[peer.ReplicaId] = new PeerState(false, "no contact yet");
     }
 
     /// <inheritdoc/>
@@ -90,7 +90,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     /// <summary>Why this node keeps the lane closed on purpose; null if it does not.</summary>
     private string? DisabledReason => _peer.IsRemovedFrom(_node.Ring) ? "it was removed from the ring"
-        : _peers.CutLinks.IsCut(_address.Current) ? "the link is cut for a trial"
+        : _peers.CutLinks.IsCut(_address.Current) ? "the link is cut by fault injection"
         : null;
 
     /// <summary>The actor name of the lane that leads to a replica.</summary>
@@ -191,7 +191,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         RecordHello(hello);
         if (hello.RingEpoch > RingEpoch) _delivery.IsBehind(hello.RingEpoch);
         // The peer has restarted, so the requests in flight to it are lost.
-        if (IsOutboundOpen && hello.Starts != _peer.Starts) CloseOutbound("the peer was started again");
+        if (IsOutboundOpen && hello.Starts != _peer.Starts) CloseOutbound("the peer restarted");
         _peer.Starts = hello.Starts;
         _peer.SentAt = hello.PhysicalMilliseconds;
         _peer.ReceivedAt = Now;
@@ -209,7 +209,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (verdict == LaneVerdict.None) return null;
         if (verdict is LaneVerdict.Outdated or LaneVerdict.Doubtful or LaneVerdict.Repeated)
             _peers.OutdatedDisks[_peer.ReplicaId] = new OutdatedDisk(_peer.Name, reason, _node.Time.GetUtcNow());
-        _log.Warning("The lane of {0} is refused ({1}): {2}", hello.Name, verdict, reason);
+        _log.Warning("Rejected the lane from {0} ({1}): {2}", hello.Name, verdict, reason);
         return new LaneRefused(hello.Session, reason) { Verdict = verdict };
     }
 
@@ -217,14 +217,14 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private string? Mismatch(LaneHello hello)
     {
         if (hello.Version != LaneHello.ProtocolVersion)
-            return $"this node speaks version {LaneHello.ProtocolVersion} of the lane protocol, not {hello.Version}";
+            return $"this node requires version {LaneHello.ProtocolVersion} of the lane protocol, not {hello.Version}";
         var cluster = _node.Ring?.Document.ClusterId;
         if (hello.ClusterId != cluster) return $"this node belongs to the cluster {cluster}, not {hello.ClusterId}";
         // A lane is named after its destination. Any other name means that another member used to have this node's address.
         if (IsLane(Sender) && Sender.Path.Name != NameOf(_node.Self))
-            return $"this is {_node.Settings.Name}, at an address that was another member's";
+            return $"this is {_node.Settings.Name}, at an address that used to belong to another member";
         if (hello.Replica != _peer.ReplicaId)
-            return $"the ring knows this address as {_peer.Name} ({_peer.ReplicaId}), not as {hello.Name} ({hello.Replica})";
+            return $"the ring lists {_peer.Name} ({_peer.ReplicaId}) at this address, not {hello.Name} ({hello.Replica})";
         return _peers.Features.RefusalOf(hello);
     }
 
@@ -282,7 +282,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _connections.EndConnect();
         if (failed.Welcome.Session != _outboundSession || IsOutboundOpen) return;
-        _log.Warning("Frames to {0} go as Akka messages: {1}. Is the port open (akkakv.lanes.port)?", _peer.Name, failed.Reason);
+        _log.Warning(
+            "Cannot connect to the lane port of {0}, so frames are sent as Akka messages: {1}. Check that akkakv.lanes.port is reachable",
+            _peer.Name, failed.Reason);
         OpenOutbound(failed.Welcome);
     }
 
@@ -303,7 +305,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (refused.Session != _outboundSession) return;
         if (IsOutboundOpen) CloseOutbound(refused.Reason);
         else if (_peers.States[_peer.ReplicaId].Detail != refused.Reason)
-            _log.Warning("{0} refuses the lane: {1}", _peer.Name, refused.Reason);
+            _log.Warning("{0} rejected the lane: {1}", _peer.Name, refused.Reason);
         PublishOutbound(false, refused.Reason);
         _localDisk.OnRefused(refused);
     }
@@ -330,7 +332,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (frame.Session != _inboundSession)
         {
             // A frame from a TCP connection has no sender to reply to. That peer notices the connection closing with the old session.
-            Sender.Tell(new LaneRefused(frame.Session, "the session is not known: say hello"));
+            Sender.Tell(new LaneRefused(frame.Session, "the session is unknown; a new handshake is required"));
             return;
         }
 
@@ -395,7 +397,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     /// <summary>Closes the outbound direction and fails the requests in flight.</summary>
     private void CloseOutbound(string reason)
     {
-        _log.Warning("The lane to {0} is lost: {1}", _peer.Name, reason);
+        _log.Warning("Lost the lane to {0}: {1}", _peer.Name, reason);
         _peerDisk.OnLaneLost(isDeliberate: DisabledReason is not null);
         _connections.CloseOutgoing();
         _lane.Outbox.Close();
