@@ -46,14 +46,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <summary>
     /// Long, because peers rate-limit their disk reads for repair. A request still fails immediately if its lane is lost.
     /// </summary>
-    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     private readonly NodeParts _parts;
     private readonly RequestPath _path;
     private readonly LaneReceivers _receivers;
 
     /// <summary>The actors that are notified of each new ring, in addition to stores, lanes and request senders.</summary>
-    private readonly ImmutableArray<IActorRef> _followers;
+    private readonly ImmutableArray<IActorRef> _ringSubscribers;
     private bool _hasRepairJobs;
     private LaneListener? _listener;
 
@@ -71,33 +71,33 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             StorageActor.Props(disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, HintKeeper(), disk.Gate)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
-        path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(place => Context.ActorOf(
-            CoordinatorActor.Props(place, node, disk, peers, traffic, path).WithDispatcher(LoopOf(place - 1)), $"coordinator-{place}"))];
+        path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
+            CoordinatorActor.Props(index, node, disk, peers, traffic, path).WithDispatcher(LoopOf(index - 1)), $"coordinator-{index}"))];
         var replicaClientActor = Context.ActorOf(
             ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
         // Each sender's index here must match the index in its mark.
         path.Senders = [router, .. path.Coordinators, replicaClientActor];
 
-        var questions = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestLimit);
+        var replicaClient = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestTimeout);
         // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
         IActorRef handoff = ActorRefs.Nobody;
-        var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, RequestLimit, node.Time);
+        var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
-            node, disk, administration, questions, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
-        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, questions), "handoff");
-        var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, questions), "repair");
+            node, disk, administration, replicaClient, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
+        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, replicaClient), "handoff");
+        var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, replicaClient), "repair");
         Context.ActorOf(RepairWorkerActor.Props(administration.OtherExchange ?? repair.Exchange, repair.Purge), "repair-worker");
 
         var moves = administration.Moves = new NodeMoves();
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, administration.Repairs), "changes");
-        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, questions, settler), "transfers");
+        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, replicaClient, settler), "transfers");
         administration.Changes = new RingChanges(changes);
-        Context.ActorOf(DiskActor.Props(node, disk, life, questions, settler, administration.Changes), "disks");
-        administration.Explainer = new KeyExplainer(node.Self, questions.AskAsync);
+        Context.ActorOf(DiskActor.Props(node, disk, life, replicaClient, settler, administration.Changes), "disks");
+        administration.Explainer = new KeyExplainer(node.Self, replicaClient.AskAsync);
         var system = Context.System;
         administration.Reports = new MemberReports(
             node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));
-        _followers = [repairs, changes, transfers];
+        _ringSubscribers = [repairs, changes, transfers];
 
         Props ClientLane(IActorRef client, LaneHello hello) =>
             ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
@@ -197,7 +197,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         }
 
         foreach (var sender in _path.Senders) sender.Tell(changed);
-        foreach (var follower in _followers) follower.Tell(changed);
+        foreach (var subscriber in _ringSubscribers) subscriber.Tell(changed);
         StartRepairJobs();
     }
 

@@ -16,7 +16,7 @@ internal interface ILanePort
     void ToCoordinator(Token token, CoordinatorWork work);
 
     /// <summary>A response for this node. Returns false if its number matches no local sender (<see cref="SenderMark"/>).</summary>
-    bool TryAnswer(Answer answer);
+    bool TryAnswer(Answer response);
 
     /// <summary>The peer's report of its hints for this node.</summary>
     void Reported(HintReport report);
@@ -108,20 +108,20 @@ internal sealed class LaneProtocol
     }
 
     /// <summary>Queues the response to a peer's request.</summary>
-    public void Answer(Answer answer)
+    public void Answer(Answer response)
     {
-        if (answer.Message is Minted || Enqueue(answer.Number, answer.Message, long.MaxValue) is not { } refusal) return;
+        if (response.Message is Minted || Enqueue(response.Number, response.Message, long.MaxValue) is not { } refusal) return;
         // The response exceeds the remaining capacity or the message size limit. Tell the peer, which would otherwise wait in vain.
-        IProtocolMessage? instead = answer.Message switch
+        IProtocolMessage? substitute = response.Message switch
         {
             ReplicaReply => refusal,
             Found or ScanPage when refusal.Reason == RefusalReason.Unreadable =>
-                new AnswerTooLarge(ProtocolCodec.Encode(answer.Message).Length, Outbox.MessageLimitBytes),
+                new AnswerTooLarge(ProtocolCodec.Encode(response.Message).Length, Outbox.MessageLimitBytes),
             Found or ScanPage => new Overloaded(TimeSpan.FromMilliseconds(100)),
             // A write may have taken effect, so it must not be reported as rejected. The peer learns the outcome by retrying.
             _ => null,
         };
-        if (instead is not null) Enqueue(answer.Number, instead, long.MaxValue);
+        if (substitute is not null) Enqueue(response.Number, substitute, long.MaxValue);
     }
 
     /// <summary>The next frame, stamped with this node's clock; null if nothing is queued or the peer's window is full.</summary>
@@ -168,7 +168,7 @@ internal sealed class LaneProtocol
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
-        else Answer(new Answer(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for a newer ring")));
+        else Answer(new Answer(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
 
     private void Dispatch(HeldRequest held)

@@ -29,7 +29,7 @@ internal sealed class ClockWatch
 
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
-    private readonly Dictionary<ReplicaId, Heard> _peers = [];
+    private readonly Dictionary<ReplicaId, Reading> _peers = [];
     private int _members;
 
     // The interval between the peers' middle two offsets, valid until a peer is forgotten; null if it must be recalculated.
@@ -134,7 +134,7 @@ internal sealed class ClockWatch
                 previous = isSame ? last.Previous : last.Current;
             }
 
-            var heard = new Heard(now, window, current, previous);
+            var heard = new Reading(now, window, current, previous);
             if (!isKnown || last.Offset != heard.Offset || now - last.At > ForgetMilliseconds) _middle = null;
             _peers[peer] = heard;
         }
@@ -170,7 +170,7 @@ internal sealed class ClockWatch
     }
 
     /// <summary>The readings of a peer's clock, as offsets from this node's monotonic clock.</summary>
-    private readonly record struct Heard(long At, long Window, long Current, long Previous)
+    private readonly record struct Reading(long At, long Window, long Current, long Previous)
     {
         public long Offset => Math.Max(Current, Previous);
     }

@@ -29,16 +29,16 @@ internal sealed class Liveness
     private readonly Dictionary<ReplicaId, PeerEvidence> _peers = [];
 
     // By observer: the members that it suspects, and when it reported that.
-    private readonly Dictionary<ReplicaId, Dictionary<ReplicaId, (Incarnation Incarnation, long SaidAt)>> _said = [];
+    private readonly Dictionary<ReplicaId, Dictionary<ReplicaId, (Incarnation Incarnation, long ReportedAt)>> _reports = [];
 
     // The members whose latest heartbeat reports that they cannot reach this node.
-    private readonly HashSet<ReplicaId> _doubters = [];
+    private readonly HashSet<ReplicaId> _suspectedBy = [];
 
-    private FrozenSet<ReplicaId> _hinted = [];
+    private FrozenSet<ReplicaId> _akkaUnreachable = [];
     private Incarnation _own;
     private Guid _cluster;
     private long? _lastTick;
-    private int _turn;
+    private int _suspicionOffset;
     private volatile Verdicts _verdicts = new([], []);
 
     /// <summary>Starts without any evidence.</summary>
@@ -90,8 +90,8 @@ internal sealed class Liveness
             foreach (var gone in _peers.Keys.Where(peer => !all.Contains(peer)).ToList())
             {
                 _peers.Remove(gone);
-                _said.Remove(gone);
-                _doubters.Remove(gone);
+                _reports.Remove(gone);
+                _suspectedBy.Remove(gone);
             }
 
             foreach (var member in all) _peers.TryAdd(member, new PeerEvidence(_settings, now));
@@ -143,7 +143,7 @@ internal sealed class Liveness
     public void Hint(IEnumerable<ReplicaId> unreachable)
     {
         var hinted = unreachable.ToFrozenSet();
-        lock (_gate) _hinted = hinted;
+        lock (_gate) _akkaUnreachable = hinted;
     }
 
     /// <summary>When a member's latest heartbeat arrived; null if there was none.</summary>
@@ -164,13 +164,13 @@ internal sealed class Liveness
     /// <summary>A member's latest heartbeat; null if there was none.</summary>
     public SignOfLife? LatestOf(ReplicaId peer)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.Sign : null;
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.LatestHeartbeat : null;
     }
 
     /// <summary>True if a member's latest heartbeat reports that it can reach this node.</summary>
     public bool IsTrustedBy(ReplicaId peer)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !_doubters.Contains(peer);
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !_suspectedBy.Contains(peer);
     }
 
     /// <summary>True if a member's actor system is proven dead, because a newer system of the same replica has connected.</summary>
@@ -193,15 +193,15 @@ internal sealed class Liveness
     /// <summary>Handles a member's heartbeat.</summary>
     /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds. Null if this heartbeat is the first from
     /// its process, or is ignored.</returns>
-    public long? Take(SignOfLife sign, long now)
+    public long? Take(SignOfLife heartbeat, long now)
     {
         lock (_gate)
         {
-            if (sign.ClusterId != _cluster || !_peers.TryGetValue(sign.Replica, out var evidence)) return null;
+            if (heartbeat.ClusterId != _cluster || !_peers.TryGetValue(heartbeat.Replica, out var evidence)) return null;
             var (before, known) = (evidence.HeartbeatAt, evidence.Known);
-            if (!evidence.Take(sign, now)) return null;
-            Hear(sign, now);
-            return before is { } last && sign.Incarnation.Starts == known.Starts ? Math.Max(0, now - last - _settings.Interval) : null;
+            if (!evidence.Take(heartbeat, now)) return null;
+            RecordSuspicions(heartbeat, now);
+            return before is { } last && heartbeat.Incarnation.Starts == known.Starts ? Math.Max(0, now - last - _settings.Interval) : null;
         }
     }
 
@@ -215,20 +215,20 @@ internal sealed class Liveness
             var paused = _lastTick is { } last ? now - last - _settings.Interval : now;
             if (paused > _settings.Interval)
             {
-                foreach (var evidence in _peers.Values) evidence.Forgive(paused, now);
+                foreach (var evidence in _peers.Values) evidence.ExtendDeadlines(paused, now);
             }
 
             _lastTick = now;
-            foreach (var evidence in _peers.Values) evidence.Conclude(now);
+            foreach (var evidence in _peers.Values) evidence.UpdateSuspicion(now);
             var before = Standings.ToDictionary(standing => standing.Replica);
             var standings = ImmutableArray.CreateBuilder<PeerStanding>(_peers.Count);
             var changed = new List<PeerStanding>();
-            var doubts = Doubts(now);
+            var witnesses = Witnesses(now);
             var heard = _peers.Values.Count(evidence => evidence.IsHeard(now));
             foreach (var (peer, evidence) in _peers)
             {
                 var isAlone = heard == (evidence.IsHeard(now) ? 1 : 0);
-                var standing = Judge(peer, evidence, doubts.GetValueOrDefault(peer) ?? [], isAlone, now);
+                var standing = Evaluate(peer, evidence, witnesses.GetValueOrDefault(peer) ?? [], isAlone, now);
                 if (before.TryGetValue(peer, out var was) && was.Kind == standing.Kind) standing = standing with { Since = was.Since };
                 standings.Add(standing);
                 if (was is null ? standing.Kind != StandingKind.Up : was.Kind != standing.Kind) changed.Add(standing);
@@ -241,7 +241,7 @@ internal sealed class Liveness
         }
     }
 
-    private PeerStanding Judge(ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now)
+    private PeerStanding Evaluate(ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now)
     {
         // If two other members cannot reach it and it is late here as well, this node suspects it without waiting longer.
         if (witnesses.Count >= 2 && evidence.IsLate(now)) evidence.Suspect(now);
@@ -249,53 +249,53 @@ internal sealed class Liveness
         var kind = !evidence.IsSuspected ? StandingKind.Up
             : isAlone || witnesses.Count >= 2 ? StandingKind.Down
             : StandingKind.Suspected;
-        return new PeerStanding(peer, kind, [.. witnesses.Order()], _hinted.Contains(peer), now, evidence.Describe(now));
+        return new PeerStanding(peer, kind, [.. witnesses.Order()], _akkaUnreachable.Contains(peer), now, evidence.Describe(now));
     }
 
     /// <summary>
     /// For each member, the live observers that cannot reach it. Only recent reports count. If this node hears from the member itself, only
     /// reports about its current incarnation count.
     /// </summary>
-    private Dictionary<ReplicaId, List<ReplicaId>> Doubts(long now)
+    private Dictionary<ReplicaId, List<ReplicaId>> Witnesses(long now)
     {
-        var doubts = new Dictionary<ReplicaId, List<ReplicaId>>();
-        foreach (var (observer, said) in _said)
+        var witnesses = new Dictionary<ReplicaId, List<ReplicaId>>();
+        foreach (var (observer, reports) in _reports)
         {
             if (!_peers[observer].IsHeard(now)) continue;
-            foreach (var (subject, word) in said)
+            foreach (var (subject, report) in reports)
             {
-                if (now - word.SaidAt > _settings.SuspectAfter || !_peers.TryGetValue(subject, out var evidence)) continue;
-                if (word.Incarnation < evidence.Known && evidence.IsHeard(now)) continue;
-                if (!doubts.TryGetValue(subject, out var observers)) doubts.Add(subject, observers = []);
+                if (now - report.ReportedAt > _settings.SuspectAfter || !_peers.TryGetValue(subject, out var evidence)) continue;
+                if (report.Incarnation < evidence.Known && evidence.IsHeard(now)) continue;
+                if (!witnesses.TryGetValue(subject, out var observers)) witnesses.Add(subject, observers = []);
                 observers.Add(observer);
             }
         }
 
-        return doubts;
+        return witnesses;
     }
 
-    private void Hear(SignOfLife sign, long now)
+    private void RecordSuspicions(SignOfLife heartbeat, long now)
     {
-        if (!_said.TryGetValue(sign.Replica, out var said)) _said.Add(sign.Replica, said = []);
-        if (!sign.IsPartial)
+        if (!_reports.TryGetValue(heartbeat.Replica, out var reports)) _reports.Add(heartbeat.Replica, reports = []);
+        if (!heartbeat.IsPartial)
         {
-            said.Clear();
-            _doubters.Remove(sign.Replica);
+            reports.Clear();
+            _suspectedBy.Remove(heartbeat.Replica);
         }
 
-        foreach (var suspicion in sign.Suspicions)
+        foreach (var suspicion in heartbeat.Suspicions)
         {
             if (suspicion.Subject == _self)
             {
-                _doubters.Add(sign.Replica);
-                Contradict(suspicion.Incarnation);
+                _suspectedBy.Add(heartbeat.Replica);
+                Refute(suspicion.Incarnation);
             }
-            else if (_peers.ContainsKey(suspicion.Subject)) said[suspicion.Subject] = (suspicion.Incarnation, now);
+            else if (_peers.ContainsKey(suspicion.Subject)) reports[suspicion.Subject] = (suspicion.Incarnation, now);
         }
     }
 
     /// <summary>Raises this node's incarnation, so that nodes that hear from it ignore this suspicion.</summary>
-    private void Contradict(Incarnation suspected)
+    private void Refute(Incarnation suspected)
     {
         if (suspected.Starts == _own.Starts && suspected.Count >= _own.Count) _own = _own with { Count = suspected.Count + 1 };
     }
@@ -307,7 +307,7 @@ internal sealed class Liveness
         if (all.Count == 0) return [];
         isPartial = all.Count > SignOfLife.SuspicionLimit;
         if (!isPartial) return [.. all];
-        var from = _turn = (_turn + SignOfLife.SuspicionLimit) % all.Count;
+        var from = _suspicionOffset = (_suspicionOffset + SignOfLife.SuspicionLimit) % all.Count;
         return [.. all.Skip(from).Concat(all.Take(from)).Take(SignOfLife.SuspicionLimit)];
     }
 }

@@ -22,7 +22,7 @@ internal sealed class MemberAddresses(ReplicaId self)
 {
     private const int FormerLimit = 1024;
 
-    private readonly ConcurrentDictionary<ReplicaId, NodeAddress> _told = new();
+    private readonly ConcurrentDictionary<ReplicaId, NodeAddress> _announced = new();
     private readonly ConcurrentDictionary<NodeAddress, ReplicaId> _former = new();
     private readonly ConcurrentDictionary<ReplicaId, int> _lanePorts = new();
     private int _version;
@@ -31,7 +31,8 @@ internal sealed class MemberAddresses(ReplicaId self)
     public int Version => Volatile.Read(ref _version);
 
     /// <summary>A member's current address.</summary>
-    public NodeAddress Of(RingMember member) => _told.TryGetValue(member.ReplicaId, out var told) ? told : NodeAddress.InRing(member);
+    public NodeAddress Of(RingMember member) =>
+        _announced.TryGetValue(member.ReplicaId, out var announced) ? announced : NodeAddress.InRing(member);
 
     /// <summary>
     /// Records the address that a node has announced. The caller must ignore announcements from a copy of a node that is alive elsewhere.
@@ -39,9 +40,9 @@ internal sealed class MemberAddresses(ReplicaId self)
     public void Note(ReplicaId replica, NodeAddress address)
     {
         if (address.Port == 0 || address.Host.Length == 0) return;
-        var before = _told.GetValueOrDefault(replica);
+        var before = _announced.GetValueOrDefault(replica);
         if (before == address) return;
-        _told[replica] = address;
+        _announced[replica] = address;
         if (before.Host is not null && _former.Count < FormerLimit) _former[before] = replica;
         Interlocked.Increment(ref _version);
     }

@@ -37,7 +37,7 @@ internal sealed class DowningWatch
     public DowningWatch(ReplicaId self) => _self = self;
 
     /// <summary>This node's position among the nodes on its side, which rejoin one at a time.</summary>
-    public int Turn => Math.Max(0, _side.Order().ToList().IndexOf(_self));
+    public int RejoinPosition => Math.Max(0, _side.Order().ToList().IndexOf(_self));
 
     /// <summary>Records that a member has quarantined this actor system.</summary>
     public void Quarantined(ReplicaId by, long now) => _quarantinedSince.TryAdd(by, now);
@@ -50,7 +50,7 @@ internal sealed class DowningWatch
     /// <param name="ring">The ring.</param>
     /// <param name="latest">Returns a member's latest heartbeat; null if the member is silent.</param>
     /// <param name="now">In monotonic milliseconds.</param>
-    public NodeDowned? Look(AkkaView akka, Ring ring, Func<ReplicaId, SignOfLife?> latest, long now)
+    public NodeDowned? Check(AkkaView akka, Ring ring, Func<ReplicaId, SignOfLife?> latest, long now)
     {
         // A member that sends heartbeats again has lifted its quarantine or has restarted.
         foreach (var by in _quarantinedSince.Keys.Where(by => latest(by) is not null || ring.MemberOf(by) is null).ToList())
@@ -75,10 +75,13 @@ internal sealed class DowningWatch
     }
 
     /// <summary>True if a member's heartbeat shows that it is in another Akka cluster that takes precedence over this node's.</summary>
-    private static bool IsElsewhere(AkkaView akka, ReplicaId member, SignOfLife? sign)
+    private static bool IsElsewhere(AkkaView akka, ReplicaId member, SignOfLife? heartbeat)
     {
-        if (!akka.IsMember || sign is not { AkkaMembers: > 0, SharesAkka: false } || akka.Holds(member, sign.AkkaUid)) return false;
-        return sign.AkkaMembers != akka.Connected.Length ? sign.AkkaMembers > akka.Connected.Length : sign.AkkaLowest < akka.Lowest;
+        if (!akka.IsMember || heartbeat is not { AkkaMembers: > 0, SharesAkka: false }) return false;
+        if (akka.Holds(member, heartbeat.AkkaUid)) return false;
+        return heartbeat.AkkaMembers != akka.Connected.Length
+            ? heartbeat.AkkaMembers > akka.Connected.Length
+            : heartbeat.AkkaLowest < akka.Lowest;
     }
 
     private static string Names(Ring ring, IEnumerable<ReplicaId> members) =>

@@ -59,7 +59,7 @@ internal sealed class PeerEvidence
     public Incarnation Known { get; private set; }
 
     /// <summary>The latest heartbeat; null before the first.</summary>
-    public SignOfLife? Sign { get; private set; }
+    public SignOfLife? LatestHeartbeat { get; private set; }
 
     /// <summary>True while this node suspects the member.</summary>
     public bool IsSuspected { get; private set; }
@@ -87,23 +87,23 @@ internal sealed class PeerEvidence
 
     /// <summary>Handles a heartbeat.</summary>
     /// <returns>False if the heartbeat is ignored because it is from an earlier process or actor system.</returns>
-    public bool Take(SignOfLife sign, long now)
+    public bool Take(SignOfLife heartbeat, long now)
     {
-        if (sign.Incarnation < Known) return false;
-        if (_systems.Count == 0 || _systems[^1] != sign.AkkaUid)
+        if (heartbeat.Incarnation < Known) return false;
+        if (_systems.Count == 0 || _systems[^1] != heartbeat.AkkaUid)
         {
             // If two actor systems report the same incarnation, their order is unknown.
-            if (_systems.Count > 0 && sign.Incarnation == Known) _systems.Clear();
-            _systems.Remove(sign.AkkaUid);
-            _systems.Add(sign.AkkaUid);
+            if (_systems.Count > 0 && heartbeat.Incarnation == Known) _systems.Clear();
+            _systems.Remove(heartbeat.AkkaUid);
+            _systems.Add(heartbeat.AkkaUid);
             if (_systems.Count > SystemLimit) _systems.RemoveAt(0);
         }
 
-        if (sign.Echo != Sign?.Echo) _echoChangedAt = now;
-        (Known, Echo, Sign, HeartbeatAt) = (sign.Incarnation, sign.SentAt, sign, now);
+        if (heartbeat.Echo != LatestHeartbeat?.Echo) _echoChangedAt = now;
+        (Known, Echo, LatestHeartbeat, HeartbeatAt) = (heartbeat.Incarnation, heartbeat.SentAt, heartbeat, now);
         Heard(now);
         // The echo may be a clock reading from before this machine rebooted, and can then be in the future.
-        if (sign.Echo <= now) Answered(sign.Echo);
+        if (heartbeat.Echo <= now) Answered(heartbeat.Echo);
         return true;
     }
 
@@ -116,7 +116,7 @@ internal sealed class PeerEvidence
     }
 
     /// <summary>Extends the member's deadlines by the time for which this process was paused.</summary>
-    public void Forgive(long milliseconds, long now)
+    public void ExtendDeadlines(long milliseconds, long now)
     {
         HeardAt = Math.Min(now, HeardAt + milliseconds);
         AnsweredAt = Math.Min(now, AnsweredAt + milliseconds);
@@ -124,7 +124,7 @@ internal sealed class PeerEvidence
     }
 
     /// <summary>Updates the suspicion. Call it once per interval.</summary>
-    public void Conclude(long now)
+    public void UpdateSuspicion(long now)
     {
         var overdue = WhyOverdue(now, IsSuspected ? _settings.LateAfter : _settings.SuspectAfter) is not null;
         if (!IsSuspected)
@@ -141,7 +141,7 @@ internal sealed class PeerEvidence
         {
             // The member failed again during its probation.
             _healthySince = null;
-            NoteLoss(now);
+            RecordLoss(now);
         }
 
         if (_healthySince is { } since && (Known.Starts > _suspectedAs.Starts || now - since >= Probation(now)))
@@ -153,14 +153,14 @@ internal sealed class PeerEvidence
     {
         if (IsSuspected) return;
         (IsSuspected, _suspectedAs, _healthySince) = (true, Known, null);
-        NoteLoss(now);
+        RecordLoss(now);
     }
 
     /// <summary>A human-readable description of what is wrong with the member; empty if nothing is.</summary>
     public string Describe(long now) =>
         WhyOverdue(now, _settings.LateAfter) ?? (IsSuspected ? "it is responding again, but has not been stable for long enough" : "");
 
-    private void NoteLoss(long now)
+    private void RecordLoss(long now)
     {
         _losses.Enqueue(now);
         if (_losses.Count > LossLimit) _losses.Dequeue();

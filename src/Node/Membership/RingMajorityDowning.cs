@@ -26,14 +26,14 @@ internal sealed class RingMajorityDowning
     private readonly long _after;
 
     // For each member that is down: since when, and since when this node has also reached a majority.
-    private readonly Dictionary<(Address, int), Clock> _clocks = [];
+    private readonly Dictionary<(Address, int), Outage> _outages = [];
 
     /// <param name="after">How long a member must be down before it is removed.</param>
     public RingMajorityDowning(TimeSpan after) => _after = (long)after.TotalMilliseconds;
 
-    private sealed record Clock(long Since, long? WithMajoritySince)
+    private sealed record Outage(long Since, long? WithMajoritySince)
     {
-        public bool IsTold { get; init; }
+        public bool IsReported { get; init; }
     }
 
     /// <summary>Decides which members to remove now. Must be called about once a second.</summary>
@@ -54,7 +54,8 @@ internal sealed class RingMajorityDowning
         var candidates = akka.Members
             .Where(member => member.Address != akka.SelfAddress && member.Status is not (MemberStatus.Down or MemberStatus.Removed))
             .ToList();
-        foreach (var gone in _clocks.Keys.Except(candidates.Select(member => (member.Address, member.Uid))).ToList()) _clocks.Remove(gone);
+        foreach (var gone in _outages.Keys.Except(candidates.Select(member => (member.Address, member.Uid))).ToList())
+            _outages.Remove(gone);
 
         foreach (var member in candidates)
         {
@@ -71,28 +72,28 @@ internal sealed class RingMajorityDowning
                 continue;
             }
 
-            var isAway = member.IsUnreachable && (member.Replica is not { } known || liveness.StandingOf(known)?.Kind == StandingKind.Down);
-            if (!isAway)
+            var isDown = member.IsUnreachable && (member.Replica is not { } known || liveness.StandingOf(known)?.Kind == StandingKind.Down);
+            if (!isDown)
             {
-                _clocks.Remove(key);
+                _outages.Remove(key);
                 continue;
             }
 
-            var clock = _clocks.GetValueOrDefault(key) ?? new Clock(now, null);
-            clock = clock with { WithMajoritySince = hasMajority ? clock.WithMajoritySince ?? now : null };
-            if (now - clock.WithMajoritySince >= _after)
+            var outage = _outages.GetValueOrDefault(key) ?? new Outage(now, null);
+            outage = outage with { WithMajoritySince = hasMajority ? outage.WithMajoritySince ?? now : null };
+            if (now - outage.WithMajoritySince >= _after)
             {
                 downings.Add(new Downing(member.Address, string.Create(
                     CultureInfo.InvariantCulture,
-                    $"it was unreachable for {(now - clock.Since) / 1000} s, and this node reaches {reached} of {total} ring members")));
+                    $"it was unreachable for {(now - outage.Since) / 1000} s, and this node reaches {reached} of {total} ring members")));
             }
-            else if (!hasMajority && !clock.IsTold && now - clock.Since >= _after)
+            else if (!hasMajority && !outage.IsReported && now - outage.Since >= _after)
             {
-                clock = clock with { IsTold = true };
+                outage = outage with { IsReported = true };
                 kept.Add(member.Address);
             }
 
-            _clocks[key] = clock;
+            _outages[key] = outage;
         }
 
         withheld = kept;

@@ -19,35 +19,35 @@ internal sealed record WaitingNode(MemberCard Card, DateTimeOffset Since)
 internal sealed class WaitingNodes(TimeProvider time)
 {
     /// <summary>A node that is silent for longer than this is no longer considered waiting.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>Silent nodes are evicted when this many nodes are tracked.</summary>
     private const int Limit = 1_024;
 
-    private readonly ConcurrentDictionary<ulong, (MemberCard Card, DateTimeOffset Since, long LastAt)> _heard = new();
+    private readonly ConcurrentDictionary<ulong, (MemberCard Card, DateTimeOffset Since, long LastAt)> _nodes = new();
 
     /// <summary>Records a node's announcement.</summary>
     public void Note(MemberCard card)
     {
-        if (_heard.Count >= Limit)
+        if (_nodes.Count >= Limit)
         {
-            foreach (var (replica, heard) in _heard)
+            foreach (var (replica, entry) in _nodes)
             {
-                if (IsSilent(heard.LastAt)) _heard.TryRemove(replica, out _);
+                if (IsSilent(entry.LastAt)) _nodes.TryRemove(replica, out _);
             }
         }
 
         var now = time.GetTimestamp();
-        var first = _heard.TryGetValue(card.Replica, out var before) && !IsSilent(before.LastAt) ? before.Since : time.GetUtcNow();
-        if (_heard.Count < Limit || before.Card is not null) _heard[card.Replica] = (card, first, now);
+        var first = _nodes.TryGetValue(card.Replica, out var before) && !IsSilent(before.LastAt) ? before.Since : time.GetUtcNow();
+        if (_nodes.Count < Limit || before.Card is not null) _nodes[card.Replica] = (card, first, now);
     }
 
     /// <summary>The waiting nodes that are not in the ring, ordered by name. Without a ring, all waiting nodes.</summary>
     public ImmutableArray<WaitingNode> Outside(Ring? ring) =>
     [
-        .. _heard.Values.Where(heard => !IsSilent(heard.LastAt) && ring?.StateOf(new ReplicaId(heard.Card.Replica)) is null)
-            .Select(heard => new WaitingNode(heard.Card, heard.Since)).OrderBy(node => node.Name, StringComparer.Ordinal),
+        .. _nodes.Values.Where(entry => !IsSilent(entry.LastAt) && ring?.StateOf(new ReplicaId(entry.Card.Replica)) is null)
+            .Select(entry => new WaitingNode(entry.Card, entry.Since)).OrderBy(node => node.Name, StringComparer.Ordinal),
     ];
 
-    private bool IsSilent(long lastAt) => time.GetElapsedTime(lastAt) > Patience;
+    private bool IsSilent(long lastAt) => time.GetElapsedTime(lastAt) > SilenceLimit;
 }

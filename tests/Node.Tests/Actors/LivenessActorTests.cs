@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Liveness in running nodes, by what their doors say.</summary>
+/// <summary>Failure detection in running nodes, observed through their HTTP status.</summary>
 public sealed class LivenessActorTests
 {
     [Fact]
@@ -12,7 +12,8 @@ public sealed class LivenessActorTests
         await cluster[2].StopAsync();
         foreach (var node in cluster.Nodes.Take(2))
         {
-            await Eventually.HoldsAsync(async () => (await MemberAsync(node, "n3")).GetProperty("state").GetString() == "down", $"{node.Name} knows that n3 is down");
+            await Eventually.HoldsAsync(async () => (await MemberAsync(node, "n3")).GetProperty("state").GetString() == "down",
+                $"{node.Name} knows that n3 is down");
             var member = await MemberAsync(node, "n3");
             Assert.Equal(["n1", "n2"], member.GetProperty("witnesses").EnumerateArray().Select(witness => witness.GetString()!).Order());
             Assert.True(member.GetProperty("since").GetDateTimeOffset() <= DateTimeOffset.UtcNow);
@@ -22,17 +23,19 @@ public sealed class LivenessActorTests
 
         await cluster[2].StartAsync();
         await cluster.ConnectedAsync();
-        // The other witness takes its word back with its next sign of life.
+        // The other witness withdraws its suspicion with its next heartbeat.
         await Eventually.HoldsAsync(
             async () => (await MemberAsync(cluster[0], "n3")).GetProperty("witnesses").GetArrayLength() == 0, "nobody misses n3 any more");
-        var signs = (await TestCluster.StatusAsync(cluster[0])).GetProperty("signsOfLife");
-        Assert.InRange(signs.GetProperty("p99LatenessMilliseconds").GetInt64(), 0, signs.GetProperty("longestLatenessMilliseconds").GetInt64());
+        var heartbeats = (await TestCluster.StatusAsync(cluster[0])).GetProperty("signsOfLife");
+        Assert.InRange(heartbeats.GetProperty("p99LatenessMilliseconds").GetInt64(), 0,
+            heartbeats.GetProperty("longestLatenessMilliseconds").GetInt64());
         await Eventually.HoldsAsync(
-            async () => (await TestCluster.StatusAsync(cluster[0])).GetProperty("signsOfLife").GetProperty("count").GetInt64() > 10, "signs are counted");
+            async () => (await TestCluster.StatusAsync(cluster[0])).GetProperty("signsOfLife").GetProperty("count").GetInt64() > 10,
+                "heartbeats are counted");
     }
 
     [Fact]
-    public async Task Signs_and_akkas_heartbeats_should_have_threads_that_the_load_does_not_use()
+    public async Task Heartbeats_should_run_on_threads_that_do_not_serve_requests()
     {
         await using var cluster = await TestCluster.StartAsync();
         var system = (ExtendedActorSystem)cluster[0].Running.ActorSystem;
@@ -45,7 +48,7 @@ public sealed class LivenessActorTests
         var dispatchers = new List<string>();
         foreach (var path in load) dispatchers.Add($"{path} {await DispatcherAsync(path)}");
         Assert.Equal(load.Select(path => $"{path} akkakv.dispatchers.loop"), dispatchers);
-        // Akka puts these where it likes; the load is on neither.
+        // Akka chooses the dispatchers for these, but neither may be the one that serves requests.
         foreach (var path in new[] { "/system/cluster/heartbeatReceiver", "/system/cluster/core/daemon" })
         {
             var dispatcher = await DispatcherAsync(path);
@@ -57,7 +60,8 @@ public sealed class LivenessActorTests
         {
             try
             {
-                return ((ActorCell)((ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TimeSpan.FromSeconds(1))).Underlying).Dispatcher.Id;
+                return ((ActorCell)((ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TimeSpan.FromSeconds(1))).Underlying)
+                    .Dispatcher.Id;
             }
             catch (ActorNotFoundException)
             {

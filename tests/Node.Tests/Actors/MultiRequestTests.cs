@@ -39,15 +39,15 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
-    public void Door_should_get_one_answer_under_its_number()
+    public void Router_request_should_get_one_response_with_its_number()
     {
         _router.Tell(new RouterRequest(17, new MultiGet([new Get(Here), new Get(Here)]), null), TestActor);
         AnswerTogether(2);
-        ExpectMsg<Answer>(answer => Assert.Equal((17ul, 2), (answer.Number, ((MultiReply)answer.Message).Replies.Length)));
+        ExpectMsg<Answer>(response => Assert.Equal((17ul, 2), (response.Number, ((MultiReply)response.Message).Replies.Length)));
     }
 
     [Fact]
-    public void Key_that_nobody_answers_should_time_out_by_itself()
+    public void Key_without_a_response_should_time_out_alone()
     {
         _router.Tell(new MultiGet([new Get(Here), new Get(Here)]) { Timeout = TimeSpan.FromMilliseconds(200) }, TestActor);
         var works = _own.ExpectMsg<Batch<CoordinatorWork>>().Items;
@@ -69,7 +69,7 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
-    public void Request_should_be_refused_as_a_whole_while_the_node_is_at_its_bound()
+    public void Request_should_be_rejected_as_a_whole_while_the_node_is_at_its_bound()
     {
         while (_node.Parts.Traffic.Admission.TryEnter())
         {
@@ -81,9 +81,10 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
-    public void Keys_that_waited_for_all_their_time_should_be_said_not_to_be_done()
+    public void Keys_that_waited_past_their_deadline_should_be_reported_as_not_applied()
     {
-        _router.Tell(new MultiGet([.. Enumerable.Range(0, 4).Select(_ => new Get(Here))]) { Timeout = TimeSpan.FromMilliseconds(200) }, TestActor);
+        _router.Tell(
+            new MultiGet([.. Enumerable.Range(0, 4).Select(_ => new Get(Here))]) { Timeout = TimeSpan.FromMilliseconds(200) }, TestActor);
         _own.ExpectMsg<Batch<CoordinatorWork>>();
         _node.Time.Advance(TimeSpan.FromMilliseconds(301));
         Assert.Equal([false, false, false, true], ExpectMsg<MultiReply>().Replies.Select(reply => reply is Overloaded));
@@ -100,7 +101,7 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
-    public void Request_that_breaks_a_bound_should_be_refused_as_a_whole()
+    public void Request_that_breaks_a_bound_should_be_rejected_as_a_whole()
     {
         _router.Tell(new MultiGet([.. Enumerable.Repeat(new Get(Here), 1001)]), TestActor);
         ExpectMsg<TooManyEntries>(failure => Assert.Equal((1001, 1000), (failure.Entries, failure.Limit)));
@@ -114,7 +115,7 @@ public sealed class MultiRequestTests : TestKit
         Assert.Empty(ExpectMsg<MultiReply>().Replies);
     }
 
-    /// <summary>The keys of a request come to their coordinator in one message, and their answers may go back in one.</summary>
+    /// <summary>A request's keys reach their coordinator in one message, and their responses may return in one.</summary>
     private void AnswerTogether(int count)
     {
         var works = _own.ExpectMsg<Batch<CoordinatorWork>>().Items;
@@ -123,7 +124,7 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
-    public void Value_without_room_in_the_answer_should_be_named_and_smaller_ones_behind_it_sent()
+    public void Value_that_does_not_fit_should_be_reported_and_later_smaller_values_sent()
     {
         var gathering = new MultiGathering(new MultiGet([.. Enumerable.Repeat(new Get("k"), 6)]));
         for (var place = 0; place < 6; place++)
@@ -146,7 +147,8 @@ public sealed class MultiRequestTests : TestKit
 
     private byte[] There => _node.KeyOf(LoneNode.Second);
 
-    private static Found FoundOf(int bytes) => new([new VersionedValue(new byte[bytes], "", false, "[n1,1]")], new byte[50], "e", "[n1,1]", false);
+    private static Found FoundOf(int bytes) =>
+        new([new VersionedValue(new byte[bytes], "", false, "[n1,1]")], new byte[50], "e", "[n1,1]", false);
 
     protected override void AfterAll()
     {

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The test plays the peer: it has the session 77 of its own and is n2 of the ring.</summary>
+/// <summary>The test acts as the peer: ring member n2, with session 77.</summary>
 public sealed class PeerLaneActorTests : TestKit
 {
     private const ulong PeerSession = 77;
@@ -55,7 +55,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Hello_of_another_cluster_replica_or_version_should_be_refused_with_the_reason()
+    public void Hello_of_another_cluster_replica_or_version_should_be_rejected_with_the_reason()
     {
         var stranger = Guid.NewGuid();
         Refused(Hello() with { ClusterId = stranger }, $"{stranger}");
@@ -63,7 +63,7 @@ public sealed class PeerLaneActorTests : TestKit
         Refused(Hello() with { Replica = LoneNode.Third, Name = "n3" }, "not as n3");
         Refused(Hello() with { Version = 2 }, "version 1");
 
-        // None of them has opened anything.
+        // None of them opened the lane.
         _lane.Tell(FrameOf());
         Assert.Contains("a new handshake is required", Expect<LaneRefused>().Reason, StringComparison.Ordinal);
         Assert.False(Peer.IsOpen);
@@ -78,14 +78,14 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Peer_that_lacks_a_feature_of_the_ring_should_be_refused_and_not_spoken_to()
+    public void Peer_that_lacks_a_ring_feature_should_be_rejected_in_both_directions()
     {
         _lane.Tell(Hello());
         var hello = Expect<LaneHello>();
         Assert.Contains(NodeFeature.WantedReplicas, hello.Features);
         _node.Parts.Life.Use(new Ring(_node.Document.Needing(NodeFeature.WantedReplicas)));
 
-        // It knows nothing of features and welcomes this node.
+        // The peer does not know about features, and welcomes this node.
         _lane.Tell(new LaneWelcome(hello.Session, Hello()));
         AwaitAssert(() => Assert.Contains("upgrade it", Peer.Detail, StringComparison.Ordinal));
         Assert.False(Peer.IsOpen);
@@ -96,9 +96,9 @@ public sealed class PeerLaneActorTests : TestKit
         Expect<LaneWelcome>();
     }
 
-    /// <summary>The peer could not send for a while, and was heard on the way there all along.</summary>
+    /// <summary>The peer could not send for a while, although the direction to it stayed open.</summary>
     [Fact]
-    public void Peer_that_begins_its_way_anew_should_be_asked_again_at_once()
+    public void New_inbound_session_should_fail_requests_in_flight_immediately()
     {
         Open();
         _lane.Tell(Hello() with { Session = PeerSession + 1 });
@@ -116,12 +116,12 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(new LaneWelcome(hello.Session, Hello() with { Replica = LoneNode.Third }));
         _lane.Tell(new LaneWelcome(hello.Session + 1, Hello()));
         Work(1);
-        _coordinator.ExpectMsg<Answer>(answer => answer.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
+        _coordinator.ExpectMsg<Answer>(response => response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
         Assert.False(Peer.IsOpen);
     }
 
     [Fact]
-    public void Work_should_travel_to_the_peer_and_its_answer_back_to_who_asked()
+    public void Request_should_reach_the_peer_and_its_response_return_to_the_caller()
     {
         Open();
         var number = SenderMark.Of(1, 5) | 42;
@@ -130,10 +130,10 @@ public sealed class PeerLaneActorTests : TestKit
         var item = Assert.Single(ExpectItems());
         Assert.Equal((number, MessageKind.ReplicaRead, 500.0), (item.Number, item.Kind, item.Remaining.TotalMilliseconds));
         _lane.Tell(FrameOf(ItemOf(number, new ReplicaStored())));
-        _coordinator.ExpectMsg<Answer>(answer => answer.Number == number && answer.Message is ReplicaStored);
+        _coordinator.ExpectMsg<Answer>(response => response.Number == number && response.Message is ReplicaStored);
 
         _lane.Tell(FrameOf(ItemOf(SenderMark.Of(0, 5) | 43, new NotReady("no"))));
-        _router.ExpectMsg<Answer>(answer => answer.Message is NotReady);
+        _router.ExpectMsg<Answer>(response => response.Message is NotReady);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Clocks_should_be_compared_before_the_way_is_open_and_with_every_frame()
+    public void Clocks_should_be_compared_before_the_lane_opens_and_on_every_frame()
     {
         var now = _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _lane.Tell(Hello() with { PhysicalMilliseconds = now - 5000 });
@@ -188,14 +188,15 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Work_on_a_closed_lane_should_be_refused_at_once()
+    public void Work_on_a_closed_lane_should_be_rejected_immediately()
     {
         Work(7);
-        _coordinator.ExpectMsg<Answer>(answer => answer.Number == 7 && answer.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
+        _coordinator.ExpectMsg<Answer>(
+            response => response.Number == 7 && response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
     }
 
     [Fact]
-    public void Work_beyond_the_queue_should_be_refused_as_overload()
+    public void Work_beyond_the_queue_should_be_rejected_as_overload()
     {
         Open();
         var value = new byte[1024 * 1024];
@@ -207,7 +208,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Silent_peer_should_be_lost_to_everybody_who_asks()
+    public void Silent_peer_should_be_reported_lost_to_all_senders()
     {
         Open();
         Work(1);
@@ -216,11 +217,12 @@ public sealed class PeerLaneActorTests : TestKit
         LostByAll();
         Assert.Contains("silent", Peer.Detail, StringComparison.Ordinal);
         Work(2);
-        _coordinator.ExpectMsg<Answer>(answer => answer.Number == 2 && answer.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
+        _coordinator.ExpectMsg<Answer>(
+            response => response.Number == 2 && response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
     }
 
     [Fact]
-    public void Peer_that_gives_signs_of_life_should_not_be_lost()
+    public void Peer_that_sends_heartbeats_should_not_be_lost()
     {
         Open();
         for (var step = 0; step < 5; step++)
@@ -235,7 +237,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void New_process_of_the_peer_should_lose_what_the_old_one_was_asked_and_be_welcomed()
+    public void Restarted_peer_should_fail_requests_in_flight_and_be_welcomed()
     {
         var session = Open();
         Work(1);
@@ -250,7 +252,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Frame_of_a_session_that_is_not_the_peers_should_be_refused_and_have_no_effect()
+    public void Frame_of_a_session_that_is_not_the_peers_should_be_rejected_and_have_no_effect()
     {
         Open();
         _lane.Tell(FrameOf(ItemOf(9, new ReplicaRead("a"u8.ToArray()))) with { Session = 76 });
@@ -260,7 +262,7 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Frame_that_came_before_should_have_no_effect_again()
+    public void Duplicate_frame_should_have_no_effect()
     {
         Open();
         var frame = FrameOf(ItemOf(9, new ReplicaRead("a"u8.ToArray())));
@@ -296,7 +298,7 @@ public sealed class PeerLaneActorTests : TestKit
     private void Work(ulong number) =>
         _lane.Tell(new LaneWork(SenderMark.Of(0, 0) | number, new ReplicaRead("a"u8.ToArray()), long.MaxValue), _coordinator);
 
-    /// <summary>Opens both directions; the lane's session.</summary>
+    /// <summary>Opens both directions and returns the lane's session.</summary>
     private ulong Open()
     {
         _lane.Tell(Hello());
@@ -314,10 +316,10 @@ public sealed class PeerLaneActorTests : TestKit
         Assert.False(Peer.IsOpen);
     }
 
-    /// <summary>The next message of a kind; signs of life and repeated hellos pass by.</summary>
+    /// <summary>The next message of a type, skipping heartbeats and repeated hellos.</summary>
     private T Expect<T>() => FishForMessage<T>(_ => true, Eventually.Limit);
 
-    /// <summary>The next hello of another session; those of the one before may still be under way.</summary>
+    /// <summary>The next hello with a new session. Hellos from the previous session may still be in flight.</summary>
     private LaneHello ExpectHelloBeside(ulong session) => FishForMessage<LaneHello>(hello => hello.Session != session, Eventually.Limit);
 
     private System.Collections.Immutable.ImmutableArray<LaneItem> ExpectItems() =>

@@ -37,7 +37,7 @@ public sealed class RegisterSettlerTests : TestKit
     }
 
     [Fact]
-    public async Task Key_that_cannot_be_settled_should_be_told_with_the_reason()
+    public async Task Key_that_cannot_be_settled_should_fail_with_the_reason()
     {
         var settling = _settler.SettleAsync(Keys, default);
         foreach (var failure in (RequestFailure?[])[null, new NotReady("it is new")])
@@ -47,7 +47,7 @@ public sealed class RegisterSettlerTests : TestKit
     }
 
     [Fact]
-    public async Task Coordinator_that_answers_nothing_should_not_be_waited_for_without_end()
+    public async Task Unresponsive_coordinator_should_time_out()
     {
         var settling = _settler.SettleAsync(Keys, default);
         await _coordinator.ExpectMsgAsync<SettleRegister>(Eventually.Limit);

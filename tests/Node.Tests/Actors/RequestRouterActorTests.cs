@@ -45,7 +45,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Answer_should_go_to_who_asked()
+    public void Response_should_go_to_the_caller()
     {
         Tell(new Get(_node.KeyOf(Self)));
         _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
@@ -53,7 +53,7 @@ public sealed class RequestRouterActorTests : TestKit
 
         _router.Tell(new RouterRequest(17, new Get(_node.KeyOf(Self)), null), TestActor);
         _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
-        ExpectMsg<Answer>(answer => Assert.Equal((17ul, true), (answer.Number, answer.Message is NotFound)));
+        ExpectMsg<Answer>(response => Assert.Equal((17ul, true), (response.Number, response.Message is NotFound)));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Write_whose_owner_is_lost_should_go_to_the_next_one_marked_as_a_repetition()
+    public void Write_whose_owner_is_lost_should_go_to_the_next_one_marked_as_a_retry()
     {
         Tell(new Put(_node.KeyOf(LoneNode.Second, LoneNode.Third), "x"u8.ToArray()));
         var first = _second.ExpectMsg<LaneWork>();
@@ -92,12 +92,12 @@ public sealed class RequestRouterActorTests : TestKit
         Assert.True(IdOf(last.Request).IsRetry);
         _own.Reply(new Answer(last.Number, new NotEnoughReplicas(2, 1)));
 
-        // The first two may have written it, so it is not "not done".
+        // The first two owners may have applied the write, so the outcome is unknown.
         ExpectMsg<RequestTimeout>();
     }
 
     [Fact]
-    public void Owner_that_cannot_serve_should_be_passed_over_and_the_last_failure_told()
+    public void Owner_that_cannot_serve_should_be_skipped_and_the_last_failure_reported()
     {
         Tell(new Put(_node.KeyOf(LoneNode.Second, LoneNode.Third), "x"u8.ToArray()));
         _second.ExpectMsg<LaneWork>(work => _second.Reply(new Answer(work.Number, new Overloaded(TimeSpan.FromMilliseconds(5)))));
@@ -111,9 +111,10 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Definite_answer_should_not_be_asked_for_elsewhere()
+    public void Definite_response_should_not_be_retried_elsewhere()
     {
-        RequestFailure[] definite = [new PreconditionFailed("", ""), new BadContext("x"), new RequestTimeout(1, 2), new TooManySiblings(100)];
+        RequestFailure[] definite =
+            [new PreconditionFailed("", ""), new BadContext("x"), new RequestTimeout(1, 2), new TooManySiblings(100)];
         foreach (var failure in definite)
         {
             Tell(new Put(_node.KeyOf(LoneNode.Second), "x"u8.ToArray()));
@@ -148,7 +149,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Requests_of_a_router_that_goes_should_make_room()
+    public void Stopped_router_should_release_its_admitted_requests()
     {
         Tell(new Get(_node.KeyOf(Self)));
         _own.ExpectMsg<CoordinatorWork>();
@@ -160,7 +161,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Request_that_nobody_answers_should_end_at_its_deadline_with_what_it_asked_for()
+    public void Request_without_a_response_should_time_out_at_its_deadline()
     {
         Tell(new Get(_node.KeyOf(Self)) { Timeout = TimeSpan.FromMilliseconds(200), R = Consistency.All });
         Assert.Equal(Monotonic.Milliseconds(_node.Time) + 200, _own.ExpectMsg<CoordinatorWork>().Deadline);
@@ -175,7 +176,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Answer_to_an_earlier_incarnation_should_be_nobodys()
+    public void Response_to_an_earlier_incarnation_should_be_ignored()
     {
         Tell(new Get(_node.KeyOf(Self)));
         var work = _own.ExpectMsg<CoordinatorWork>();
@@ -186,7 +187,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Requests_that_break_a_limit_should_be_refused_without_asking_anybody()
+    public void Requests_that_exceed_a_limit_should_be_rejected_locally()
     {
         Tell(new Get(ReadOnlyMemory<byte>.Empty));
         ExpectMsg<KeyTooLarge>();
@@ -209,7 +210,7 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Node_without_a_ring_or_on_its_way_out_should_answer_not_ready()
+    public void Node_without_a_ring_or_stopping_should_respond_not_ready()
     {
         using var forming = new LoneNode(hasRing: false);
         var router = Sys.ActorOf(forming.Router());

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A node whose keys belong to several loops.</summary>
+/// <summary>A node whose keys are spread over several event loops.</summary>
 public sealed class SeveralLoopsTests
 {
     [Fact]

@@ -16,7 +16,7 @@ public sealed class StorageActorTests : TestKit
     private readonly GatedEngine _engine = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(56));
     private readonly WriteIdSource _writeIds = new();
-    private readonly Queue<Answer> _answers = new();
+    private readonly Queue<Answer> _responses = new();
     private readonly IActorRef _store;
     private uint _epoch = 1;
 
@@ -26,7 +26,7 @@ public sealed class StorageActorTests : TestKit
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(_epoch, () => ++_epoch), new HybridLogicalClock(_time)), _time));
 
     [Fact]
-    public void Write_should_have_its_dot_at_once_and_be_acknowledged_only_when_it_is_synced()
+    public void Write_should_have_its_dot_immediately_and_be_acknowledged_only_when_it_is_synced()
     {
         var sync = Hold();
         Mint(1, "a", "x");
@@ -55,13 +55,13 @@ public sealed class StorageActorTests : TestKit
         Assert.Equal([1, 50], _engine.Commits);
     }
 
-    /// <summary>A refused commit would end its writing, because the dots are known by then. So it must never run into the bound.</summary>
+    /// <summary>A rejected commit would stop the writer, because its dots are already visible. So it must never hit the limit.</summary>
     [Fact]
     public void Writer_should_never_fill_the_queue_of_its_store()
     {
         for (ulong number = 1; number <= 300; number++) Mint(number, $"key-{number}", new string('x', 1_000));
 
-        for (var answers = 0; answers < 600; answers++) Assert.False(NextAnswer().Message is ReplicaRefusal);
+        for (var responses = 0; responses < 600; responses++) Assert.False(NextAnswer().Message is ReplicaRefusal);
         Assert.Equal(300, _engine.Commits.Sum());
         Assert.Equal(0, _engine.Statistics.Commits.Refusals);
     }
@@ -149,7 +149,8 @@ public sealed class StorageActorTests : TestKit
     }
 
     /// <summary>
-    /// Memory forgets rows at random and disk reads overtake each other, so writes pass through every queue of the actor in every mixture.
+    /// Rows are evicted from memory at random and disk reads complete out of order, so writes pass through all of the actor's queues in
+    /// every combination.
     /// </summary>
     [Fact]
     public void Writes_of_a_key_should_keep_their_order_whatever_is_fetched_from_disk()
@@ -170,14 +171,15 @@ public sealed class StorageActorTests : TestKit
             var acknowledged = 0;
             while (acknowledged < Writes)
             {
-                var answer = NextAnswer();
-                if (answer.Message is Minted minted) dots.Add(answer.Number, DotOf(minted));
-                else if (answer.Message is ReplicaStored) acknowledged++;
-                else Assert.Fail($"seed {seed}: {answer.Message}");
+                var response = NextAnswer();
+                if (response.Message is Minted minted) dots.Add(response.Number, DotOf(minted));
+                else if (response.Message is ReplicaStored) acknowledged++;
+                else Assert.Fail($"seed {seed}: {response.Message}");
             }
 
             foreach (var writes in Enumerable.Range(0, Writes).GroupBy(number => keyOf[number]))
-                Assert.Equal(Enumerable.Range(1, writes.Count()).Select(counter => (ulong)counter), writes.Select(number => dots[(ulong)number]));
+                Assert.Equal(
+                    Enumerable.Range(1, writes.Count()).Select(counter => (ulong)counter), writes.Select(number => dots[(ulong)number]));
             foreach (var last in Enumerable.Range(0, Writes).GroupBy(number => keyOf[number]).Select(writes => writes.Last()))
             {
                 Read(99_999, keyOf[last]);
@@ -196,13 +198,13 @@ public sealed class StorageActorTests : TestKit
         Put("pace", "x", isRefused: true);
         disk.Set();
 
-        for (var answers = 0; answers < 40_000; answers++)
+        for (var responses = 0; responses < 40_000; responses++)
             Assert.IsNotType<ReplicaRefusal>(NextAnswer().Message);
         Put("pace", "x");
     }
 
     [Fact]
-    public void Failed_commit_should_refuse_its_writes_and_those_behind_them_and_give_no_more_dots()
+    public void Failed_commit_should_reject_its_writes_and_those_behind_them_and_give_no_more_dots()
     {
         var sync = Hold();
         Mint(1, "a", "first");
@@ -212,7 +214,7 @@ public sealed class StorageActorTests : TestKit
         sync.SetException(new IOException("the disk is gone"));
 
         Assert.Equal(RefusalReason.ReadOnly, ExpectAnswer<ReplicaRefusal>(1).Reason);
-        // It rests on the first, which the disk may not hold.
+        // It depends on the first write, which may not be on disk.
         Assert.Equal(RefusalReason.ReadOnly, ExpectAnswer<ReplicaRefusal>(2).Reason);
         Mint(3, "b", "third");
         Assert.Contains("the disk is gone", ExpectAnswer<ReplicaRefusal>(3).Detail, StringComparison.Ordinal);
@@ -221,7 +223,7 @@ public sealed class StorageActorTests : TestKit
     }
 
     [Fact]
-    public async Task Closed_store_should_refuse_writes_and_reads_with_the_reason()
+    public async Task Closed_store_should_reject_writes_and_reads_with_the_reason()
     {
         Put("a", "x");
         await _engine.DisposeAsync();
@@ -233,7 +235,7 @@ public sealed class StorageActorTests : TestKit
     }
 
     [Fact]
-    public void Unreadable_row_should_refuse_what_needs_it_and_nothing_else()
+    public void Unreadable_row_should_reject_what_needs_it_and_nothing_else()
     {
         Put("bad", "x");
         _engine.IsOnDisk = row => Key(row) == "bad";
@@ -249,7 +251,7 @@ public sealed class StorageActorTests : TestKit
     }
 
     [Fact]
-    public void Record_that_cannot_be_read_should_be_refused_alone()
+    public void Record_that_cannot_be_read_should_be_rejected_alone()
     {
         _store.Tell(new ReplicaWork(1, new ReplicaStore(Utf8("a"), new byte[] { 1, 2, 3 }), Never), TestActor);
         Assert.Equal(RefusalReason.Unreadable, ExpectAnswer<ReplicaRefusal>(1).Reason);
@@ -257,7 +259,7 @@ public sealed class StorageActorTests : TestKit
     }
 
     [Fact]
-    public void Work_whose_time_has_run_out_should_be_refused_without_effect()
+    public void Expired_request_should_be_rejected_without_effect()
     {
         var now = Monotonic.Milliseconds(_time);
         _store.Tell(new ReplicaWork(1, MintOf("late", "x"), now), TestActor);
@@ -291,7 +293,7 @@ public sealed class StorageActorTests : TestKit
     }
 
     [Fact]
-    public void Own_dot_that_comes_back_and_is_not_held_should_raise_the_epoch()
+    public void Unknown_dot_of_the_local_replica_should_raise_the_epoch()
     {
         Store(1, "a", RecordOf(Self, "lost here"));
         ExpectAnswer<ReplicaStored>(1);
@@ -324,8 +326,8 @@ public sealed class StorageActorTests : TestKit
 
     private static ulong DotOf(Minted minted) => Assert.Single(minted.Record.Siblings).Dot.Counter;
 
-    private static string ValueOf(ReplicaRecord answer) =>
-        Encoding.UTF8.GetString(Assert.Single(RecordCodec.Decode(answer.Record).Siblings).Value.Span);
+    private static string ValueOf(ReplicaRecord response) =>
+        Encoding.UTF8.GetString(Assert.Single(RecordCodec.Decode(response.Record).Siblings).Value.Span);
 
     private Record RecordOf(ReplicaId replica, string value) => Record.Write(null, VersionVector.Empty, new Sibling
     {
@@ -374,21 +376,21 @@ public sealed class StorageActorTests : TestKit
         _engine.BeforeGet = _ => Assert.True(disk.Wait(Eventually.Limit), "the test lets the disk answer");
     }
 
-    /// <summary>The next answer, whether it came alone or among several.</summary>
+    /// <summary>The next response, whether it arrived alone or in a batch.</summary>
     private Answer NextAnswer()
     {
-        if (_answers.TryDequeue(out var next)) return next;
+        if (_responses.TryDequeue(out var next)) return next;
         var message = ExpectMsg<object>(Eventually.Limit);
         if (message is Answer alone) return alone;
-        foreach (var answer in Assert.IsType<Batch<Answer>>(message).Items) _answers.Enqueue(answer);
-        return _answers.Dequeue();
+        foreach (var response in Assert.IsType<Batch<Answer>>(message).Items) _responses.Enqueue(response);
+        return _responses.Dequeue();
     }
 
     private T ExpectAnswer<T>(ulong number)
         where T : IProtocolMessage
     {
-        var answer = NextAnswer();
-        Assert.Equal(number, answer.Number);
-        return Assert.IsType<T>(answer.Message);
+        var response = NextAnswer();
+        Assert.Equal(number, response.Number);
+        return Assert.IsType<T>(response.Message);
     }
 }

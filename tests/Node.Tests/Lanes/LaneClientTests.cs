@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Clients that say hello on the lane itself, without Akka.</summary>
+/// <summary>Clients that send their hello on the lane connection, without Akka.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class LaneClientTests(SharedCluster shared)
 {
@@ -13,7 +13,8 @@ public sealed class LaneClientTests(SharedCluster shared)
     public async Task Client_should_find_the_lanes_over_http_and_write_and_read_at_the_owners()
     {
         string?[] lanes = [];
-        await Eventually.HoldsAsync(async () => (lanes = await LanesAsync()).All(lane => lane is not null), "every lane's address is known");
+        await Eventually.HoldsAsync(
+            async () => (lanes = await LanesAsync()).All(lane => lane is not null), "every lane's address is known");
         Assert.Equal(3, lanes.Length);
         await using var client = new ClientLoop([lanes[0]!], Settings, new LaneDialer());
         for (var key = 0; key < 50; key++)
@@ -24,20 +25,22 @@ public sealed class LaneClientTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Client_with_credentials_should_be_refused_with_the_remedy()
+    public async Task Client_with_credentials_should_be_rejected_with_the_remedy()
     {
         var lane = (await LanesAsync())[0]!;
         using var loop = new EventLoop("test");
-        var (connection, _) = await new LaneDialer().DialAsync(lane, new LaneHello(Guid.Empty, default, "client", 7, 0, 0) { Credentials = "john" }, loop, CancellationToken.None);
-        var answer = new TaskCompletionSource<IProtocolMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var (connection, _) = await new LaneDialer()
+            .DialAsync(lane, new LaneHello(Guid.Empty, default, "client", 7, 0, 0) { Credentials = "john" }, loop, CancellationToken.None);
+        var response = new TaskCompletionSource<IProtocolMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.Listen(message => answer.TrySetResult(message), reason => ended.TrySetResult(reason), readsPreface: true);
-        Assert.Contains("connect without credentials", Assert.IsType<LaneRefused>(await answer.Task.WaitAsync(Eventually.Limit)).Reason, StringComparison.Ordinal);
+        connection.Listen(message => response.TrySetResult(message), reason => ended.TrySetResult(reason), readsPreface: true);
+        Assert.Contains("connect without credentials", Assert.IsType<LaneRefused>(await response.Task.WaitAsync(Eventually.Limit)).Reason,
+            StringComparison.Ordinal);
         await ended.Task.WaitAsync(Eventually.Limit);
     }
 
     [Fact]
-    public async Task Closed_client_should_answer_what_waits_and_what_comes()
+    public async Task Closed_client_should_fail_pending_and_new_requests()
     {
         var client = new ClientLoop([$"127.0.0.1:{LoopbackPorts.Reserve()}"], Settings, new LaneDialer());
         var waiting = SendAsync(client, new Get("name"));
@@ -48,7 +51,8 @@ public sealed class LaneClientTests(SharedCluster shared)
     }
 
     private static Task<ClientReply?> SendAsync(ClientLoop client, ClientRequest request) => client.SendAsync<ClientReply>(
-        ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), null, throws: false, CancellationToken.None);
+        ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), null, throws: false,
+            CancellationToken.None);
 
     /// <summary>host:port of each node; null for one whose port is not known yet.</summary>
     private async Task<string?[]> LanesAsync()

@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Connections over the loopback interface, and who has no business on the port.</summary>
+/// <summary>Lane connections over the loopback interface, including invalid and unauthorized ones.</summary>
 public sealed class LaneConnectionTests : IDisposable
 {
     private static readonly LaneHello Hello = new(new Guid(1, 2, 3, new byte[8]), new ReplicaId(4), "n1", 77, 5, 6);
@@ -28,17 +28,18 @@ public sealed class LaneConnectionTests : IDisposable
         _limit.Dispose();
     }
 
-    /// <summary>Who reads and writes a connection.</summary>
+    /// <summary>The ways in which a connection can be read and written.</summary>
     public static TheoryData<string> Ways => ["the pool", "the pool, encrypted", "a loop", "a loop without epoll"];
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task Frames_and_acknowledgements_should_arrive_in_order_with_what_is_in_them(string way)
+    public async Task Frames_and_acknowledgments_should_arrive_intact_and_in_order(string way)
     {
         using var loop = LoopOf(way);
         using var authority = new TestAuthority();
         var isEncrypted = way.Contains("encrypted", StringComparison.Ordinal);
-        var (near, far, hello) = await ConnectAsync(isEncrypted ? authority.Peer("near") : null, isEncrypted ? authority.Peer("far") : null, loop);
+        var (near, far, hello) =
+            await ConnectAsync(isEncrypted ? authority.Peer("near") : null, isEncrypted ? authority.Peer("far") : null, loop);
         Assert.Equal((Hello.ClusterId, Hello.Replica, Hello.Session), (hello.ClusterId, hello.Replica, hello.Session));
         var (frames, acks) = (new Collected(), new Collected());
         far.Listen(
@@ -51,11 +52,16 @@ public sealed class LaneConnectionTests : IDisposable
         near.Listen(acks.Add, acks.End, readsPreface: true);
 
         const int Count = 2_000;
-        for (var number = 1; number <= Count; number++) Assert.True(near.Send(Frame((ulong)number, bytes: number % 50 == 0 ? 90_000 : number % 300)));
-        await Eventually.HoldsAsync(() => frames.Messages.Count == Count && acks.Messages.Count == Count, $"{Count} frames and acknowledgements have come");
-        Assert.Equal(Enumerable.Range(1, Count).Select(number => (ulong)number), frames.Messages.Select(message => ((LaneFrame)message).Sequence));
-        Assert.Equal(Enumerable.Range(1, Count).Select(number => (ulong)number), acks.Messages.Select(message => ((LaneAck)message).Through));
-        Assert.All(frames.Messages, message => Assert.All(((LaneFrame)message).Items.Single().Body.ToArray(), one => Assert.Equal((byte)((LaneFrame)message).Sequence, one)));
+        for (var number = 1; number <= Count; number++)
+            Assert.True(near.Send(Frame((ulong)number, bytes: number % 50 == 0 ? 90_000 : number % 300)));
+        await Eventually.HoldsAsync(
+            () => frames.Messages.Count == Count && acks.Messages.Count == Count, $"{Count} frames and acknowledgements have come");
+        Assert.Equal(
+            Enumerable.Range(1, Count).Select(number => (ulong)number), frames.Messages.Select(message => ((LaneFrame)message).Sequence));
+        Assert.Equal(
+            Enumerable.Range(1, Count).Select(number => (ulong)number), acks.Messages.Select(message => ((LaneAck)message).Through));
+        Assert.All(frames.Messages, message => Assert.All(
+            ((LaneFrame)message).Items.Single().Body.ToArray(), one => Assert.Equal((byte)((LaneFrame)message).Sequence, one)));
 
         near.Dispose();
         Assert.False(near.Send(Frame(1, 1)));
@@ -81,15 +87,16 @@ public sealed class LaneConnectionTests : IDisposable
         far.Dispose();
     }
 
-    public static TheoryData<string> Strangers => ["GET / HTTP/1.1\r\n\r\n", "AKL1\0\0\0\0\0\0\0\0", "AKL1\u007f\u007f\u007f\u007f", "AKL1\u0003\0\0\0\u002c\0x", ""];
+    public static TheoryData<string> Strangers =>
+        ["GET / HTTP/1.1\r\n\r\n", "AKL1\0\0\0\0\0\0\0\0", "AKL1\u007f\u007f\u007f\u007f", "AKL1\u0003\0\0\0\u002c\0x", ""];
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public Task What_is_no_hello_should_be_closed(string said) => CloseAsync(said, null);
+    public Task Invalid_hello_should_close_the_connection(string said) => CloseAsync(said, null);
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task What_is_no_hello_should_be_closed_by_a_loop(string said)
+    public async Task Invalid_hello_should_close_the_connection_on_an_event_loop(string said)
     {
         using var loop = LoopOf("a loop");
         await CloseAsync(said, loop);
@@ -117,7 +124,7 @@ public sealed class LaneConnectionTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task What_is_larger_than_any_frame_should_end_it(string way)
+    public async Task Oversized_frame_should_close_the_connection(string way)
     {
         using var loop = LoopOf(way);
         using var peer = new TcpClient();
@@ -134,20 +141,22 @@ public sealed class LaneConnectionTests : IDisposable
         var (connection, _) = await opening;
         var collected = new Collected();
         connection.Listen(collected.Add, collected.End, readsPreface: false);
-        Assert.Contains("2147483647", await Eventually.CompletesAsync(collected.Ended, "the connection has ended"), StringComparison.Ordinal);
+        Assert.Contains(
+            "2147483647", await Eventually.CompletesAsync(collected.Ended, "the connection has ended"), StringComparison.Ordinal);
         Assert.Empty(collected.Messages);
     }
 
     [Fact]
-    public async Task Certificate_of_another_authority_and_none_should_be_refused()
+    public async Task Certificate_from_another_CA_or_no_certificate_should_be_rejected()
     {
         using var own = new TestAuthority();
         using var foreign = new TestAuthority();
         foreach (var tls in new[] { foreign.Peer("stranger"), null })
         {
             var connecting = LaneConnection.ConnectAsync("127.0.0.1", Port, tls?.ToConnect("127.0.0.1"), Hello, loop: null, _limit.Token);
-            await Assert.ThrowsAsync<IOException>(async () => await LaneConnection.AcceptAsync(await _listener.AcceptAsync(_limit.Token), own.Peer("node").ToAccept(), loop: null, _limit.Token));
-            // Who connected may have thought for a moment that it was let in.
+            await Assert.ThrowsAsync<IOException>(async () => await LaneConnection.AcceptAsync(
+                await _listener.AcceptAsync(_limit.Token), own.Peer("node").ToAccept(), loop: null, _limit.Token));
+            // The connecting side may briefly consider itself accepted.
             if (await Xunit.Record.ExceptionAsync(() => connecting) is { } refused) Assert.IsType<IOException>(refused);
             else (await connecting).Dispose();
         }
@@ -160,10 +169,12 @@ public sealed class LaneConnectionTests : IDisposable
         return new LaneFrame(77, sequence, [new LaneItem(sequence, MessageKind.Put, TimeSpan.Zero, body)], 1, default);
     }
 
-    private async Task<(LaneConnection Near, LaneConnection Far, LaneHello Hello)> ConnectAsync(PeerTls? near, PeerTls? far, EventLoop? loop)
+    private async Task<(
+        LaneConnection Near, LaneConnection Far, LaneHello Hello)> ConnectAsync(PeerTls? near, PeerTls? far, EventLoop? loop)
     {
         var connecting = LaneConnection.ConnectAsync("127.0.0.1", Port, near?.ToConnect("127.0.0.1"), Hello, loop, _limit.Token);
-        var (accepted, hello) = await LaneConnection.AcceptAsync(await _listener.AcceptAsync(_limit.Token), far?.ToAccept(), loop, _limit.Token);
+        var (accepted, hello) =
+            await LaneConnection.AcceptAsync(await _listener.AcceptAsync(_limit.Token), far?.ToAccept(), loop, _limit.Token);
         return (await connecting, accepted, hello);
     }
 

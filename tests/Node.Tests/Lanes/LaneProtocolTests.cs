@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A lane whose queue has room for one large message, and a peer that asks.</summary>
+/// <summary>A lane whose queue has capacity for one large message, and a peer that sends requests.</summary>
 public sealed class LaneProtocolTests : ILanePort
 {
     private readonly LaneProtocol _lane;
@@ -20,17 +20,19 @@ public sealed class LaneProtocolTests : ILanePort
     }
 
     [Fact]
-    public void Answer_that_finds_no_room_should_be_refused_instead_of_being_waited_for()
+    public void Response_that_does_not_fit_should_be_replaced_by_a_rejection()
     {
         _lane.Answer(new Answer(1, new ReplicaRecord(1, new byte[60_000])));
         _lane.Answer(new Answer(2, new ReplicaRecord(1, new byte[60_000])));
-        _lane.Answer(new Answer(3, new Found([new VersionedValue(new byte[60_000], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false)));
-        // It was written, and nothing may say otherwise.
+        _lane.Answer(
+            new Answer(3, new Found([new VersionedValue(new byte[60_000], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false)));
+        // The write was applied, so it must not be reported as rejected.
         _lane.Answer(new Answer(4, new Written(new byte[60_000], "", "")));
-        // So full that there is room for a refusal and not for this answer, whose write may have been done.
+        // Leave capacity for a rejection but not for this response, whose write may have been applied.
         var unknown = new RequestTimeout(1, 2) { DataCenter = "a name that takes some room" };
         var room = 48 + ProtocolCodec.Encode(unknown).Length - 1;
-        Assert.True(_lane.Outbox.TryEnqueue(5, MessageKind.ReplicaRecord, new byte[100_000 - _lane.Outbox.QueuedBytes - 48 - room], long.MaxValue));
+        Assert.True(_lane.Outbox.TryEnqueue(
+            5, MessageKind.ReplicaRecord, new byte[100_000 - _lane.Outbox.QueuedBytes - 48 - room], long.MaxValue));
         _lane.Answer(new Answer(6, unknown));
         Assert.Equal(RefusalReason.Overloaded, Assert.IsType<ReplicaRefusal>(Sent(2)).Reason);
         Assert.IsType<Overloaded>(Sent(3));
@@ -39,7 +41,7 @@ public sealed class LaneProtocolTests : ILanePort
     }
 
     [Fact]
-    public void Request_made_by_a_newer_ring_should_wait_for_that()
+    public void Request_from_a_newer_ring_should_wait_for_that_ring()
     {
         var read = new ReplicaRead("k"u8.ToArray(), 0);
         var item = new LaneItem(7, ProtocolCodec.KindOf(read), TimeSpan.Zero, ProtocolCodec.Encode(read));
@@ -58,7 +60,7 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) => Assert.Fail("Nobody has asked that.");
 
-    bool ILanePort.TryAnswer(Answer answer) => false;
+    bool ILanePort.TryAnswer(Answer response) => false;
 
     void ILanePort.Reported(HintReport report) => Assert.Fail("Nobody has told that.");
 
@@ -70,10 +72,11 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.Report(string what, Exception? failure) => Assert.Fail(what);
 
-    /// <summary>What was sent under a number, of what goes in one piece; null for nothing.</summary>
+    /// <summary>The unfragmented message that was sent with this number; null if there is none.</summary>
     private IProtocolMessage? Sent(ulong number)
     {
         while (_lane.NextFrame(default) is { } frame) _sent.AddRange(frame.Items);
-        return _sent.FirstOrDefault(item => item.Number == number) is { Body.Length: > 0 } found ? ProtocolCodec.Decode(found.Kind, found.Body) : null;
+        return _sent.FirstOrDefault(
+            item => item.Number == number) is { Body.Length: > 0 } found ? ProtocolCodec.Decode(found.Kind, found.Body) : null;
     }
 }

@@ -21,7 +21,7 @@ public sealed class ClockWatchTests
     }
 
     [Fact]
-    public void Clock_that_nobody_was_compared_with_should_be_trusted_but_drop_nothing()
+    public void Clock_without_peer_readings_should_be_trusted_but_drop_nothing()
     {
         Assert.Equal(0, _watch.LeadMilliseconds);
         Assert.True(_watch.MayStamp && _watch.MayJudge);
@@ -29,7 +29,7 @@ public sealed class ClockWatchTests
     }
 
     [Fact]
-    public void Jump_should_show_at_once()
+    public void Jump_should_show_immediately()
     {
         _watch.Observe(B, Start);
         _watch.Observe(C, Start);
@@ -57,7 +57,7 @@ public sealed class ClockWatchTests
     [Theory]
     [InlineData(5000)]
     [InlineData(-5000)]
-    public void One_wrong_clock_of_three_should_not_make_the_right_ones_doubt(long wrong)
+    public void One_wrong_clock_of_three_should_not_discredit_the_other_two(long wrong)
     {
         _watch.Observe(B, Start);
         _watch.Observe(C, Start + wrong);
@@ -67,7 +67,7 @@ public sealed class ClockWatchTests
     }
 
     [Fact]
-    public void Message_that_was_long_on_its_way_should_not_make_this_clock_look_fast()
+    public void Delayed_message_should_not_make_this_clock_look_fast()
     {
         _watch.Observe(B, Start);
         for (var message = 0; message < 100; message++)

@@ -6,7 +6,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class CutLinksTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Both_sides_of_a_cut_should_take_writes_and_both_versions_be_there_when_it_is_over()
+    public async Task Both_sides_of_a_cut_should_accept_writes_and_keep_both_versions_after_it_heals()
     {
         await using var cluster = await TestCluster.StartAsync(3, "akkakv.trials.cut-links = on");
         await cluster.Http.PutAsync("/kv/feed", "before");

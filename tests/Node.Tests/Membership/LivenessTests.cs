@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>One node's liveness; the test plays n2 and n3 of the ring.</summary>
+/// <summary>One node's failure detector. The test acts as ring members n2 and n3.</summary>
 public sealed class LivenessTests : IDisposable
 {
     private readonly LoneNode _node = new();
 
     [Fact]
-    public void Node_should_ask_nobody_who_is_suspected_though_the_lane_is_open()
+    public void Suspected_member_should_get_no_requests_even_if_its_lane_is_open()
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
         Tick(TimeSpan.Zero);
@@ -50,7 +50,7 @@ public sealed class LivenessTests : IDisposable
     }
 
     [Fact]
-    public void Hint_of_akka_should_be_shown_and_never_be_the_second_witness()
+    public void Akka_unreachability_should_be_shown_but_never_count_as_a_witness()
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
         _node.Parts.Peers.Liveness.Hint([LoneNode.Second, LoneNode.Third]);
@@ -66,14 +66,14 @@ public sealed class LivenessTests : IDisposable
     }
 
     [Fact]
-    public void Suspected_node_should_contradict_once_and_its_word_should_end_the_suspicion_elsewhere()
+    public void Suspected_node_should_refute_once_and_clear_the_suspicion_elsewhere()
     {
         var own = _node.Parts.Peers.Liveness.Own;
         Hear(LoneNode.Third, new Suspicion(_node.Parts.Context.Self, own));
         Hear(LoneNode.Third, new Suspicion(_node.Parts.Context.Self, own));
         Assert.Equal(own with { Count = own.Count + 1 }, _node.Parts.Peers.Liveness.Own);
 
-        // n2 has said since that it lives, so n3's word of it is an old one.
+        // n2 has since refuted the suspicion, so n3's report is stale.
         Hear(LoneNode.Second, new Incarnation(1, 1));
         Hear(LoneNode.Third, new Suspicion(LoneNode.Second, new Incarnation(1, 0)));
         Tick(TimeSpan.Zero);
@@ -84,7 +84,7 @@ public sealed class LivenessTests : IDisposable
     }
 
     [Fact]
-    public void Doubt_of_one_who_never_heard_the_latest_incarnation_should_count_once_the_member_is_silent()
+    public void Suspicion_of_an_old_incarnation_should_count_once_the_member_is_silent()
     {
         Hear(LoneNode.Second, new Incarnation(1, 1));
         for (var turn = 0; turn < 12; turn++)
@@ -97,7 +97,7 @@ public sealed class LivenessTests : IDisposable
     }
 
     [Fact]
-    public void Signs_of_another_cluster_of_a_stranger_or_of_a_process_that_has_a_successor_should_not_count()
+    public void Heartbeats_from_another_cluster_a_non_member_or_an_old_process_should_be_ignored()
     {
         var liveness = _node.Parts.Peers.Liveness;
         Hear(LoneNode.Second, new Incarnation(5, 0));
@@ -118,13 +118,13 @@ public sealed class LivenessTests : IDisposable
         Assert.False(liveness.IsSucceeded(LoneNode.Second, 2));
         Assert.False(liveness.IsSucceeded(LoneNode.Second, 3));
         Assert.False(liveness.IsSucceeded(LoneNode.Third, 1));
-        // In the same incarnation: nobody can say which of the two is the later one.
+        // With the same incarnation, the order of the two actor systems is unknown.
         liveness.Take(Sign(LoneNode.Second, new Incarnation(5, 1)) with { AkkaUid = 4 }, Now);
         Assert.False(liveness.IsSucceeded(LoneNode.Second, 2));
     }
 
     [Fact]
-    public void More_suspicions_than_a_sign_holds_should_be_said_in_turn_and_all_be_heard()
+    public void Suspicions_that_exceed_one_heartbeat_should_be_sent_in_rotation()
     {
         var settings = new LivenessSettings(250, 2000, 1000);
         var cluster = Guid.NewGuid();
@@ -138,10 +138,10 @@ public sealed class LivenessTests : IDisposable
         hearer.Tick(now - 250);
         for (var turn = 0; turn < 4; turn++, now += 250)
         {
-            var sign = speaker.HeartbeatFor(members[1], now);
-            Assert.InRange(sign.Suspicions.Length, 1, SignOfLife.SuspicionLimit);
-            Assert.True(sign.IsPartial);
-            hearer.Take(sign, now);
+            var heartbeat = speaker.HeartbeatFor(members[1], now);
+            Assert.InRange(heartbeat.Suspicions.Length, 1, SignOfLife.SuspicionLimit);
+            Assert.True(heartbeat.IsPartial);
+            hearer.Take(heartbeat, now);
         }
 
         hearer.Tick(now);

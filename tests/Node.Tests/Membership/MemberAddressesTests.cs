@@ -12,7 +12,7 @@ public sealed class MemberAddressesTests
     private readonly MemberAddresses _addresses = new(First);
 
     [Fact]
-    public void Member_should_be_where_it_said_last_and_the_ring_know_better_only_when_it_is_new()
+    public void Announced_address_should_win_unless_the_ring_has_a_newer_one()
     {
         var second = _ring.MemberOf(Second)!;
         Assert.Equal(NodeAddress.InRing(second), _addresses.Of(second));
@@ -30,7 +30,7 @@ public sealed class MemberAddressesTests
     }
 
     [Fact]
-    public void Ring_should_be_corrected_by_who_has_moved_with_all_that_it_knows()
+    public void Moved_member_should_update_the_ring_with_all_addresses_that_it_knows()
     {
         _addresses.Note(Second, new NodeAddress("b", 2));
         Assert.Null(_addresses.Corrected(_ring.Document));
@@ -41,7 +41,7 @@ public sealed class MemberAddressesTests
         Assert.Null(_addresses.Corrected(corrected));
     }
 
-    /// <summary>Two members at one address are none that old nodes could live with.</summary>
+    /// <summary>Older nodes cannot handle two members at the same address.</summary>
     [Fact]
     public void Ring_should_not_be_corrected_while_another_member_seems_to_be_at_the_same_address()
     {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Who comes back to whom, and when.</summary>
+/// <summary>Which side rejoins the other, and when.</summary>
 public sealed class NodeDownedTests
 {
     private static readonly MembershipSettings Settings = new()
@@ -11,55 +11,55 @@ public sealed class NodeDownedTests
     };
 
     [Fact]
-    public void Node_of_the_smaller_side_should_come_back_through_those_who_shut_it_out()
+    public void Node_on_the_smaller_side_should_rejoin_through_the_nodes_that_downed_it()
     {
         var (world, watch) = Side(self: 2, heard: [1, 2], quarantinedBy: [3, 5]);
-        var shutOut = watch.Look(world.Akka(), world.Ring, world.Latest, world.Now)!;
-        Assert.Equal([RingOfFive.Id(3), RingOfFive.Id(5)], shutOut.Through);
-        Assert.Contains("n3 and n5", shutOut.Reason, StringComparison.Ordinal);
-        Assert.Equal(1, watch.Turn);
+        var downed = watch.Check(world.Akka(), world.Ring, world.Latest, world.Now)!;
+        Assert.Equal([RingOfFive.Id(3), RingOfFive.Id(5)], downed.Through);
+        Assert.Contains("n3 and n5", downed.Reason, StringComparison.Ordinal);
+        Assert.Equal(1, watch.RejoinPosition);
     }
 
     [Fact]
-    public void Node_of_the_larger_side_should_wait_for_the_others_to_come_and_not_for_ever()
+    public void Node_on_the_larger_side_should_wait_a_limited_time_for_the_others()
     {
         var (world, watch) = Side(self: 3, heard: [3, 4, 5], quarantinedBy: [1, 2]);
-        Assert.Null(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
-        Assert.Null(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds - 1));
-        Assert.NotNull(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds));
+        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
+        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds - 1));
+        Assert.NotNull(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds));
     }
 
     [Fact]
-    public void Of_two_equal_sides_that_without_the_lowest_id_should_come_back()
+    public void Equal_side_without_the_lowest_id_should_rejoin()
     {
-        // Five members, of which n5 is gone for good, are no two equal sides: nobody has half of them, so both give way to whom they hear.
+        // With n5 permanently gone, neither side has half of the five members, so each rejoins through the members that it hears from.
         foreach (var (self, heard, by) in new[] { (1, new[] { 1, 2 }, 3), (3, new[] { 3, 4 }, 1) })
         {
             var (world, watch) = Side(self, heard, by);
-            Assert.NotNull(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
+            Assert.NotNull(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
         }
 
         var ring = new Ring(Rings.Of([.. Enumerable.Range(1, 4).Select(RingOfFive.Id)]));
         foreach (var (self, heard, by, comesBack) in new[] { (1, new[] { 1, 2 }, 3, false), (3, new[] { 3, 4 }, 1, true) })
         {
             var (world, watch) = Side(self, heard, by);
-            Assert.Equal(comesBack, watch.Look(world.Akka(), ring, world.Latest, world.Now) is not null);
+            Assert.Equal(comesBack, watch.Check(world.Akka(), ring, world.Latest, world.Now) is not null);
         }
     }
 
     [Fact]
-    public void Member_that_is_heard_again_should_have_taken_its_quarantine_back()
+    public void Heartbeat_should_clear_a_members_quarantine()
     {
         var (world, watch) = Side(self: 2, heard: [2], quarantinedBy: 3);
-        Assert.NotNull(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
+        Assert.NotNull(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
         world.Heard.UnionWith([1, 3, 4, 5]);
         world.Unreachable.Clear();
         world.Pass(TimeSpan.FromSeconds(1));
-        Assert.Null(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
+        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
     }
 
     [Fact]
-    public void Removed_node_should_come_back_through_any_that_it_hears_in_a_cluster()
+    public void Removed_node_should_rejoin_through_any_live_cluster_member()
     {
         var (world, watch) = (new RingOfFive(), new DowningWatch(RingOfFive.Id(1)));
         world.TheirAkka[2] = (0, 1);
@@ -67,7 +67,7 @@ public sealed class NodeDownedTests
         world.Heard.ExceptWith([4, 5]);
         world.Pass(TimeSpan.FromSeconds(1));
         watch.Removed("for a test");
-        Assert.Equal([RingOfFive.Id(3)], watch.Look(world.Akka(), world.Ring, world.Latest, world.Now)!.Through);
+        Assert.Equal([RingOfFive.Id(3)], watch.Check(world.Akka(), world.Ring, world.Latest, world.Now)!.Through);
     }
 
     [Theory]
@@ -75,16 +75,16 @@ public sealed class NodeDownedTests
     [InlineData(new[] { 1, 2, 3 }, 2, 4, false)]
     [InlineData(new[] { 1, 3 }, 2, 2, false)]
     [InlineData(new[] { 2, 3 }, 2, 1, true)]
-    public void Smaller_of_two_clusters_that_hear_each_other_should_give_way_when_that_stays(int[] own, int members, int lowest, bool givesWay)
+    public void Smaller_of_two_coexisting_clusters_should_rejoin(int[] own, int members, int lowest, bool givesWay)
     {
         var (world, watch) = (new RingOfFive(own[0]), new DowningWatch(RingOfFive.Id(own[0])));
         world.InAkka.IntersectWith(own);
         foreach (var other in Enumerable.Range(1, 5).Except(own)) world.TheirAkka[other] = (members, lowest);
         foreach (var other in Enumerable.Range(1, 5).Except(own)) world.Restart(other);
         world.Pass(TimeSpan.FromSeconds(1));
-        Assert.Null(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
+        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
         world.Pass(TimeSpan.FromMilliseconds(DowningWatch.SettleMilliseconds));
-        Assert.Equal(givesWay, watch.Look(world.Akka(), world.Ring, world.Latest, world.Now) is not null);
+        Assert.Equal(givesWay, watch.Check(world.Akka(), world.Ring, world.Latest, world.Now) is not null);
     }
 
     [Fact]
@@ -94,12 +94,12 @@ public sealed class NodeDownedTests
         for (var second = 0; second < 60; second++)
         {
             world.Pass(TimeSpan.FromSeconds(1));
-            Assert.Null(watch.Look(world.Akka(), world.Ring, world.Latest, world.Now));
+            Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
         }
     }
 
     [Fact]
-    public void Nodes_should_come_back_one_after_the_other_and_later_each_time()
+    public void Nodes_should_rejoin_one_at_a_time_with_increasing_backoff()
     {
         var first = new RejoinBackoff(Settings, new Random(1));
         var second = new RejoinBackoff(Settings, new Random(2));

@@ -10,13 +10,13 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Nodes that the others have shut out come back with their data, through doors that were never closed.</summary>
+/// <summary>Downed nodes rejoin with their data, and their listeners stay open throughout.</summary>
 public sealed class RejoinTests
 {
     private const string Hocon = "akkakv.rejoin.stagger = 100ms";
 
     [Fact]
-    public async Task Quarantined_node_should_come_back_by_itself_with_its_data()
+    public async Task Quarantined_node_should_rejoin_automatically_with_its_data()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Hocon);
         await cluster.Http.PutAsync("/kv/before?w=all", "x");
@@ -30,7 +30,7 @@ public sealed class RejoinTests
     }
 
     [Fact]
-    public async Task Node_that_was_removed_from_the_akka_cluster_should_come_back_by_itself_with_its_data()
+    public async Task Downed_node_should_rejoin_automatically_with_its_data()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Hocon);
         await cluster.Http.PutAsync("/kv/before?w=all", "x");
@@ -41,7 +41,7 @@ public sealed class RejoinTests
     }
 
     [Fact]
-    public async Task Requests_of_a_node_that_makes_its_actor_system_anew_should_wait_for_it()
+    public async Task Requests_should_wait_while_the_actor_system_restarts()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Hocon);
         await cluster.Http.PutAsync("/kv/before?w=all", "x");
@@ -50,7 +50,7 @@ public sealed class RejoinTests
         var answered = 0;
         while (ReferenceEquals(cluster[2].Running.ActorSystem, old) || answered == 0)
         {
-            // Its own replica answers this, before, in between and after.
+            // The local replica serves this before, during and after the restart.
             var get = await cluster[2].Http.GetAsync("/kv/before?r=1&timeout=20000");
             Assert.True(get.Status == HttpStatusCode.OK, get.Text);
             answered++;
@@ -80,7 +80,7 @@ public sealed class RejoinTests
     }
 
     [Fact]
-    public async Task Host_of_a_node_that_was_shut_out_should_be_told_and_keep_its_actor_system()
+    public async Task Host_of_a_downed_node_should_be_notified_and_keep_its_actor_system()
     {
         using var directory = new TempDirectory();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -99,7 +99,8 @@ public sealed class RejoinTests
         await host.StartAsync();
         var (system, membership) = (host.Services.GetRequiredService<ActorSystem>(), host.Services.GetRequiredService<AkkaKvMembership>());
         var router = await host.Services.GetRequiredService<IRequiredActor<KvRouter>>().GetAsync();
-        await Eventually.HoldsAsync(async () => await router.Ask<ClientReply>(new Get("k"), Eventually.Limit) is not NotReady, "the node serves");
+        await Eventually.HoldsAsync(
+            async () => await router.Ask<ClientReply>(new Get("k"), Eventually.Limit) is not NotReady, "the node serves");
         Assert.False(membership.WhenShutOut.IsCompleted);
 
         Cluster.Get(system).Down(Cluster.Get(system).SelfAddress);
@@ -117,7 +118,7 @@ public sealed class RejoinTests
         await Eventually.HoldsAsync(() => Members(cluster[2]) == 3 && Members(cluster[0]) == 3, "the Akka cluster has three members again");
         Assert.Equal("x", (await cluster[2].Http.GetAsync("/kv/before?r=1")).Json.GetProperty("value").GetString());
         Assert.Equal(HttpStatusCode.NoContent, (await cluster[2].Http.PutAsync("/kv/after?w=all", "y")).Status);
-        // Its dots are of another epoch from now on.
+        // Its dots use a new epoch from now on.
         var versions = new List<string>();
         for (var number = 0; number < 20; number++) versions.Add((await cluster[2].Http.PutAsync($"/kv/after-{number}", "y")).Version);
         Assert.Contains(versions, version => version.StartsWith("[n3.", StringComparison.Ordinal));
@@ -125,5 +126,6 @@ public sealed class RejoinTests
     }
 
     private static int Members(TestNode node) =>
-        Cluster.Get(node.Running.ActorSystem).State is var state && state.Unreachable.IsEmpty ? state.Members.Count(member => member.Status == MemberStatus.Up) : 0;
+        Cluster.Get(node.Running.ActorSystem)
+            .State is var state && state.Unreachable.IsEmpty ? state.Members.Count(member => member.Status == MemberStatus.Up) : 0;
 }

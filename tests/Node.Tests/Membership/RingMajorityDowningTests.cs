@@ -20,7 +20,7 @@ public sealed class RingMajorityDowningTests
     }
 
     [Fact]
-    public void Minority_should_remove_nobody_ever_and_say_once_what_it_does_not_do()
+    public void Minority_should_never_remove_a_member_and_report_that_once()
     {
         Lose(3, 4, 5);
         Assert.Empty(Decide(TimeSpan.FromHours(2)));
@@ -64,7 +64,7 @@ public sealed class RingMajorityDowningTests
     }
 
     [Fact]
-    public void Actor_system_with_a_successor_should_be_removed_at_once_even_by_a_minority()
+    public void Actor_system_with_a_successor_should_be_removed_immediately_even_by_a_minority()
     {
         Decide(TimeSpan.FromSeconds(1));
         Lose(3, 4);
@@ -73,7 +73,7 @@ public sealed class RingMajorityDowningTests
     }
 
     [Fact]
-    public void Member_that_the_ring_has_given_up_should_be_removed_as_soon_as_akka_does_not_reach_it()
+    public void Member_declared_lost_should_be_removed_as_soon_as_akka_cannot_reach_it()
     {
         _world.GiveUp(5);
         Assert.Empty(Decide(TimeSpan.FromSeconds(5)));
@@ -100,7 +100,7 @@ public sealed class RingMajorityDowningTests
         _world.Unreachable.ExceptWith(members);
     }
 
-    /// <summary>Who was removed while time passed, each once.</summary>
+    /// <summary>The distinct members that were removed while time passed.</summary>
     private List<Address> Decide(TimeSpan time, MemberStatus status = MemberStatus.Up)
     {
         var removed = new HashSet<Address>();

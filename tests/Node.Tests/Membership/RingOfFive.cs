@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A ring of five, seen from one of them: who is heard, and who is in its Akka cluster, is what a test says.</summary>
+/// <summary>A five-member ring as one member sees it. Tests set which members it hears from and which are in its Akka cluster.</summary>
 internal sealed class RingOfFive
 {
     private const long Interval = 100;
@@ -30,13 +30,13 @@ internal sealed class RingOfFive
     /// <summary>Members that this node reaches.</summary>
     public HashSet<int> Heard { get; } = [1, 2, 3, 4, 5];
 
-    /// <summary>Members that Akka calls unreachable.</summary>
+    /// <summary>Members that Akka reports as unreachable.</summary>
     public HashSet<int> Unreachable { get; } = [];
 
     /// <summary>Members of this node's Akka cluster.</summary>
     public HashSet<int> InAkka { get; } = [1, 2, 3, 4, 5];
 
-    /// <summary>What each says of its Akka cluster: ring members in it, and the lowest of them.</summary>
+    /// <summary>What each member reports about its Akka cluster: the number of ring members in it, and the lowest of them.</summary>
     public Dictionary<int, (int Members, int Lowest)> TheirAkka { get; } = [];
 
     public static ReplicaId Id(int number) => new((ulong)number);
@@ -48,10 +48,11 @@ internal sealed class RingOfFive
     /// <summary>An operator declares a member lost.</summary>
     public void GiveUp(int number) => Ring = new Ring(RingChange.Apply(Ring.Document, [new RemoveEdit($"n{number}")]));
 
-    /// <summary>A member was started again.</summary>
+    /// <summary>Restarts a member.</summary>
     public void Restart(int number) => _uids[number]++;
 
-    public AkkaView Akka(MemberStatus status = MemberStatus.Up) => new(Id(Self), AddressOf(Self), _uids[Self], InAkka.Select(number => new AkkaMember(
+    public AkkaView Akka(MemberStatus status = MemberStatus.Up) =>
+        new(Id(Self), AddressOf(Self), _uids[Self], InAkka.Select(number => new AkkaMember(
         AddressOf(number), number * 100, status, Unreachable.Contains(number), Ring.MemberOf(Id(number))?.ReplicaId)));
 
     public SignOfLife? Latest(ReplicaId replica) => Reaches(replica) ? Liveness.LatestOf(replica) : null;
@@ -69,7 +70,8 @@ internal sealed class RingOfFive
                 Liveness.Take(
                     new SignOfLife(Ring.Document.ClusterId, Id(peer), new Incarnation((ulong)(1 + (_uids[peer] % 100)), 0), Now, Now)
                     {
-                        Suspicions = [.. Enumerable.Range(1, 5).Where(number => !Heard.Contains(number)).Select(number => new Suspicion(Id(number), new Incarnation(1, 0)))],
+                        Suspicions = [.. Enumerable.Range(1, 5).Where(number => !Heard.Contains(number))
+                            .Select(number => new Suspicion(Id(number), new Incarnation(1, 0)))],
                         AkkaUid = _uids[peer],
                         AkkaMembers = members,
                         AkkaLowest = Id(lowest),

@@ -7,7 +7,7 @@ public sealed class SilentNodesTests
     private readonly SilentNodes<string> _silent = new();
 
     [Fact]
-    public void Node_that_stays_silent_should_be_connected_to_anew_again_and_again()
+    public void Silent_node_should_be_reconnected_repeatedly()
     {
         Assert.Empty(_silent.Due([("a", false), ("b", true)], now: 1000));
         Assert.Empty(_silent.Due([("a", false), ("b", true)], now: 1000 + Patience - 1));

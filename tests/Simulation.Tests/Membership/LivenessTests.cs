@@ -1,14 +1,17 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Properties of <see cref="Liveness"/> over seeds (<c>AKKAKV_SEEDS</c> of them), and the scenarios in which one observer is wrong.</summary>
+/// <summary>Properties of <see cref="Liveness"/> over <c>AKKAKV_SEEDS</c> seeds, and scenarios in which one observer is wrong.</summary>
 public sealed class LivenessTests
 {
     private static readonly int SeedCount = Seeds.Number("AKKAKV_SEEDS") ?? 100;
 
-    /// <summary>Until everybody knows of what has begun: silence, a sign with it, a tick at the other end.</summary>
+    /// <summary>
+    /// The time for all nodes to detect a failure: the silence, a heartbeat that reports it, and the receiver's next tick.
+    /// </summary>
     private static long Agreement => LivenessWorld.Settings.SuspectAfter + (4 * LivenessWorld.Settings.Interval);
 
-    private static long Recovery => LivenessWorld.LongestProbation + LivenessWorld.Settings.SuspectAfter + (4 * LivenessWorld.Settings.Interval);
+    private static long Recovery =>
+        LivenessWorld.LongestProbation + LivenessWorld.Settings.SuspectAfter + (4 * LivenessWorld.Settings.Interval);
 
     public static TheoryData<int> Sizes => [2, 3, 5, 7];
 
@@ -17,7 +20,7 @@ public sealed class LivenessTests
     public void Member_should_be_down_only_by_two_witnesses_and_come_back_whatever_happened(int nodes) => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, nodes);
-        for (var fault = world.Chance.Between(1, 6); fault > 0; fault--) Strike(world);
+        for (var error = world.Chance.Between(1, 6); error > 0; error--) Strike(world);
         world.Loss = world.Chance.Of(0.3) ? 0.1 : 0;
         world.RunFor(30_000);
 
@@ -30,7 +33,7 @@ public sealed class LivenessTests
     [MemberData(nameof(Sizes))]
     public void Member_that_stops_should_be_down_for_everybody_whatever_happened(int nodes) => ForSeeds(seed =>
     {
-        // Some have heard an incarnation of it that others have not, or never heard it at all.
+        // Some nodes have seen an incarnation that others have not, and some have never heard from it.
         var world = new LivenessWorld(seed, nodes);
         for (var other = 1; other < nodes; other++)
         {
@@ -42,7 +45,8 @@ public sealed class LivenessTests
         world.HealAll();
         world.Pause(0);
         world.RunFor(Recovery + Agreement);
-        foreach (var (by, on) in Pairs(world).Where(pair => pair.By != 0)) Expect(on == 0 ? StandingKind.Down : StandingKind.Up, world, by, on);
+        foreach (var (by, on) in Pairs(world).Where(pair => pair.By != 0))
+            Expect(on == 0 ? StandingKind.Down : StandingKind.Up, world, by, on);
     });
 
     [Fact]
@@ -59,7 +63,7 @@ public sealed class LivenessTests
         world.HealAll();
         world.RunFor(Recovery);
         foreach (var (by, on) in Pairs(world)) Expect(StandingKind.Up, world, by, on);
-        // Once there and once back: nobody wavers meanwhile.
+        // The verdict changes once in each direction, without flapping.
         Assert.All(Pairs(world), pair => Assert.True(
             world.Changes.Count(change => change.By == pair.By && change.On == pair.On && change.Kind == StandingKind.Up) <= 1));
     });
@@ -74,11 +78,12 @@ public sealed class LivenessTests
         else world.CutBothWays(0, 1);
         world.RunFor(120_000);
 
-        // The two at its ends ask each other for nothing; nobody is down, and everybody else asks both.
+        // The link's two ends stop routing to each other. No node is down, and all others still route to both.
         Assert.DoesNotContain(world.Changes, change => change.Kind == StandingKind.Down);
         Assert.All(world.Changes, change => Assert.True((change.By, change.On) is (0, 1) or (1, 0), $"{change.By} doubts {change.On}"));
         Assert.Equal([(0, 1), (1, 0)], world.Changes.Select(change => (change.By, change.On)).Order());
-        foreach (var (by, on) in Pairs(world)) Assert.Equal((by, on) is not ((0, 1) or (1, 0)), world.LivenessOf(by).IsRoutable(LivenessWorld.IdOf(on)));
+        foreach (var (by, on) in Pairs(world))
+            Assert.Equal((by, on) is not ((0, 1) or (1, 0)), world.LivenessOf(by).IsRoutable(LivenessWorld.IdOf(on)));
     });
 
     [Fact]
@@ -100,7 +105,7 @@ public sealed class LivenessTests
     {
         var world = new LivenessWorld(seed, 4);
         world.RunFor(3000);
-        // Three seconds without, three with: long enough to be noticed, and to be trusted again if nobody hesitated.
+        // Three seconds down and three up: long enough to be detected, and to be trusted again if there were no probation.
         for (var turn = 0; turn < 20; turn++)
         {
             world.CutBothWays(0, 1);
@@ -115,7 +120,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
-    public void Paused_node_should_be_routed_around_and_not_blame_the_others_when_it_goes_on() => ForSeeds(seed =>
+    public void Paused_node_should_be_routed_around_and_not_suspect_the_others_when_it_resumes() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 3);
         world.RunFor(3000);
@@ -132,7 +137,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
-    public void Restarted_node_should_be_trusted_without_hesitation() => ForSeeds(seed =>
+    public void Restarted_node_should_be_trusted_without_probation() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 3);
         world.RunFor(3000);
@@ -175,7 +180,8 @@ public sealed class LivenessTests
     private static void Expect(StandingKind kind, LivenessWorld world, int by, int on)
     {
         if (world.Verdict(by, on) != kind)
-            throw new SimulationFault($"{world.Now} ms: to {by}, {on} is {world.LivenessOf(by).StandingOf(LivenessWorld.IdOf(on))} and not {kind}.");
+            throw new SimulationFault(
+                $"{world.Now} ms: to {by}, {on} is {world.LivenessOf(by).StandingOf(LivenessWorld.IdOf(on))} and not {kind}.");
     }
 
     private static void ForSeeds(Action<int> run)
@@ -186,9 +192,9 @@ public sealed class LivenessTests
             {
                 run(seed);
             }
-            catch (Exception fault)
+            catch (Exception error)
             {
-                throw new SimulationFault($"Seed {seed}: {fault.Message}", fault);
+                throw new SimulationFault($"Seed {seed}: {error.Message}", error);
             }
         }
     }

@@ -3,14 +3,14 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Nodes that tell each other signs of life over links that are cut one way or both, lose and delay; nodes that pause and are started
-/// again. Time is virtual, in milliseconds. Every verdict is held against what really happened.
+/// Nodes that exchange heartbeats over links that drop messages, delay them, or are cut in one or both directions. Nodes also pause and
+/// restart. Time is virtual, in milliseconds. Every verdict is checked against what really happened.
 /// </summary>
 internal sealed class LivenessWorld
 {
     public static LivenessSettings Settings { get; } = new(Interval: 250, SuspectAfter: 2000, TrustAfter: 1000);
 
-    /// <summary>The longest that a node hesitates to trust one that it hears again.</summary>
+    /// <summary>The longest probation before a node trusts a member again.</summary>
     public static long LongestProbation => 8 * Settings.TrustAfter;
 
     private static readonly Guid Cluster = new(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]);
@@ -18,10 +18,10 @@ internal sealed class LivenessWorld
     private readonly EventQueue _events = new();
     private readonly HashSet<(int From, int To)> _cut = [];
 
-    /// <summary>When a message last got from one node to another.</summary>
+    /// <summary>When a message was last delivered from one node to another.</summary>
     private readonly Dictionary<(int From, int To), long> _delivered = [];
 
-    /// <summary>When something was last wrong between two nodes.</summary>
+    /// <summary>When there was last a fault between two nodes.</summary>
     private readonly Dictionary<(int, int), long> _lastBad = [];
 
     private readonly List<Host> _hosts;
@@ -39,10 +39,10 @@ internal sealed class LivenessWorld
 
     public long Now => _events.Now / 1000;
 
-    /// <summary>Share of the messages that are lost.</summary>
+    /// <summary>The fraction of messages that are lost.</summary>
     public double Loss { get; set; }
 
-    /// <summary>Verdicts that became others, as (when, at whom, on whom, what).</summary>
+    /// <summary>Verdict changes, as (time, observer, subject, verdict).</summary>
     public List<(long At, int By, int On, StandingKind Kind)> Changes { get; } = [];
 
     public Liveness LivenessOf(int node) => _hosts[node].Liveness;
@@ -85,7 +85,7 @@ internal sealed class LivenessWorld
         }
     }
 
-    /// <summary>Something happens later.</summary>
+    /// <summary>Schedules an action.</summary>
     public void After(long milliseconds, Action action) => _events.After(milliseconds * 1000, action);
 
     public void RunFor(long milliseconds)
@@ -123,7 +123,7 @@ internal sealed class LivenessWorld
 
     private void Send(Host from, Host to)
     {
-        var sign = from.Liveness.HeartbeatFor(IdOf(to.Place), Now);
+        var heartbeat = from.Liveness.HeartbeatFor(IdOf(to.Place), Now);
         if (_cut.Contains((from.Place, to.Place)) || Chance.Of(Loss)) return;
         _events.After(Chance.Between(200, 20_000), () =>
         {
@@ -136,21 +136,22 @@ internal sealed class LivenessWorld
             {
                 if (to.Starts != process) return;
                 _delivered[(from.Place, to.Place)] = Now;
-                to.Liveness.Take(sign, Now);
+                to.Liveness.Take(heartbeat, Now);
             }
         });
     }
 
-    /// <summary>A lane opens a moment after both ways are there, and closes with the connection or when the peer is silent.</summary>
+    /// <summary>A lane opens shortly after both directions work, and closes with the connection or when the peer is silent.</summary>
     private bool IsLaneOpen(Host host, Host other)
     {
         var works = other.IsUp && !_cut.Contains((host.Place, other.Place)) && !_cut.Contains((other.Place, host.Place));
         if (!works) host.OpenSince.Remove(other.Place);
-        else if (!host.OpenSince.TryGetValue(other.Place, out var open) || open.Process != other.Starts) host.OpenSince[other.Place] = (Now, other.Starts);
+        else if (!host.OpenSince.TryGetValue(other.Place, out var open) || open.Process != other.Starts)
+            host.OpenSince[other.Place] = (Now, other.Starts);
         return host.OpenSince.TryGetValue(other.Place, out var since) && Now - since.At >= 300;
     }
 
-    /// <summary>Notes what is wrong now.</summary>
+    /// <summary>Records the current faults.</summary>
     private void Note()
     {
         foreach (var one in _hosts)
@@ -171,7 +172,8 @@ internal sealed class LivenessWorld
         if (standing.Witnesses.Length < 2)
         {
             var heard = _hosts.Where(other => other != host && other.Place != subject)
-                .Where(other => Now - _delivered.GetValueOrDefault((other.Place, host.Place), long.MinValue / 2) <= Settings.SuspectAfter).ToList();
+                .Where(other => Now - _delivered.GetValueOrDefault((other.Place, host.Place), long.MinValue / 2) <= Settings.SuspectAfter)
+                    .ToList();
             if (heard.Count > 0)
                 throw new SimulationFault($"{Now} ms: {host.Place} alone says that {subject} is down, and hears {string.Join(' ', heard.Select(other => other.Place))}.");
         }
@@ -180,7 +182,8 @@ internal sealed class LivenessWorld
         foreach (var witness in standing.Witnesses.Select(witness => (int)witness.Value - 1))
         {
             if (Now - _lastBad.GetValueOrDefault((witness, subject), long.MinValue / 2) > slack)
-                throw new SimulationFault($"{Now} ms: {host.Place} takes {witness} for a witness against {subject}, and nothing was wrong between the two.");
+                throw new SimulationFault(
+                    $"{Now} ms: {host.Place} takes {witness} for a witness against {subject}, and nothing was wrong between the two.");
         }
     }
 
@@ -194,7 +197,7 @@ internal sealed class LivenessWorld
 
         public bool IsPaused { get; set; }
 
-        /// <summary>What came while it was paused.</summary>
+        /// <summary>The messages that arrived while the node was paused.</summary>
         public Queue<Action> Waiting { get; } = new();
 
         public Dictionary<int, (long At, ulong Process)> OpenSince { get; } = [];

@@ -8,15 +8,15 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class FindingsActor : ReceiveActor, IWithTimers
 {
-    public FindingsActor(NodeParts parts) => Receive<Look>(_ =>
+    public FindingsActor(NodeParts parts) => Receive<Tick>(_ =>
     {
         parts.Administration.LookForFindings(ClusterView.Of(parts));
         parts.Traffic.History.Add(new LoadPoint(parts.Traffic.Load.Figures(ofWrites: false), parts.Traffic.Load.Figures(ofWrites: true)));
     });
 
-    private sealed class Look : INoSerializationVerificationNeeded
+    private sealed class Tick : INoSerializationVerificationNeeded
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     /// <inheritdoc/>
@@ -25,5 +25,5 @@ internal sealed class FindingsActor : ReceiveActor, IWithTimers
     public static Props Props(NodeParts parts) => Akka.Actor.Props.Create(() => new FindingsActor(parts));
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LoadHistory.Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, LoadHistory.Interval);
 }

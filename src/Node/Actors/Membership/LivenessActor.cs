@@ -28,12 +28,12 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <summary>
-    /// The other members' liveness actors, cached for ring <see cref="_ringEpoch"/> and address version <see cref="_addresses"/>.
+    /// The other members' liveness actors, cached for ring <see cref="_ringEpoch"/> and address version <see cref="_addressVersion"/>.
     /// </summary>
     private readonly Dictionary<ReplicaId, IActorRef> _others = [];
     private readonly SilentNodes<ReplicaId> _silent = new();
     private long _ringEpoch;
-    private int _addresses;
+    private int _addressVersion;
 
     public LivenessActor(NodeContext node, PeerTable peers, NodeLife life, RequestPath path)
     {
@@ -80,10 +80,10 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         }
 
         // Lane traffic keeps a member up even if its Akka association is broken, but ring changes need the association.
-        var heard = _liveness.Standings.Select(standing =>
+        var responding = _liveness.Standings.Select(standing =>
             (standing.Replica, standing.Kind == StandingKind.Up && _liveness.ExchangesHeartbeats(standing.Replica, now)));
-        foreach (var replica in _silent.Due(heard, now)) Reconnect(ring, replica);
-        foreach (var (peer, other) in _others) other.Tell(Sign(peer, akka, now));
+        foreach (var replica in _silent.Due(responding, now)) Reconnect(ring, replica);
+        foreach (var (peer, other) in _others) other.Tell(CreateHeartbeat(peer, akka, now));
         _ = _life.MissingToBeReady();
     }
 
@@ -96,7 +96,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             _log.Info("{0} is not responding to heartbeats; reopening the Akka connection to it", member.Name);
     }
 
-    private SignOfLife Sign(ReplicaId peer, AkkaView akka, long now) => _liveness.HeartbeatFor(peer, now) with
+    private SignOfLife CreateHeartbeat(ReplicaId peer, AkkaView akka, long now) => _liveness.HeartbeatFor(peer, now) with
     {
         AkkaUid = akka.SelfUid,
         AkkaMembers = akka.Connected.Length,
@@ -104,9 +104,9 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         SharesAkka = _liveness.LatestOf(peer) is { } latest && akka.Holds(peer, latest.AkkaUid),
     };
 
-    private void OnHeartbeat(SignOfLife sign)
+    private void OnHeartbeat(SignOfLife heartbeat)
     {
-        if (_liveness.Take(sign, Now) is not { } late) return;
+        if (_liveness.Take(heartbeat, Now) is not { } late) return;
         _peers.Lateness.Add(late);
         _node.Meters.HeartbeatLateness.Record(late);
     }
@@ -115,8 +115,8 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private void UpdateAddresses(Ring ring)
     {
         var addresses = _peers.Addresses.Version;
-        if (_ringEpoch == ring.Document.Epoch && _addresses == addresses) return;
-        (_ringEpoch, _addresses) = (ring.Document.Epoch, addresses);
+        if (_ringEpoch == ring.Document.Epoch && _addressVersion == addresses) return;
+        (_ringEpoch, _addressVersion) = (ring.Document.Epoch, addresses);
         _others.Clear();
         var provider = ((ExtendedActorSystem)Context.System).Provider;
         foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))

@@ -19,10 +19,10 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>After this long outside any Akka cluster, the node tries to join through all ring members.</summary>
-    private const long JoinPatienceMilliseconds = 30_000;
+    private const long JoinTimeoutMilliseconds = 30_000;
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
@@ -47,12 +47,12 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<ClusterEvent.MemberDowned>(downed => OnRemoved(downed.Member));
         Receive<ClusterEvent.MemberRemoved>(removed => OnRemoved(removed.Member));
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
     }
 
-    private sealed class Look
+    private sealed class Tick
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     /// <inheritdoc/>
@@ -70,7 +70,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         _cluster.Subscribe(
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
             typeof(ClusterEvent.MemberDowned), typeof(ClusterEvent.MemberRemoved));
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
     }
 
     /// <inheritdoc/>
@@ -95,11 +95,11 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             _watch.Removed("the other nodes removed it from the Akka cluster");
     }
 
-    private void OnLook()
+    private void OnTick()
     {
         if (_node.Ring is not { } ring || _life.Phase == NodePhase.Stopping) return;
         var (now, akka) = (Now, AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses));
-        if (_watch.Look(akka, ring, replica => Heard(replica, now), now) is not { } shutOut)
+        if (_watch.Check(akka, ring, replica => RecentHeartbeat(replica, now), now) is not { } downed)
         {
             _rejoinsAt = null;
             Join(akka, ring, now);
@@ -108,28 +108,28 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
         if (_rejoinsAt is null)
         {
-            var wait = _life.Pace.Next(_watch.Turn, now);
+            var wait = _life.Pace.Next(_watch.RejoinPosition, now);
             _rejoinsAt = now + (long)wait.TotalMilliseconds;
-            _log.Warning("This node was downed: {0}. Rejoining the Akka cluster in {1:0.0} s", shutOut.Reason, wait.TotalSeconds);
+            _log.Warning("This node was downed: {0}. Rejoining the Akka cluster in {1:0.0} s", downed.Reason, wait.TotalSeconds);
         }
 
-        if (now >= _rejoinsAt) _life.ReportDowned(shutOut);
+        if (now >= _rejoinsAt) _life.ReportDowned(downed);
     }
 
     /// <summary>A member's latest heartbeat; null if the next one is overdue.</summary>
-    private SignOfLife? Heard(ReplicaId replica, long now) =>
+    private SignOfLife? RecentHeartbeat(ReplicaId replica, long now) =>
         now - _peers.Liveness.HeartbeatAt(replica) <= _node.Settings.Liveness.SuspectAfter ? _peers.Liveness.LatestOf(replica) : null;
 
     /// <summary>Keeps trying to join an Akka cluster. It tries all ring members, because the seed nodes may be permanently gone.</summary>
     private void Join(AkkaView akka, Ring ring, long now)
     {
         if (akka.IsMember || _cluster.SelfMember.Status == MemberStatus.Joining) _lastJoined = now;
-        if (now - _lastJoined < JoinPatienceMilliseconds) return;
+        if (now - _lastJoined < JoinTimeoutMilliseconds) return;
         _lastJoined = now;
         var others = ring.Members.Where(member => member.ReplicaId != _node.Self).ToList();
-        var isAnybodyIn = others.Any(member => Heard(member.ReplicaId, now) is { AkkaMembers: > 0 });
-        var heard = others.Where(member => Heard(member.ReplicaId, now) is not null).ToList();
-        if (!isAnybodyIn && 2 * (heard.Count + 1) > others.Count + 1 && heard.All(member => member.ReplicaId > _node.Self))
+        var isAnyMemberJoined = others.Any(member => RecentHeartbeat(member.ReplicaId, now) is { AkkaMembers: > 0 });
+        var alive = others.Where(member => RecentHeartbeat(member.ReplicaId, now) is not null).ToList();
+        if (!isAnyMemberJoined && 2 * (alive.Count + 1) > others.Count + 1 && alive.All(member => member.ReplicaId > _node.Self))
         {
             // After a full shutdown, Akka lets only the first seed node form a new cluster, and that node is missing. The member with the
             // lowest replica ID forms it instead, once a majority of the ring is running.

@@ -34,7 +34,7 @@ internal sealed class RingMajorityDowningProvider : IDowningProvider
 /// <summary>Checks once a second which nodes must be removed from the Akka cluster, and downs them.</summary>
 internal sealed class DowningActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly Cluster _cluster;
     private readonly NodeContext _node;
@@ -48,21 +48,21 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         _node = node;
         _peers = peers;
         _downing = new RingMajorityDowning(node.Settings.Membership.DownAfter);
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
     }
 
-    private sealed class Look
+    private sealed class Tick
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
 
-    private void OnLook()
+    private void OnTick()
     {
         if (_node.Ring is not { } ring) return;
         var akka = AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses);

@@ -27,14 +27,14 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 {
     /// <summary>Shorter than for exchanges: a target that does not respond is overloaded, so back off early.</summary>
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
     private const long BackOffMilliseconds = 100;
 
     /// <summary>
     /// The delay before retrying a hinted range that contains an undeliverable record. Each attempt reads all local records in the range.
     /// </summary>
-    private const long RangesAgainMilliseconds = 60_000;
+    private const long RangeRetryMilliseconds = 60_000;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -44,7 +44,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly StrayCopies _copies;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ReplicaClient _questions;
+    private readonly ReplicaClient _replicaClient;
     private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
     private readonly HashSet<ReplicaId> _running = [];
 
@@ -56,18 +56,18 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     public HandoffActor(
         NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
-        ReplicaClient questions)
+        ReplicaClient replicaClient)
     {
         _node = node;
         _disk = disk;
         _peers = peers;
         _self = Self;
-        _questions = questions.Within(AnswerLimit);
+        _replicaClient = replicaClient.Within(ResponseTimeout);
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
             disk.Hints,
-            new StoredHints(disk.Stores, (settle, stop) => _questions.AskAsync(node.Self, settle, stop)),
-            _questions.AskAsync,
+            new StoredHints(disk.Stores, (settle, stop) => _replicaClient.AskAsync(node.Self, settle, stop)),
+            _replicaClient.AskAsync,
             new RepairRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {
             Time = node.Time,
@@ -75,7 +75,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             PurgeNumberOf = range => disk.Directory.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
         };
-        var stored = new StoredCopies(disk.Stores, node.Self, _questions.AskAsync, _questions.SettleStoresAsync);
+        var stored = new StoredCopies(disk.Stores, node.Self, _replicaClient.AskAsync, _replicaClient.SettleStoresAsync);
         _copies = new StrayCopies(disk.Hints, node.Self, stored, exchange, node.Time)
         {
             NewestRing = () => node.Ring,
@@ -91,7 +91,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         });
         Receive<Tick>(_ => OnTick());
         Receive<Ended>(OnEnded);
-        Receive<NotTaken>(refused => _reports.NotTaken(refused.Member, refused.Report));
+        Receive<ReportFailed>(refused => _reports.NotTaken(refused.Member, refused.Report));
         Receive<Collapsed>(OnCollapsed);
         Receive<StrayCopiesFound>(OnStrayCopies);
         Receive<Cleared>(OnCleared);
@@ -99,7 +99,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Ended(ReplicaId Target, HandoffReport Report) : INoSerializationVerificationNeeded;
 
-    private sealed record NotTaken(ReplicaId Member, HintReport Report) : INoSerializationVerificationNeeded;
+    private sealed record ReportFailed(ReplicaId Member, HintReport Report) : INoSerializationVerificationNeeded;
 
     private sealed record Cleared(int Partition, string? Failure) : INoSerializationVerificationNeeded;
 
@@ -117,8 +117,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     public static Props Props(
         NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
-        ReplicaClient questions) =>
-        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, administration, exchange, questions));
+        ReplicaClient replicaClient) =>
+        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, administration, exchange, replicaClient));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -148,10 +148,11 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         var due = _reports.Due(ring, _node.Self, member => _peers.States.TryGetValue(member, out var peer) && peer.IsOpen);
         foreach (var (member, report) in due)
         {
-            _questions.AskAsync(member, report, _stopping.Token).ContinueWith(
-                told =>
+            _replicaClient.AskAsync(member, report, _stopping.Token).ContinueWith(
+                sent =>
                 {
-                    if (!told.IsCompletedSuccessfully || told.Result is not ReplicaStored) self.Tell(new NotTaken(member, report), self);
+                    if (!sent.IsCompletedSuccessfully || sent.Result is not ReplicaStored)
+                        self.Tell(new ReportFailed(member, report), self);
                 },
                 CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
@@ -206,7 +207,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (ended.Report.Failure is not { } failure) return;
         if (RowDelivery.IsOfContent(failure))
         {
-            _rangesNotBefore[ended.Target] = Now + RangesAgainMilliseconds;
+            _rangesNotBefore[ended.Target] = Now + RangeRetryMilliseconds;
             _log.Warning("Cannot hand off a hinted range to {0}; will retry: {1}", name, failure.Detail);
         }
 

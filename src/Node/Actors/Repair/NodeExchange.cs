@@ -10,9 +10,9 @@ namespace AkkaKv.Node;
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
 /// <param name="administration">Records the results for operators.</param>
-/// <param name="near">The local side of each exchange.</param>
-/// <param name="ask">Sends requests to peers.</param>
-internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide near, AskReplica ask)
+/// <param name="local">The local side of each exchange.</param>
+/// <param name="send">Sends requests to peers.</param>
+internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide local, AskReplica send)
     : IPartitionExchange
 {
     private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
@@ -20,7 +20,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     /// <summary>
     /// Allows one exchange per peer at a time. Never disposed: a semaphore holds no system resources unless its wait handle is used.
     /// </summary>
-    private readonly ConcurrentDictionary<ReplicaId, SemaphoreSlim> _turns = new();
+    private readonly ConcurrentDictionary<ReplicaId, SemaphoreSlim> _peerGates = new();
 
     /// <inheritdoc/>
     public Task<ExchangeReport> CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation = default) =>
@@ -38,10 +38,10 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
         var range = RangeOf(node, ring, partition);
 
         ExchangeReport report;
-        var turn = _turns.GetOrAdd(peer, _ => new SemaphoreSlim(1));
+        var gate = _peerGates.GetOrAdd(peer, _ => new SemaphoreSlim(1));
         try
         {
-            await turn.WaitAsync(cancellation).ConfigureAwait(false);
+            await gate.WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -50,8 +50,8 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
 
         try
         {
-            var far = new PeerSide(peer, ask, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number));
-            report = await PartitionExchange.RunAsync(near, far, _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
+            var remote = new PeerSide(peer, send, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number));
+            report = await PartitionExchange.RunAsync(local, remote, _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -59,10 +59,10 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
         }
         finally
         {
-            turn.Release();
+            gate.Release();
         }
 
-        Note(partition, peer, node.Ring?.Document.Partitions.Length == partitions ? mode : ExchangeMode.Give, report, ring.Epoch);
+        Record(partition, peer, node.Ring?.Document.Partitions.Length == partitions ? mode : ExchangeMode.Give, report, ring.Epoch);
         return report;
     }
 
@@ -77,7 +77,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     private static ExchangeReport Failed(RefusalReason reason, string detail) =>
         new() { Outcome = ExchangeOutcome.Failed, Refusal = reason, Detail = detail };
 
-    private void Note(int partition, ReplicaId peer, ExchangeMode mode, ExchangeReport report, long ringEpoch)
+    private void Record(int partition, ReplicaId peer, ExchangeMode mode, ExchangeReport report, long ringEpoch)
     {
         // Only an exchange in both directions shows that the two nodes hold the same records.
         if (mode == ExchangeMode.Both) administration.Repairs.Add(partition, peer, report, ringEpoch);
@@ -99,13 +99,13 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     /// the next exchange succeeds.
     /// </summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="ask">Sends requests to the peer.</param>
+    /// <param name="send">Sends requests to the peer.</param>
     /// <param name="adopt">Persists the peer's purge number locally.</param>
-    private sealed class PeerSide(ReplicaId peer, AskReplica ask, Action<ulong> adopt) : IRepairSide
+    private sealed class PeerSide(ReplicaId peer, AskReplica send, Action<ulong> adopt) : IRepairSide
     {
         public async Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)
         {
-            var reply = await ask(peer, request, cancellation).ConfigureAwait(false);
+            var reply = await send(peer, request, cancellation).ConfigureAwait(false);
             if (reply is not ReplicaRefusal { Reason: RefusalReason.StalePurge } refusal) return reply;
             try
             {

@@ -6,9 +6,9 @@ namespace AkkaKv.Node;
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
 /// <param name="server">The local purge participant.</param>
-/// <param name="near">Handles the requests that this node sends to itself.</param>
-/// <param name="ask">Sends requests to the other members.</param>
-internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide near, AskReplica ask)
+/// <param name="local">Handles the requests that this node sends to itself.</param>
+/// <param name="send">Sends requests to the other members.</param>
+internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide local, AskReplica send)
 {
     private readonly PurgeCandidates _candidates = new(NewId);
 
@@ -52,7 +52,7 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
             ring.WriterIdsOf(partition),
             [.. ring.Members.Select(member => member.ReplicaId)],
             _candidates,
-            (member, request, stop) => member == node.Self ? near.AskAsync((RepairRequest)request, stop) : ask(member, request, stop),
+            (member, request, stop) => member == node.Self ? local.AskAsync((RepairRequest)request, stop) : send(member, request, stop),
             ring.NameOf);
         var report = await round.TakeStepAsync(server, cancellation).ConfigureAwait(false);
         Count(run.Phase, report);

@@ -9,20 +9,20 @@ namespace AkkaKv.Node;
 internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 {
     private readonly NodeContext _node;
-    private readonly ReplicaClient _questions;
+    private readonly ReplicaClient _replicaClient;
 
     /// <summary>Wires up the components.</summary>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its stores and Merkle trees.</param>
     /// <param name="administration">Records the results of exchanges.</param>
-    /// <param name="questions">Sends requests to this node's stores and to other nodes.</param>
+    /// <param name="replicaClient">Sends requests to this node's stores and to other nodes.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
-        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient questions, IRegisterSettler settler,
+        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient replicaClient, IRegisterSettler settler,
         Action<TokenRange> copiesFound)
     {
-        (_node, _questions) = (node, questions);
+        (_node, _replicaClient) = (node, replicaClient);
         Reads = new RepairRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
         var rows = new StoreRows(disk.Stores);
         var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, StandingOf)
@@ -37,8 +37,8 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,
         };
-        Exchange = new NodeExchange(node, disk, administration, Server, questions.AskAsync);
-        Purge = new NodePurge(node, disk, purger, Server, questions.AskAsync);
+        Exchange = new NodeExchange(node, disk, administration, Server, replicaClient.AskAsync);
+        Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
     }
 
     /// <summary>Limits the rate at which repair reads this node's disk.</summary>
@@ -55,18 +55,18 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 
     /// <inheritdoc/>
     public Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation) =>
-        _questions.AskAsync(_node.Self, store, ringEpoch, cancellation);
+        _replicaClient.AskAsync(_node.Self, store, ringEpoch, cancellation);
 
     /// <inheritdoc/>
     public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation) =>
-        _questions.AskAsync(_node.Self, request, cancellation);
+        _replicaClient.AskAsync(_node.Self, request, cancellation);
 
     /// <inheritdoc/>
     public Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation) =>
-        _questions.AskAsync(_node.Self, request, cancellation);
+        _replicaClient.AskAsync(_node.Self, request, cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _questions.SettleStoresAsync(cancellation);
+    public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _replicaClient.SettleStoresAsync(cancellation);
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
     private PurgeStanding? StandingOf(RepairRange range)

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <code>
 /// ReplicaWork     a peer's exchange or purge request  -> Answer to the peer's lane
 /// RingChanged     updates the set of partitions to compare
-/// TakeNumbers     while this node has no purge numbers: fetches them from another member
+/// FetchNumbers    while this node has no purge numbers: fetches them from another member
 /// Tick            starts the exchanges, scrubs and pruning that are due
 /// </code>
 /// <para>Bounds: <see cref="ServingLimit"/> concurrent peer requests; more are rejected. Each local exchange has one request in flight, and
@@ -26,7 +26,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private const int ServingLimit = 8;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan TakeInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FetchInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -34,7 +34,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Administration _administration;
     private readonly IActorRef _self;
     private readonly NodeRepair _repair;
-    private readonly PurgeIntake _intake;
+    private readonly PurgeNumberFetcher _purgeNumbers;
     private readonly ImmutableArray<LeafScrub> _scrubs;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -42,15 +42,15 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isComparing;
     private bool _isScrubbing;
     private bool _isPruning;
-    private bool _isTakingNumbers;
+    private bool _isFetchingNumbers;
 
     public RepairActor(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
-        ReplicaClient questions)
+        ReplicaClient replicaClient)
     {
         (_node, _disk, _peers, _administration, _repair) = (node, disk, peers, administration, repair);
         _self = Self;
-        _intake = new PurgeIntake(node, disk, peers, life, questions.AskAsync);
+        _purgeNumbers = new PurgeNumberFetcher(node, disk, peers, life, replicaClient.AskAsync);
         _scrubs =
         [
             .. disk.Leaves.Select((leaves, index) =>
@@ -61,8 +61,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Served>(_ => _serving--);
         Receive<RingChanged>(changed => OnRing(changed.Ring));
         Receive<Tick>(_ => OnTick());
-        Receive<TakeNumbers>(_ => OnTakeNumbers());
-        Receive<NumbersTaken>(OnNumbersTaken);
+        Receive<FetchNumbers>(_ => OnFetchNumbers());
+        Receive<NumbersFetched>(OnNumbersFetched);
         Receive<Compared>(OnCompared);
         Receive<Scrubbed>(_ => _isScrubbing = false);
         Receive<Pruned>(OnPruned);
@@ -82,12 +82,12 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Pruned(TokenRange Partition, bool IsDone) : INoSerializationVerificationNeeded;
 
-    private sealed class TakeNumbers : INoSerializationVerificationNeeded
+    private sealed class FetchNumbers : INoSerializationVerificationNeeded
     {
-        public static TakeNumbers Instance { get; } = new();
+        public static FetchNumbers Instance { get; } = new();
     }
 
-    private sealed record NumbersTaken(Exception? Failure) : INoSerializationVerificationNeeded;
+    private sealed record NumbersFetched(Exception? Failure) : INoSerializationVerificationNeeded;
 
     private sealed class Tick : INoSerializationVerificationNeeded
     {
@@ -99,8 +99,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 
     public static Props Props(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
-        ReplicaClient questions) =>
-        Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, administration, repair, questions));
+        ReplicaClient replicaClient) =>
+        Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, administration, repair, replicaClient));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -183,36 +183,36 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private void OnRing(Ring ring)
     {
         _administration.Repairs.Use(ring, _node.Self);
-        if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(TakeNumbers), TakeNumbers.Instance, TakeInterval);
+        if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(FetchNumbers), FetchNumbers.Instance, FetchInterval);
     }
 
     /// <summary>Fetches another member's purge numbers. A new member cannot serve requests without them.</summary>
-    private void OnTakeNumbers()
+    private void OnFetchNumbers()
     {
-        if (!_disk.Identity.LacksPurgeNumbers) Timers.Cancel(nameof(TakeNumbers));
-        if (!_disk.Identity.LacksPurgeNumbers || _isTakingNumbers) return;
-        _isTakingNumbers = true;
+        if (!_disk.Identity.LacksPurgeNumbers) Timers.Cancel(nameof(FetchNumbers));
+        if (!_disk.Identity.LacksPurgeNumbers || _isFetchingNumbers) return;
+        _isFetchingNumbers = true;
         var (self, stopping) = (_self, _stopping.Token);
         Task.Run(async () =>
         {
             Exception? failure = null;
             try
             {
-                await _intake.TryTakeAsync(stopping).ConfigureAwait(false);
+                await _purgeNumbers.TryFetchAsync(stopping).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 failure = e;
             }
 
-            self.Tell(new NumbersTaken(failure), self);
+            self.Tell(new NumbersFetched(failure), self);
         });
     }
 
-    private void OnNumbersTaken(NumbersTaken taken)
+    private void OnNumbersFetched(NumbersFetched fetched)
     {
-        _isTakingNumbers = false;
-        if (taken.Failure is { } failure && !_stopping.IsCancellationRequested)
+        _isFetchingNumbers = false;
+        if (fetched.Failure is { } failure && !_stopping.IsCancellationRequested)
             _log.Warning("Failed to fetch purge numbers from another member; will retry: {0}", failure.Message);
     }
 

@@ -35,8 +35,8 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _interval;
     private RepairJob _job;
-    private bool _hasPlace;
-    private long _placeUntil;
+    private bool _hasSlot;
+    private long _slotExpiresAt;
 
     /// <summary>The exchange in flight. For a purge step, both source and target are the owner that runs it.</summary>
     private RepairPair? _inFlight;
@@ -46,7 +46,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     /// <summary>The number of the latest order. Results of earlier orders are ignored.</summary>
     private long _number;
-    private long _exchangeUntil;
+    private long _orderDeadline;
     private long _notBefore;
     private int _failures;
     private string _waitingFor = "";
@@ -62,7 +62,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         Recover<RepairJob>(job => _job = job);
         Recover<SnapshotOffer>(offer => _job = (RepairJob)offer.Snapshot);
         Command<RepairOrder>(OnOrder);
-        Command<PlaceGranted>(OnPlace);
+        Command<PlaceGranted>(OnSlotGranted);
         Command<ExchangeDone>(OnDone);
         Command<PurgeDone>(OnPurged);
         Command<Step>(_ => OnStep());
@@ -108,7 +108,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        if (_hasPlace) _budget.Tell(new PlaceReturned(_job.Partition));
+        if (_hasSlot) _budget.Tell(new PlaceReturned(_job.Partition));
         base.PostStop();
     }
 
@@ -131,7 +131,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             _ => _job,
         };
         var caller = order.Verb is RepairVerb.Touch or RepairVerb.HintedRange ? ActorRefs.Nobody : Sender;
-        Keep(changed, () =>
+        Save(changed, () =>
         {
             caller.Tell(new RepairShown(_job, _waitingFor));
             if (order.Verb is RepairVerb.Start or RepairVerb.Resume) _notBefore = 0;
@@ -141,40 +141,40 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnStep()
     {
-        if (_inFlight is { } purging && _purging is not null && MonotonicNow > _exchangeUntil)
+        if (_inFlight is { } purging && _purging is not null && MonotonicNow > _orderDeadline)
             Fail($"{NameOf(purging.Source)} did not finish a purge step within {Settings.ExchangeLimit}");
-        else if (_inFlight is { } pair && MonotonicNow > _exchangeUntil)
+        else if (_inFlight is { } pair && MonotonicNow > _orderDeadline)
             Fail($"{NameOf(pair.Source)} did not finish the comparison with {NameOf(pair.Target)} within {Settings.ExchangeLimit}");
-        if (_hasPlace && MonotonicNow > _placeUntil) _hasPlace = false;
-        if (_inFlight is null && !_job.IsDue(Now, _interval)) Rest("");
-        else if (_inFlight is null && MonotonicNow < _notBefore) ReturnPlace();
+        if (_hasSlot && MonotonicNow > _slotExpiresAt) _hasSlot = false;
+        if (_inFlight is null && !_job.IsDue(Now, _interval)) GoIdle("");
+        else if (_inFlight is null && MonotonicNow < _notBefore) ReleaseSlot();
         else
         {
-            if (!_hasPlace) _waitingFor = $"one of {Settings.Places} repair slots";
-            _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasPlace || _inFlight is not null));
+            if (!_hasSlot) _waitingFor = $"one of {Settings.Places} repair slots";
+            _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasSlot || _inFlight is not null));
         }
     }
 
-    private void OnPlace(PlaceGranted granted)
+    private void OnSlotGranted(PlaceGranted granted)
     {
-        _hasPlace = true;
-        _placeUntil = MonotonicNow + (long)Settings.Lease.TotalMilliseconds;
+        _hasSlot = true;
+        _slotExpiresAt = MonotonicNow + (long)Settings.Lease.TotalMilliseconds;
         if (_inFlight is null) Proceed();
     }
 
     /// <summary>Starts the next exchange or purge step, if one is due and this job holds a slot.</summary>
     private void Proceed()
     {
-        if (!_hasPlace || _inFlight is not null || !_job.IsDue(Now, _interval))
+        if (!_hasSlot || _inFlight is not null || !_job.IsDue(Now, _interval))
         {
-            if (_inFlight is null) Rest("");
+            if (_inFlight is null) GoIdle("");
             return;
         }
 
         if (_node.Ring is not { } ring) return;
         if (_job.Partition >= ring.Document.Partitions.Length)
         {
-            Rest("the ring to have this partition again");
+            GoIdle("the ring to have this partition again");
             return;
         }
 
@@ -182,15 +182,15 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         {
             if (_job.Purge is null && !Settings.Purges)
             {
-                Keep(_job with { IsPurgeDue = false }, () => { });
+                Save(_job with { IsPurgeDue = false }, () => { });
                 return;
             }
 
-            Keep(_job.PurgeBegun(NewId(), Now), () => Purge(ring));
+            Save(_job.PurgeBegun(NewId(), Now), () => Purge(ring));
             return;
         }
 
-        Keep(_job.Begun(ring.OwnerIdsOf(_job.Partition), Now), () =>
+        Save(_job.Begun(ring.OwnerIdsOf(_job.Partition), Now), () =>
         {
             if (_inFlight is null && _job is { IsPaused: false, Left: [var next, ..] }) Compare(ring, next);
         });
@@ -200,7 +200,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     {
         if (ring.MemberOf(pair.Source) is not { } source || ring.MemberOf(pair.Target) is null)
         {
-            Keep(_job.GaveUpRange(Now), () => { });
+            Save(_job.GaveUpRange(Now), () => { });
             return;
         }
 
@@ -213,7 +213,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
         _inFlight = pair;
         _waitingFor = $"{source.Name} to compare its data with {NameOf(pair.Target)}";
-        _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
+        _orderDeadline = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
         WorkerOn(source).Tell(new ExchangeOrder(++_number, _job.Partition, pair.Target));
     }
 
@@ -230,7 +230,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
         (_purging, _inFlight) = (run, new RepairPair(owner.ReplicaId, owner.ReplicaId));
         _waitingFor = $"{owner.Name} to run a purge step ({run.Phase.ToString().ToLowerInvariant()})";
-        _exchangeUntil = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
+        _orderDeadline = MonotonicNow + (long)Settings.ExchangeLimit.TotalMilliseconds;
         WorkerOn(owner).Tell(new PurgeOrder(++_number, _job.Partition, run));
     }
 
@@ -243,7 +243,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         // purge has removed nothing, so one failure is enough.
         var isLeftOpen = failed && run.Phase == PurgePhase.Close && (run.BlockedBy.Length > 0 || _failures >= MaximumCloseAttempts);
         if (!failed || isLeftOpen) _failures = 0;
-        Keep(isLeftOpen ? _job.PurgeLeftOpen(Now) : _job.PurgeStepped(run, done.Report, NewId(), Now), () =>
+        Save(isLeftOpen ? _job.PurgeLeftOpen(Now) : _job.PurgeStepped(run, done.Report, NewId(), Now), () =>
         {
             if (failed && !isLeftOpen)
             {
@@ -270,7 +270,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         }
 
         _failures = 0;
-        Keep(_job.Compared(pair, done.Report, Now), () =>
+        Save(_job.Compared(pair, done.Report, Now), () =>
         {
             _inFlight = null;
             Proceed();
@@ -278,32 +278,32 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     }
 
     /// <summary>Releases the slot and retries later, with exponential backoff.</summary>
-    private void Fail(string why)
+    private void Fail(string reason)
     {
         (_inFlight, _purging) = (null, null);
         _number++;
         var steps = Math.Min(1 << Math.Min(_failures++, 6), MaximumBackoffSteps);
         _notBefore = MonotonicNow + ((long)Settings.StepInterval.TotalMilliseconds * steps);
-        _waitingFor = why;
-        ReturnPlace();
+        _waitingFor = reason;
+        ReleaseSlot();
     }
 
     /// <summary>Releases the slot because there is nothing to do.</summary>
-    private void Rest(string waitingFor)
+    private void GoIdle(string waitingFor)
     {
         _waitingFor = _job.IsPaused ? "an operator to resume it" : waitingFor;
-        ReturnPlace();
+        ReleaseSlot();
     }
 
-    private void ReturnPlace()
+    private void ReleaseSlot()
     {
-        if (!_hasPlace) return;
-        _hasPlace = false;
+        if (!_hasSlot) return;
+        _hasSlot = false;
         _budget.Tell(new PlaceReturned(_job.Partition));
     }
 
     /// <summary>Persists the job's new state if it has changed, then continues.</summary>
-    private void Keep(RepairJob job, Action then)
+    private void Save(RepairJob job, Action then)
     {
         if (ReferenceEquals(job, _job) || job == _job)
         {
@@ -311,9 +311,9 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        Persist(job, kept =>
+        Persist(job, saved =>
         {
-            _job = kept;
+            _job = saved;
             if (LastSequenceNr % SnapshotInterval == 0) SaveSnapshot(_job);
             then();
         });

@@ -111,10 +111,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         switch (message)
         {
             case Batch<Answer> batch:
-                foreach (var answer in batch.Items) OnResponse(answer);
+                foreach (var response in batch.Items) OnResponse(response);
                 break;
-            case Answer answer:
-                OnResponse(answer);
+            case Answer response:
+                OnResponse(response);
                 break;
             case Batch<CoordinatorWork> batch:
                 foreach (var work in batch.Items) OnWork(work);
@@ -151,7 +151,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     /// <inheritdoc/>
     protected override void PreRestart(Exception reason, object message)
     {
-        _log.Error(reason, "A coordinator failed while handling {0}. Its {1} requests in flight will time out", message, _clients.Count);
+        _log.Error(reason, "A coordinator failed while handling {0}. Its {1} requests fail with a timeout", message, _clients.Count);
         foreach (var client in _clients.Values) client.Sender.Tell(new Answer(client.Number, new RequestTimeout(0, 0)), _self);
         base.PreRestart(reason, message);
     }
@@ -201,10 +201,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         }
     }
 
-    private void OnResponse(Answer answer)
+    private void OnResponse(Answer response)
     {
-        if (!SenderMark.IsOf(answer.Number, _mark)) return;
-        _replicaTimer.End(SenderMark.CountOf(answer.Number));
-        _coordinator.Answer(SenderMark.CountOf(answer.Number), (ReplicaReply)answer.Message);
+        if (!SenderMark.IsOf(response.Number, _mark)) return;
+        _replicaTimer.End(SenderMark.CountOf(response.Number));
+        _coordinator.Answer(SenderMark.CountOf(response.Number), (ReplicaReply)response.Message);
     }
 }

@@ -25,8 +25,8 @@ internal sealed class MultiRequestActor : ReceiveActor
 {
     private const int WaitingLimit = 2 * MultiRequest.MaximumEntries;
 
-    /// <summary>How many waiting keys <see cref="Again"/> sends.</summary>
-    private const int TrialSize = 64;
+    /// <summary>How many waiting keys <see cref="Retry"/> sends.</summary>
+    private const int RetryBatchSize = 64;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
@@ -36,74 +36,74 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly Dictionary<ulong, Key> _keys = [];
     private readonly Queue<Key> _waiting = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
-    private readonly Sweeper<Again> _sweeper = new(TimeSpan.FromMilliseconds(20));
+    private readonly Sweeper<Retry> _sweeper = new(TimeSpan.FromMilliseconds(20));
     private ulong _last;
 
     public MultiRequestActor(IActorRef router, NodeContext node, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
-        Receive<MultiRequest>(request => Take(request, new PendingRequest(Sender, null, new MultiGathering(request)), request.Timeout));
-        Receive<RouterRequest>(door =>
+        Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiGathering(request)), request.Timeout));
+        Receive<RouterRequest>(routed =>
         {
-            var request = (MultiRequest)door.Request;
-            Take(request, new PendingRequest(Sender, door.Number, new MultiGathering(request)), door.Remaining);
+            var request = (MultiRequest)routed.Request;
+            Accept(request, new PendingRequest(Sender, routed.Number, new MultiGathering(request)), routed.Remaining);
         });
-        Receive<Answer>(answer =>
+        Receive<Answer>(response =>
         {
-            OnResponse(answer);
+            OnResponse(response);
             _toRouter.Flush(Self);
         });
         Receive<Batch<Answer>>(batch =>
         {
-            foreach (var answer in batch.Items) OnResponse(answer);
+            foreach (var response in batch.Items) OnResponse(response);
             _toRouter.Flush(Self);
         });
-        Receive<Again>(_ => OnAgain());
+        Receive<Retry>(_ => OnRetry());
     }
 
     /// <summary>A multi-key request.</summary>
     /// <param name="Client">The actor that gets the reply.</param>
     /// <param name="ListenerNumber">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
-    /// <param name="Gathering">The results so far.</param>
-    private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiGathering Gathering);
+    /// <param name="Results">The results so far.</param>
+    private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiGathering Results);
 
     /// <summary>One key of a request, with its index in the request.</summary>
-    private sealed record Key(PendingRequest Of, int Place, ClientRequest Request, long Deadline);
+    private sealed record Key(PendingRequest Parent, int Index, ClientRequest Request, long Deadline);
 
-    private sealed class Again : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed class Retry : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     public static Props Props(IActorRef router, NodeContext node, Traffic traffic) =>
         Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
 
-    private void Take(MultiRequest request, PendingRequest inFlight, TimeSpan? remaining)
+    private void Accept(MultiRequest request, PendingRequest pending, TimeSpan? remaining)
     {
-        if (request.Fault() is { } fault)
+        if (request.Fault() is { } error)
         {
-            Reply(inFlight, fault);
+            Reply(pending, error);
             return;
         }
 
-        if (inFlight.Gathering.Missing == 0)
+        if (pending.Results.Missing == 0)
         {
-            Reply(inFlight, inFlight.Gathering.Reply());
+            Reply(pending, pending.Results.Reply());
             return;
         }
 
         if (_traffic.Admission.IsFull || _waiting.Count >= WaitingLimit)
         {
             _node.Meters.Overloads.Add(1);
-            Reply(inFlight, new Overloaded(RetryAfter));
+            Reply(pending, new Overloaded(RetryAfter));
             return;
         }
 
         var now = Now;
-        for (var place = 0; place < request.Requests.Count; place++)
+        for (var index = 0; index < request.Requests.Count; index++)
         {
-            var one = request.Requests[place];
-            var time = Least(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
-            Send(new Key(inFlight, place, one, now + (long)time.TotalMilliseconds), now);
+            var one = request.Requests[index];
+            var time = Shorter(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
+            Send(new Key(pending, index, one, now + (long)time.TotalMilliseconds), now);
         }
 
         _toRouter.Flush(Self);
@@ -115,24 +115,24 @@ internal sealed class MultiRequestActor : ReceiveActor
         _toRouter.Add(_router, new RouterRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
     }
 
-    private void OnResponse(Answer answer)
+    private void OnResponse(Answer response)
     {
-        if (!_keys.Remove(answer.Number, out var key)) return;
-        if (answer.Message is Overloaded && Now < key.Deadline)
+        if (!_keys.Remove(response.Number, out var key)) return;
+        if (response.Message is Overloaded && Now < key.Deadline)
         {
             _waiting.Enqueue(key);
             _sweeper.Begin(Context);
             return;
         }
 
-        Answered(key, (ClientReply)answer.Message);
+        Answered(key, (ClientReply)response.Message);
         SendWaiting(1);
     }
 
-    private void OnAgain()
+    private void OnRetry()
     {
         _sweeper.End();
-        SendWaiting(TrialSize);
+        SendWaiting(RetryBatchSize);
         _toRouter.Flush(Self);
         if (_waiting.Count > 0) _sweeper.Begin(Context);
     }
@@ -156,14 +156,14 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private static void Answered(Key key, ClientReply reply)
     {
-        var gathering = key.Of.Gathering;
-        gathering.Answered(key.Place, reply);
-        if (gathering.Missing == 0) Reply(key.Of, gathering.Reply());
+        var results = key.Parent.Results;
+        results.Answered(key.Index, reply);
+        if (results.Missing == 0) Reply(key.Parent, results.Reply());
     }
 
     private static void Reply(PendingRequest request, ClientReply reply) =>
         request.Client.Tell(request.ListenerNumber is { } number ? new Answer(number, reply) : reply);
 
     /// <summary>The shorter of two timeouts; null if neither is set.</summary>
-    private static TimeSpan? Least(TimeSpan? own, TimeSpan? all) => own is null || all < own ? all ?? own : own;
+    private static TimeSpan? Shorter(TimeSpan? own, TimeSpan? all) => own is null || all < own ? all ?? own : own;
 }

@@ -9,8 +9,8 @@ namespace AkkaKv.Node;
 /// <param name="actor">The <see cref="ReplicaClientActor"/>.</param>
 /// <param name="node">This node.</param>
 /// <param name="stores">How many stores this node has.</param>
-/// <param name="limit">How long to wait for a response.</param>
-internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int stores, TimeSpan limit)
+/// <param name="timeout">How long to wait for a response.</param>
+internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int stores, TimeSpan timeout)
 {
     /// <summary>Returns a client with a different timeout.</summary>
     public ReplicaClient Within(TimeSpan time) => new(actor, node, stores, time);
@@ -21,12 +21,12 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
 
     /// <summary>Sends a request on behalf of another node, which made it under the ring with this epoch.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
-        AskAsync(new ReplicaClientRequest(replica, request, limit) { RingEpoch = ringEpoch }, cancellation);
+        AskAsync(new ReplicaClientRequest(replica, request, timeout) { RingEpoch = ringEpoch }, cancellation);
 
     /// <summary>Sends a request to all stores of this node.</summary>
     public async Task<ImmutableArray<ReplicaReply>> AskStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
         [.. await Task.WhenAll(Enumerable.Range(0, stores).Select(store => AskAsync(
-            new ReplicaClientRequest(node.Self, request, limit) { Store = store }, cancellation))).ConfigureAwait(false)];
+            new ReplicaClientRequest(node.Self, request, timeout) { Store = store }, cancellation))).ConfigureAwait(false)];
 
     /// <summary>
     /// Waits until all writes that the local stores have accepted are durable. Returns <see cref="ReplicaStored"/> or a rejection.
@@ -37,11 +37,11 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) ?? new ReplicaStored();
     }
 
-    private Task<ReplicaReply> AskAsync(ReplicaClientRequest question, CancellationToken cancellation)
+    private Task<ReplicaReply> AskAsync(ReplicaClientRequest request, CancellationToken cancellation)
     {
-        actor.Tell(question, ActorRefs.NoSender);
+        actor.Tell(request, ActorRefs.NoSender);
         // The actor may have stopped and would then never respond, so apply a timeout here as well.
-        return question.Reply.Task.WaitAsync(2 * limit, node.Time, cancellation).ContinueWith(
+        return request.Reply.Task.WaitAsync(2 * timeout, node.Time, cancellation).ContinueWith(
             task => task.IsFaulted ? new ReplicaRefusal(RefusalReason.Expired, "the request timed out") : task.GetAwaiter().GetResult(),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,

@@ -41,7 +41,7 @@ internal sealed class ReplicaClientActor : ReceiveActor
     private readonly NodeContext _node;
     private readonly ReplicaSender _replicas;
     private readonly ulong _mark;
-    private readonly Dictionary<ulong, (ReplicaClientRequest Question, long Deadline)> _asked = [];
+    private readonly Dictionary<ulong, (ReplicaClientRequest Request, long Deadline)> _inFlight = [];
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromSeconds(1));
     private ulong _lastNumber;
 
@@ -53,14 +53,14 @@ internal sealed class ReplicaClientActor : ReceiveActor
     {
         (_node, _mark) = (node, mark);
         _replicas = new ReplicaSender(path, node.Self, Self);
-        Receive<ReplicaClientRequest>(question => OnRequest(question, path));
+        Receive<ReplicaClientRequest>(request => OnRequest(request, path));
         Receive<Answer>(OnResponse);
         Receive<Batch<Answer>>(batch =>
         {
-            foreach (var answer in batch.Items) OnResponse(answer);
+            foreach (var response in batch.Items) OnResponse(response);
         });
         Receive<PeerLost>(lost =>
-            RefuseAll(asked => asked.Question.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
+            FailAll(pending => pending.Request.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
         Receive<RingChanged>(_ => { });
         Receive<Sweep>(_ => OnSweep());
     }
@@ -73,36 +73,36 @@ internal sealed class ReplicaClientActor : ReceiveActor
         Akka.Actor.Props.Create(() => new ReplicaClientActor(node, mark, path));
 
     /// <inheritdoc/>
-    protected override void PostStop() => RefuseAll(_ => true, RefusalReason.Unreachable, "this node is stopping");
+    protected override void PostStop() => FailAll(_ => true, RefusalReason.Unreachable, "this node is stopping");
 
-    private void OnRequest(ReplicaClientRequest question, RequestPath path)
+    private void OnRequest(ReplicaClientRequest request, RequestPath path)
     {
         var number = _mark | ++_lastNumber;
-        var deadline = Now + (long)question.Limit.TotalMilliseconds;
-        _asked.Add(number, (question, deadline));
-        if (question.Store is { } store) path.Stores[store].Tell(new ReplicaWork(number, question.Request, deadline), Self);
-        else _replicas.Enqueue(question.Replica, number, question.Request, deadline, question.RingEpoch);
+        var deadline = Now + (long)request.Limit.TotalMilliseconds;
+        _inFlight.Add(number, (request, deadline));
+        if (request.Store is { } store) path.Stores[store].Tell(new ReplicaWork(number, request.Request, deadline), Self);
+        else _replicas.Enqueue(request.Replica, number, request.Request, deadline, request.RingEpoch);
         _replicas.Flush();
         _sweeper.Begin(Context);
     }
 
-    private void OnResponse(Answer answer)
+    private void OnResponse(Answer response)
     {
-        if (answer.Message is ReplicaReply reply && _asked.Remove(answer.Number, out var asked))
-            asked.Question.Reply.TrySetResult(reply);
+        if (response.Message is ReplicaReply reply && _inFlight.Remove(response.Number, out var pending))
+            pending.Request.Reply.TrySetResult(reply);
     }
 
     private void OnSweep()
     {
         _sweeper.End();
         var now = Now;
-        RefuseAll(asked => asked.Deadline <= now, RefusalReason.Expired, "the request timed out");
-        if (_asked.Count > 0) _sweeper.Begin(Context);
+        FailAll(pending => pending.Deadline <= now, RefusalReason.Expired, "the request timed out");
+        if (_inFlight.Count > 0) _sweeper.Begin(Context);
     }
 
-    private void RefuseAll(Func<(ReplicaClientRequest Question, long Deadline), bool> isMeant, RefusalReason reason, string detail)
+    private void FailAll(Func<(ReplicaClientRequest Request, long Deadline), bool> matches, RefusalReason reason, string detail)
     {
-        foreach (var number in _asked.Where(asked => isMeant(asked.Value)).Select(asked => asked.Key).ToList())
+        foreach (var number in _inFlight.Where(pending => matches(pending.Value)).Select(pending => pending.Key).ToList())
             OnResponse(new Answer(number, new ReplicaRefusal(reason, detail)));
     }
 }

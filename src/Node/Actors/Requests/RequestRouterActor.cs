@@ -32,7 +32,7 @@ internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, Tim
 internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<RequestRouterActor.Client>
 {
     /// <summary>The router's index in <see cref="RequestPath.Senders"/>.</summary>
-    private const int Place = 0;
+    private const int SenderIndex = 0;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -54,7 +54,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _traffic = traffic;
         _life = life;
         _path = path;
-        _mark = traffic.NewMark(Place);
+        _mark = traffic.NewMark(SenderIndex);
         _router = new RequestRouter<Client>(
             new RequestRouterEnvironment(
                 node.Self, peers.IsReachable, peers.IsReadable, disk.Hints.HoldsFor, WhyNotReady, node.Time, node.Settings.ValueBytesLimit,
@@ -69,17 +69,17 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         };
         _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi");
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
-        Receive<RouterRequest>(OnListener);
+        Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => _router.Take(request, new Client(Sender, null), request.Timeout));
         Receive<Scan>(scan => _router.Take(scan, new Client(Sender, null), scan.Timeout));
         Receive<Answer>(OnResponse);
         Receive<Batch<Answer>>(batch =>
         {
-            foreach (var answer in batch.Items) OnResponse(answer);
+            foreach (var response in batch.Items) OnResponse(response);
         });
         Receive<Batch<RouterRequest>>(batch =>
         {
-            foreach (var door in batch.Items) OnListener(door);
+            foreach (var request in batch.Items) OnRouterRequest(request);
         });
         Receive<PeerLost>(lost => _router.PeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
@@ -137,11 +137,11 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     protected override void PostStop() => _traffic.Admission.Leave(_router.Count);
 
-    private void OnListener(RouterRequest door)
+    private void OnRouterRequest(RouterRequest request)
     {
-        var client = new Client(Sender, door.Number);
-        if (door.Request is MultiRequest) Split(door, client);
-        else _router.Take(door.Request, client, door.Remaining);
+        var client = new Client(Sender, request.Number);
+        if (request.Request is MultiRequest) Split(request, client);
+        else _router.Take(request.Request, client, request.Remaining);
     }
 
     /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>
@@ -156,8 +156,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         : _life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
         : null;
 
-    private void OnResponse(Answer answer)
+    private void OnResponse(Answer response)
     {
-        if (SenderMark.IsOf(answer.Number, _mark)) _router.Answer(SenderMark.CountOf(answer.Number), answer.Message);
+        if (SenderMark.IsOf(response.Number, _mark)) _router.Answer(SenderMark.CountOf(response.Number), response.Message);
     }
 }

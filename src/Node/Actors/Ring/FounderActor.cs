@@ -79,17 +79,17 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         Report();
     }
 
-    private void OnPresent(RingAnswer answer)
+    private void OnPresent(RingAnswer response)
     {
-        if (answer.Ring.Length > 0)
+        if (response.Ring.Length > 0)
         {
             // A ring exists, so no other may be created. The ring keepers spread it to all nodes.
             _isFounded = true;
             return;
         }
 
-        _keepers[answer.Card.Replica] = Sender;
-        _proposal.Present(answer.Card, Now);
+        _keepers[response.Card.Replica] = Sender;
+        _proposal.Present(response.Card, Now);
     }
 
     private void OnVote(IControlMessage vote)

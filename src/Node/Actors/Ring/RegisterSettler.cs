@@ -13,9 +13,9 @@ internal sealed record SettleRegister(ReadOnlyMemory<byte> Key, long RingEpoch, 
 /// <summary>Settles strong keys through this node's coordinators. Thread-safe.</summary>
 /// <param name="path">The node's coordinators.</param>
 /// <param name="ringEpoch">The epoch of the node's ring. A coordinator may get that ring a moment later.</param>
-/// <param name="limit">The timeout for a page of keys. A stopped coordinator never responds.</param>
+/// <param name="timeout">The timeout for a page of keys. A stopped coordinator never responds.</param>
 /// <param name="time">The clock for the timeout.</param>
-internal sealed class RegisterSettler(RequestPath path, Func<long> ringEpoch, TimeSpan limit, TimeProvider time) : IRegisterSettler
+internal sealed class RegisterSettler(RequestPath path, Func<long> ringEpoch, TimeSpan timeout, TimeProvider time) : IRegisterSettler
 {
     /// <inheritdoc/>
     public async Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation)
@@ -30,7 +30,7 @@ internal sealed class RegisterSettler(RequestPath path, Func<long> ringEpoch, Ti
         }).ToList();
         try
         {
-            foreach (var failure in await Task.WhenAll(settled).WaitAsync(limit, time, cancellation).ConfigureAwait(false))
+            foreach (var failure in await Task.WhenAll(settled).WaitAsync(timeout, time, cancellation).ConfigureAwait(false))
             {
                 if (failure is not null) throw new RegisterNotSettledException(failure);
             }

@@ -24,8 +24,8 @@ namespace AkkaKv.Node;
 /// JoinRequest     from a node outside the ring   -> proposes its join, unless that needs an operator
 /// Step            restarts an attempt that has timed out; proposes the next step of the moves
 /// </code>
-/// <para>Bounds: one attempt at a time, and <see cref="QueueLimit"/> queued changes. Each times out after <see cref="Patience"/>, or later
-/// for a large ring.</para>
+/// <para>Bounds: one attempt at a time, and <see cref="QueueLimit"/> queued changes. Each times out after <see cref="ChangeTimeout"/>, or
+/// later for a large ring.</para>
 /// </remarks>
 internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 {
@@ -34,8 +34,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private const int QueueLimit = 64;
 
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(15);
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -118,8 +118,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var patience = Patience + (_node.Ring is { } ring ? ForSizeOf(ring) : TimeSpan.Zero);
-        _waiting.Enqueue((proposal, Now + (long)patience.TotalMilliseconds));
+        var timeout = ChangeTimeout + (_node.Ring is { } ring ? ExtraTimeFor(ring) : TimeSpan.Zero);
+        _waiting.Enqueue((proposal, Now + (long)timeout.TotalMilliseconds));
         if (_waiting.Count == 1) Begin();
     }
 
@@ -138,18 +138,18 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             {
                 var (total, reached) = (ring.Members.Count(), ring.Members.Count(member => _peers.IsReachable(member.ReplicaId)));
                 decided.TrySetException(new RingChangeException(
-                    $"The change was not decided within {(Patience + ForSizeOf(ring)).TotalSeconds:0} s: it needs {total / 2 + 1} of " +
-                    $"the ring's {total} members, and this node can reach {reached}. It may still be decided later. " +
+                    $"The change was not decided within {(ChangeTimeout + ExtraTimeFor(ring)).TotalSeconds:0} s: it needs " +
+                    $"{total / 2 + 1} of the ring's {total} members, and this node can reach {reached}. It may still be decided later. " +
                     "If the other members are permanently lost, see 'akkakv cluster recover'."));
             }
             else
             {
                 try
                 {
-                    if (first.Proposal.Change(ring.Document) is { } wished)
+                    if (first.Proposal.Change(ring.Document) is { } desired)
                     {
-                        _peers.Features.Check(ring.Document, wished);
-                        Attempt(ring, RingCodec.Encode(wished));
+                        _peers.Features.Check(ring.Document, desired);
+                        Attempt(ring, RingCodec.Encode(desired));
                         return;
                     }
 
@@ -167,7 +167,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Extra time to wait for votes on a large ring, which each member must decode and write to disk.</summary>
-    private static TimeSpan ForSizeOf(Ring ring) => TimeSpan.FromMilliseconds(ring.Document.Partitions.Length / 8.0);
+    private static TimeSpan ExtraTimeFor(Ring ring) => TimeSpan.FromMilliseconds(ring.Document.Partitions.Length / 8.0);
 
     private void Attempt(Ring ring, byte[] proposed)
     {
@@ -176,7 +176,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         (_replaced, _proposed) = (ring.Document, proposed);
         _attempt = new EpochProposer(ring.Document, proposed, new Ballot(_round, _node.Self.Value));
         // Randomize the timeout so that competing proposers do not keep preempting each other.
-        var limit = (AttemptLimit + ForSizeOf(ring)).TotalMilliseconds;
+        var limit = (AttemptTimeout + ExtraTimeFor(ring)).TotalMilliseconds;
         _attemptEnds = Now + (long)(limit * (0.5 + Random.Shared.NextDouble()));
         _isPrepared = false;
         // This node votes first, so that the ballot is on its disk before any other node sees it.
@@ -225,16 +225,16 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private void OnForced(RingDocument ring)
     {
         _log.Warning("Ring {0} was forced by an operator without a vote of the members", ring.Epoch);
-        var taken = new RingDecided(RingCodec.Encode(ring));
-        Keeper(Context.Self.Path.Address).Tell(taken);
-        Send(ring.Members, taken);
+        var forced = new RingDecided(RingCodec.Encode(ring));
+        Keeper(Context.Self.Path.Address).Tell(forced);
+        Send(ring.Members, forced);
     }
 
     private void OnStep()
     {
         if (_attempt is not null && Now >= _attemptEnds) Begin();
         else if (_attempt is null && _waiting.Count > 0) Begin();
-        if (_node.Ring is not { } ring || (!_lacksReplicas && !IsUnsettled(ring.Document)) || !IsTurn(ring)) return;
+        if (_node.Ring is not { } ring || (!_lacksReplicas && !IsUnsettled(ring.Document)) || !LeadsMoves(ring)) return;
         _reports.Take(OwnReport(), Now);
         foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
             Context.ActorSelection(new RootActorPath(AddressOf(member)) + Path).Tell(new MoveReportQuery(ring.Epoch));
@@ -276,7 +276,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
 
     /// <summary>True if this node cannot reach any member that precedes it in the ring's list.</summary>
-    private bool IsTurn(Ring ring) =>
+    private bool LeadsMoves(Ring ring) =>
         ring.Members.First(member => _peers.IsReachable(member.ReplicaId) || member.ReplicaId == _node.Self).ReplicaId == _node.Self;
 
     private void OnJoin(MemberCard card)
@@ -284,7 +284,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         _peers.Waiting.Note(card);
         if (_node.Ring is not { } ring || ring.StateOf(new ReplicaId(card.Replica)) is not null || _waiting.Count > 0) return;
         // A node that has lost its disk replaces its old replica without an operator.
-        var edit = (RingEdit?)Successor.EditFor(ring, card, IsThere)
+        var edit = (RingEdit?)Successor.EditFor(ring, card, IsConnected)
             ?? (_node.Settings.Cluster.AutoCommit && !ring.HasLeft(card.Name) ? new JoinEdit(card) : null);
         if (edit is null) return;
         _log.Info("Join request from the node at {0}:{1}: {2}", card.Host, card.Port, edit.Text);
@@ -297,7 +297,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             before => before.Members.Any(member => member.ReplicaId.Value == card.Replica) ? null : RingChange.Apply(before, [edit]),
             decided));
 
-        bool IsThere(ReplicaId replica) => _peers.States.TryGetValue(replica, out var peer) && peer.IsOpen;
+        bool IsConnected(ReplicaId replica) => _peers.States.TryGetValue(replica, out var peer) && peer.IsOpen;
     }
 
     /// <summary>Sends a message to the ring keepers of the other members, once to each address.</summary>

@@ -30,11 +30,11 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 {
     public const string Path = "/user/akkakv/ring";
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan QuietLookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan QuietTickInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>For this long after startup, the node polls frequently while any member is unreachable.</summary>
-    private const long FindingMilliseconds = 60_000;
+    private const long DiscoveryMilliseconds = 60_000;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -55,7 +55,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private RingDocument? _ringOfOthers;
 
     /// <summary>The nodes that have responded since the last tick.</summary>
-    private readonly HashSet<Address> _heard = [];
+    private readonly HashSet<Address> _responded = [];
     private readonly SilentNodes<Address> _silent = new();
     private readonly long _startedAt;
     private bool _isCorrecting;
@@ -69,7 +69,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _administration = administration;
         _vote = disk.Directory.ReadVote();
         _startedAt = Monotonic.Milliseconds(node.Time);
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
         Receive<RingQuery>(OnQuery);
         Receive<RingAnswer>(OnResponse);
         Receive<RingPrepare>(prepare => Vote(() => _vote.Prepare(prepare)));
@@ -82,9 +82,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         Receive<RingDecided>(decided => OnRing(RingCodec.Decode(decided.Ring), Sender.Path.Address.ToString()));
     }
 
-    private sealed class Look
+    private sealed class Tick
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     /// <summary>The result of updating this node's address in the ring.</summary>
@@ -100,12 +100,12 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        if (_node.Ring is { } kept) Publish(kept);
+        if (_node.Ring is { } stored) Publish(stored);
         else _life.WaitingFor = $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
-        Timers.StartSingleTimer(nameof(Look), Look.Instance, TimeSpan.Zero);
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero);
     }
 
-    private void OnLook()
+    private void OnTick()
     {
         var now = Monotonic.Milliseconds(_node.Time);
         var self = _cluster.SelfAddress;
@@ -119,25 +119,25 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         // Once there is a ring, LivenessActor closes dead connections.
         if (_node.Ring is null)
         {
-            foreach (var address in _silent.Due(others.Select(address => (address, _heard.Contains(address))), now))
+            foreach (var address in _silent.Due(others.Select(address => (address, _responded.Contains(address))), now))
                 OutgoingConnections.Of(Context.System).CloseUnlessNew(address.Host, address.Port);
         }
 
-        _heard.Clear();
+        _responded.Clear();
         var reached = peers.Where(member => _peers.IsReachable(member.ReplicaId))
             .Select(member => At(_peers.Addresses.Of(member))).ToHashSet();
-        var isFinding = reached.Count < peers.Count && now - _startedAt < FindingMilliseconds;
+        var isDiscovering = reached.Count < peers.Count && now - _startedAt < DiscoveryMilliseconds;
         // Polling is frequent after startup, and each response may contain a large ring. Skip reachable members, which have already
         // reported their ring.
-        foreach (var address in others.Where(address => !isFinding || !reached.Contains(address)))
+        foreach (var address in others.Where(address => !isDiscovering || !reached.Contains(address)))
         {
             var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
-            Introduce(keeper);
+            SendFeatures(keeper);
             keeper.Tell(query);
         }
 
         CorrectAddress();
-        Timers.StartSingleTimer(nameof(Look), Look.Instance, _node.Ring is null || isFinding ? LookInterval : QuietLookInterval);
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, _node.Ring is null || isDiscovering ? TickInterval : QuietTickInterval);
 
         Address At(NodeAddress at) => new(self.Protocol, self.System, at.Host, at.Port);
     }
@@ -163,7 +163,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Records another node and its address.</summary>
-    private void Meet(MemberCard card)
+    private void RecordNode(MemberCard card)
     {
         _peers.Waiting.Note(card);
         var replica = new ReplicaId(card.Replica);
@@ -174,8 +174,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnQuery(RingQuery query)
     {
-        Meet(query.Card);
-        Introduce(Sender);
+        RecordNode(query.Card);
+        SendFeatures(Sender);
         // Members poll every few seconds, and a ring with many partitions can take a megabyte. Omit it if the member already has it.
         var hasIt = _node.Ring is { } ring && _peers.States.TryGetValue(new ReplicaId(query.Card.Replica), out var peer)
             && peer is { IsOpen: true, IsOpenFromThere: true } && peer.RingEpoch >= ring.Epoch;
@@ -187,31 +187,31 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// for them. Only a node without a ring does this, because members send their features on their lanes. Older releases ignore the
     /// message.
     /// </summary>
-    private void Introduce(ICanTell keeper)
+    private void SendFeatures(ICanTell keeper)
     {
         if (_node.Ring is not null) return;
-        var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts) { Features = NodeFeatures.Own };
-        keeper.Tell(hello, Self);
+        var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts);
+        keeper.Tell(hello with { Features = NodeFeatures.Own }, Self);
     }
 
-    private void OnResponse(RingAnswer answer)
+    private void OnResponse(RingAnswer response)
     {
-        _heard.Add(Sender.Path.Address);
-        Meet(answer.Card);
-        if (answer.Ring.Length == 0 || answer.Ring.AsSpan().SequenceEqual(Encoded())) return;
-        var theirs = RingCodec.Decode(answer.Ring);
-        if (_node.Ring is { } own && own.Document.ClusterId != theirs.ClusterId && answer.ConnectedMembers > _peers.ConnectedMembers)
+        _responded.Add(Sender.Path.Address);
+        RecordNode(response.Card);
+        if (response.Ring.Length == 0 || response.Ring.AsSpan().SequenceEqual(Encoded())) return;
+        var theirs = RingCodec.Decode(response.Ring);
+        if (_node.Ring is { } own && own.Document.ClusterId != theirs.ClusterId && response.ConnectedMembers > _peers.ConnectedMembers)
         {
             var reason =
                 $"The data directory {_node.Settings.DataDirectory} belongs to the cluster {own.Document.ClusterId}, but " +
-                $"'{answer.Card.Name}' ({answer.Card.Host}:{answer.Card.Port}) and its peers belong to the cluster {theirs.ClusterId}. " +
-                "Start this node with the correct data directory, or with the seed nodes of its own cluster.";
+                $"'{response.Card.Name}' ({response.Card.Host}:{response.Card.Port}) and its peers belong to the cluster " +
+                $"{theirs.ClusterId}. Start this node with the correct data directory, or with the seed nodes of its own cluster.";
             _log.Error(reason);
             _life.Refuse(reason);
             return;
         }
 
-        OnRing(theirs, answer.Card.Name);
+        OnRing(theirs, response.Card.Name);
     }
 
     private void Vote(Func<IControlMessage> vote)
@@ -225,19 +225,19 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
         // This node belongs to a cluster and has only lost its ring, so it must not help to create another cluster.
         if (_disk.Directory.ClusterId is not null) return;
-        var answer = vote();
+        var response = vote();
         _disk.Directory.WriteVote(_vote);
-        Sender.Tell(answer);
+        Sender.Tell(response);
     }
 
-    private void OnEpoch(IControlMessage asked)
+    private void OnEpoch(IControlMessage request)
     {
         // A node that has lost its vote does not know what it has promised, so it may not vote.
         if (_node.Ring is not { } ring || _disk.Directory.IsVoteLost) return;
         _next ??= new EpochVote(_node.Self, ring.Epoch + 1, _disk.Directory.ReadVote(ring.Epoch + 1));
-        var answer = _next.Take(asked, ring.Document, out var isChanged);
+        var response = _next.Take(request, ring.Document, out var isChanged);
         if (isChanged) _disk.Directory.WriteVote(_next.Acceptor, _next.Epoch);
-        if (answer is not null) Sender.Tell(answer);
+        if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
         else Context.ActorSelection(new RootActorPath(Sender.Path.Address) + Path).Tell(new RingQuery(_life.Card()));
     }

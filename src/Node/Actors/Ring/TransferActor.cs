@@ -16,8 +16,8 @@ namespace AkkaKv.Node;
 /// <code>
 /// RingChanged   cancels the transfers that the new ring does not need
 /// Pulled        an inbound transfer has finished or failed
-/// Handed        a partition was handed off and dropped, or the attempt failed
-/// Looked        lists the partitions that have rows here but that this node does not own
+/// HandedOff     a partition was handed off and dropped, or the attempt failed
+/// Scanned       lists the partitions that have rows here but that this node does not own
 /// Tick          starts the transfers and handoffs that are due
 /// </code>
 /// </remarks>
@@ -27,16 +27,16 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     /// <summary><see cref="RetryPause"/> doubles with each consecutive handoff failure, up to this many times.</summary>
-    private const int MostDoublings = 9;
+    private const int MaximumDoublings = 9;
 
     /// <summary>Log a warning when a transfer has failed this many times in a row.</summary>
-    private const int RetryingPulls = 60;
+    private const int FailuresBeforeWarning = 60;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly NodeMoves _moves;
     private readonly NodeRepair _repair;
-    private readonly ReplicaClient _questions;
+    private readonly ReplicaClient _replicaClient;
     private readonly IRegisterSettler _settler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CountingRateLimiter _rateLimiter;
@@ -49,51 +49,51 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
     /// <summary>The partitions with stray copies on this node; null before the first scan.</summary>
     private HashSet<int>? _stray;
-    private bool _isLooking;
+    private bool _isScanning;
     private bool _isHandingOver;
 
     /// <summary>Failed handoffs by partition, each with its consecutive failure count and retry time.</summary>
     private readonly Dictionary<int, (int Times, long NotBefore)> _failedHandovers = [];
 
     /// <summary>The ring epoch for which <see cref="_stray"/> was computed.</summary>
-    private long _lookedAtEpoch;
+    private long _scannedEpoch;
 
     /// <summary>The moves that bring a partition to this node, and the ring epoch for which they were computed.</summary>
     private (long Epoch, IReadOnlyList<(int Partition, long Epoch)> Moves) _arriving = (0, []);
 
     public TransferActor(
-        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler)
+        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient replicaClient, IRegisterSettler settler)
     {
         _node = node;
         _disk = disk;
         _moves = moves;
         _repair = repair;
-        _questions = questions;
+        _replicaClient = replicaClient;
         _settler = settler;
         _rateLimiter = new CountingRateLimiter(new RepairRateLimiter(node.Settings.Transfers.BytesPerSecond, node.Time), node.Meters);
         _shape = new LeafShape(node.Settings.Repair.LeafBits);
         Receive<RingChanged>(_ => OnRing());
         Receive<Pulled>(OnPulled);
-        Receive<Looked>(OnLooked);
-        Receive<Handed>(OnHanded);
+        Receive<Scanned>(OnScanned);
+        Receive<HandedOff>(OnHandedOff);
         Receive<Tick>(_ => OnTick());
     }
 
     /// <summary>Rate-limits inbound transfers and counts their bytes.</summary>
-    private sealed class CountingRateLimiter(RepairRateLimiter pace, NodeMeters meters) : IRateLimiter
+    private sealed class CountingRateLimiter(RepairRateLimiter rateLimiter, NodeMeters meters) : IRateLimiter
     {
         public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
         {
             meters.PulledBytes.Add(bytes);
-            return pace.SpendAsync(bytes, cancellation);
+            return rateLimiter.SpendAsync(bytes, cancellation);
         }
     }
 
     private sealed record Pulled((int Partition, long Epoch) Move, string? Failure) : INoSerializationVerificationNeeded;
 
-    private sealed record Looked(long Epoch, HashSet<int> Stray) : INoSerializationVerificationNeeded;
+    private sealed record Scanned(long Epoch, HashSet<int> Stray) : INoSerializationVerificationNeeded;
 
-    private sealed record Handed(int Partition, int Partitions, string? Failure) : INoSerializationVerificationNeeded;
+    private sealed record HandedOff(int Partition, int Partitions, string? Failure) : INoSerializationVerificationNeeded;
 
     private sealed class Tick : INoSerializationVerificationNeeded
     {
@@ -108,8 +108,8 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private TransferLog Log => _disk.Transfers;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient questions, IRegisterSettler settler) =>
-        Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, repair, questions, settler));
+        NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, ReplicaClient replicaClient, IRegisterSettler settler) =>
+        Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, repair, replicaClient, settler));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -125,7 +125,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_arriving.Epoch == ring.Epoch) return _arriving.Moves;
         var moves = new List<(int Partition, long Epoch)>();
-        var self = PlaceIn(ring);
+        var self = IndexIn(ring);
         for (var number = 0; number < ring.Document.Partitions.Length; number++)
         {
             var partition = ring.PartitionAt(number);
@@ -137,32 +137,32 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         return moves;
     }
 
-    private int PlaceIn(Ring ring) => ring.Document.Members.Select(member => member.ReplicaId).ToImmutableArray().IndexOf(_node.Self);
+    private int IndexIn(Ring ring) => ring.Document.Members.Select(member => member.ReplicaId).ToImmutableArray().IndexOf(_node.Self);
 
     private void OnRing()
     {
         if (_node.Ring is not { } ring) return;
         var arriving = Arriving(ring).ToHashSet();
-        foreach (var over in _pulls.Keys.Where(move => !arriving.Contains(move)).ToList())
+        foreach (var obsolete in _pulls.Keys.Where(move => !arriving.Contains(move)).ToList())
         {
-            _pulls[over].Cancel();
+            _pulls[obsolete].Cancel();
             _log.Info(
                 "Canceled the transfer of partition {0}: the move that started in ring {1} has changed or ended",
-                over.Partition, over.Epoch);
+                obsolete.Partition, obsolete.Epoch);
         }
 
-        foreach (var over in _failedPulls.Keys.Where(move => !arriving.Contains(move)).ToList()) _failedPulls.Remove(over);
+        foreach (var obsolete in _failedPulls.Keys.Where(move => !arriving.Contains(move)).ToList()) _failedPulls.Remove(obsolete);
         Log.KeepOnly(arriving);
-        NoteProgress();
+        UpdateProgress();
     }
 
     private void OnTick()
     {
         if (_node.Ring is not { } ring) return;
         BeginPulls(ring);
-        BeginLook(ring);
+        BeginScan(ring);
         BeginHandover(ring);
-        NoteProgress();
+        UpdateProgress();
     }
 
     private void BeginPulls(Ring ring)
@@ -177,22 +177,22 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
             var partition = ring.PartitionAt(move.Partition);
             ImmutableArray<ReplicaId> sources =
             [
-                .. RingMoves.SourcesOf(ring.Document, partition, PlaceIn(ring)).Select(source => ring.Document.Members[source].ReplicaId),
+                .. RingMoves.SourcesOf(ring.Document, partition, IndexIn(ring)).Select(source => ring.Document.Members[source].ReplicaId),
             ];
             if (progress.Bytes == 0)
                 _log.Info("Streaming partition {0} from {1}", move.Partition, string.Join(", ", sources.Select(ring.NameOf)));
-            var ending = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-            _pulls.Add(move, ending);
+            var cancellation = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+            _pulls.Add(move, cancellation);
             var leaves = _shape.RangeOf(move.Partition, ring.Document.Partitions.Length);
             var range = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)_shape.LeafBits);
-            var pull = new PartitionPull(progress, _questions.AskAsync, _repair.Server, _settler, _rateLimiter, range, Log.Keep);
+            var pull = new PartitionPull(progress, _replicaClient.AskAsync, _repair.Server, _settler, _rateLimiter, range, Log.Keep);
             var self = Self;
             Task.Run(async () =>
             {
                 string? failure = null;
                 try
                 {
-                    await pull.RunAsync(sources, ending.Token).ConfigureAwait(false);
+                    await pull.RunAsync(sources, cancellation.Token).ConfigureAwait(false);
                 }
                 catch (Exception e)
                 {
@@ -206,7 +206,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnPulled(Pulled pulled)
     {
-        if (_pulls.Remove(pulled.Move, out var ending)) ending.Dispose();
+        if (_pulls.Remove(pulled.Move, out var cancellation)) cancellation.Dispose();
         if (pulled.Failure is null)
         {
             _node.Meters.PulledPartitions.Add(1);
@@ -217,18 +217,18 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
         var times = _failedPulls.GetValueOrDefault(pulled.Move).Times + 1;
         _failedPulls[pulled.Move] = (times, Now + (long)RetryPause.TotalMilliseconds);
-        if (times == RetryingPulls)
+        if (times == FailuresBeforeWarning)
             _log.Warning("The transfer of partition {0} keeps failing; still retrying: {1}", pulled.Move.Partition, pulled.Failure);
         else
             _log.Debug("The transfer of partition {0} failed; will retry: {1}", pulled.Move.Partition, pulled.Failure);
     }
 
     /// <summary>Finds the partitions with stray copies on this node, once per ring.</summary>
-    private void BeginLook(Ring ring)
+    private void BeginScan(Ring ring)
     {
         // A store that is still on an older ring may accept a write for a partition that has moved to other nodes.
-        if (_isLooking || _lookedAtEpoch >= ring.Epoch || _disk.RingTaken.Epoch < ring.Epoch) return;
-        _isLooking = true;
+        if (_isScanning || _scannedEpoch >= ring.Epoch || _disk.RingTaken.Epoch < ring.Epoch) return;
+        _isScanning = true;
         var self = Self;
         var (stores, node, shape) = (_disk.Stores, _node.Self, _shape);
         Task.Run(() =>
@@ -250,31 +250,32 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
                 }
             }
 
-            self.Tell(new Looked(ring.Epoch, stray));
+            self.Tell(new Scanned(ring.Epoch, stray));
         });
     }
 
-    private void OnLooked(Looked looked)
+    private void OnScanned(Scanned scanned)
     {
-        _isLooking = false;
-        (_lookedAtEpoch, _stray) = (looked.Epoch, looked.Stray);
+        _isScanning = false;
+        (_scannedEpoch, _stray) = (scanned.Epoch, scanned.Stray);
         _failedHandovers.Clear();
-        NoteProgress();
+        UpdateProgress();
     }
 
     /// <summary>Starts handing off the next partition with stray copies.</summary>
     private void BeginHandover(Ring ring)
     {
-        if (_isHandingOver || _moves.IsPaused || _lookedAtEpoch != ring.Epoch || _stray is not { Count: > 0 } stray) return;
+        if (_isHandingOver || _moves.IsPaused || _scannedEpoch != ring.Epoch || _stray is not { Count: > 0 } stray) return;
         // While the owners of a partition change, this node's copies of it may still be needed.
         var partition = stray
-            .Where(number => ring.PartitionAt(number).Phase == MovePhase.None && Now >= _failedHandovers.GetValueOrDefault(number).NotBefore)
+            .Where(number => ring.PartitionAt(number).Phase == MovePhase.None)
+            .Where(number => Now >= _failedHandovers.GetValueOrDefault(number).NotBefore)
             .DefaultIfEmpty(-1).Min();
         if (partition < 0) return;
         _isHandingOver = true;
         var partitions = ring.Document.Partitions.Length;
         var rows = _shape.RowsOf(_shape.RangeOf(partition, partitions));
-        var handover = new RangeHandover(_repair.Exchange, _questions.AskStoresAsync, rows, partitions);
+        var handover = new RangeHandover(_repair.Exchange, _replicaClient.AskStoresAsync, rows, partitions);
         var (self, stopping) = (Self, _stopping.Token);
         Task.Run(async () =>
         {
@@ -288,42 +289,43 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
                 failure = e.Message;
             }
 
-            self.Tell(new Handed(partition, partitions, failure));
+            self.Tell(new HandedOff(partition, partitions, failure));
         });
     }
 
-    private void OnHanded(Handed handed)
+    private void OnHandedOff(HandedOff result)
     {
         _isHandingOver = false;
-        if (handed.Failure is null)
+        if (result.Failure is null)
         {
-            _log.Info("Handed off partition {0} to its owners and dropped the local copy", handed.Partition);
+            _log.Info("Handed off partition {0} to its owners and dropped the local copy", result.Partition);
             _node.Meters.DroppedPartitions.Add(1);
-            _failedHandovers.Remove(handed.Partition);
+            _failedHandovers.Remove(result.Partition);
             // If the partition count has changed, this number now means another range, and the next scan starts over.
-            if (_node.Ring?.Document.Partitions.Length == handed.Partitions) _stray?.Remove(handed.Partition);
+            if (_node.Ring?.Document.Partitions.Length == result.Partitions) _stray?.Remove(result.Partition);
         }
         else
         {
-            var times = _failedHandovers.GetValueOrDefault(handed.Partition).Times;
-            _failedHandovers[handed.Partition] = (times + 1, Now + ((long)RetryPause.TotalMilliseconds << Math.Min(times, MostDoublings)));
-            if (times == MostDoublings)
-                _log.Warning("Still cannot hand off partition {0} to its owners; keeping it here: {1}", handed.Partition, handed.Failure);
+            var times = _failedHandovers.GetValueOrDefault(result.Partition).Times;
+            var backoff = (long)RetryPause.TotalMilliseconds << Math.Min(times, MaximumDoublings);
+            _failedHandovers[result.Partition] = (times + 1, Now + backoff);
+            if (times == MaximumDoublings)
+                _log.Warning("Still cannot hand off partition {0} to its owners; keeping it here: {1}", result.Partition, result.Failure);
             else
-                _log.Debug("Cannot hand off partition {0} yet: {1}", handed.Partition, handed.Failure);
+                _log.Debug("Cannot hand off partition {0} yet: {1}", result.Partition, result.Failure);
         }
 
         OnTick();
     }
 
     /// <summary>Updates this node's progress with the moves, for its reports and its status.</summary>
-    private void NoteProgress()
+    private void UpdateProgress()
     {
         if (_node.Ring is not { } ring) return;
         var pulls = Log.Pulls;
         _moves.Use(pulls.Where(pull => pull.IsComplete).Select(pull => (pull.Partition, pull.Epoch)));
-        var figures = new MoveStatistics(
+        var statistics = new MoveStatistics(
             Arriving(ring).Count, pulls.Count(pull => pull.IsComplete), pulls.Sum(pull => pull.Bytes), _stray?.Count ?? 0);
-        _moves.Note(figures, _stray is { Count: 0 } ? _lookedAtEpoch : 0);
+        _moves.Note(statistics, _stray is { Count: 0 } ? _scannedEpoch : 0);
     }
 }

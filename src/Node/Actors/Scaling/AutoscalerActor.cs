@@ -23,13 +23,13 @@ namespace AkkaKv.Node;
 internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 {
     /// <summary>
-    /// How many intervals a member's report stays valid, but no less than <see cref="LeastPatience"/>. A busy member reports late, and its
-    /// load matters most.
+    /// How many intervals a member's report stays valid, but no less than <see cref="MinimumReportLifetime"/>. A busy member reports late,
+    /// and its load matters most.
     /// </summary>
     private const int ReportsKept = 3;
 
-    private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinimumReportLifetime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
@@ -46,7 +46,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isBusy;
 
     /// <summary>The last message logged, or its verdict.</summary>
-    private string _said = "";
+    private string _lastLogged = "";
 
     public AutoscalerActor(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider)
     {
@@ -56,20 +56,20 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _settings = node.Settings.Autoscale;
         _provider = provider();
         _autoscaler = new Autoscaler(_settings);
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
         Receive<LoadReport>(report => _reports[report.Replica] = (report, Now));
         Receive<Counted>(OnCounted);
         Receive<Acted>(OnActed);
     }
 
-    private sealed class Look : INoSerializationVerificationNeeded
+    private sealed class Tick : INoSerializationVerificationNeeded
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     private sealed record Counted(int Count, string? Failure) : INoSerializationVerificationNeeded;
 
-    private sealed record Acted(string What, string? Failure, int? Wanted) : INoSerializationVerificationNeeded;
+    private sealed record Acted(string Description, string? Failure, int? Wanted) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -95,7 +95,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _log.Info(
             "The autoscaler is running on this node{0}: {1} to {2} nodes",
             _settings.Mode == AutoscaleMode.DryRun ? " in dry-run mode" : "", _settings.Least, _settings.Most);
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _settings.Interval);
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.Interval);
     }
 
     /// <inheritdoc/>
@@ -105,7 +105,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _provider?.Dispose();
     }
 
-    private void OnLook()
+    private void OnTick()
     {
         if (_node.Ring is not { } ring || _administration.Changes is null) return;
         var self = Cluster.Get(Context.System).SelfAddress;
@@ -137,7 +137,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         if (_node.Ring is not { Document: var ring } || _provider is not { } provider) return;
         if (counted.Failure is not null)
         {
-            Say($"Scaling is on hold because the node provider is not responding: {counted.Failure}");
+            LogOnce($"Scaling is on hold because the node provider is not responding: {counted.Failure}");
             return;
         }
 
@@ -171,7 +171,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         {
             var isChange = decision.Verdict is ScaleVerdict.Grow or ScaleVerdict.Shrink;
             var action = isChange ? $"Would scale to {decision.Nodes} nodes" : decision.Verdict.ToString();
-            Say($"{action}: {decision.Reason}", decision.Verdict);
+            LogOnce($"{action}: {decision.Reason}", decision.Verdict);
             return;
         }
 
@@ -181,7 +181,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
                 Change(count, count + decision.Nodes - ring.Members.Count(member => member.TakesShare), decision.Reason);
                 break;
             case ScaleVerdict.Shrink when count == 0:
-                Say("Cannot scale in, because the provider manages none of the ring's nodes");
+                LogOnce("Cannot scale in, because the provider manages none of the ring's nodes");
                 break;
             case ScaleVerdict.Shrink:
                 var name = provider.NameOf(count - 1);
@@ -193,7 +193,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
                     count - 1);
                 break;
             default:
-                Say($"{decision.Verdict}: {decision.Reason}", decision.Verdict);
+                LogOnce($"{decision.Verdict}: {decision.Reason}", decision.Verdict);
                 break;
         }
     }
@@ -201,7 +201,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private ClusterLoad LoadOf(RingDocument ring, string? change)
     {
         var members = ring.Members.Where(member => member.TakesShare).ToList();
-        var since = Now - (long)Math.Max(ReportsKept * _settings.Interval.TotalMilliseconds, LeastPatience.TotalMilliseconds);
+        var since = Now - (long)Math.Max(ReportsKept * _settings.Interval.TotalMilliseconds, MinimumReportLifetime.TotalMilliseconds);
         ImmutableArray<NodeLoad> loads =
         [
             .. members.Where(member => IsKnown(member)).Select(member =>
@@ -222,33 +222,33 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private void Change(int from, int to, string reason)
     {
         var provider = _provider!;
-        var what = FormattableString.Invariant($"Scaling from {from} to {to} nodes: {reason}");
-        Begin(what, async cancellation =>
+        var description = FormattableString.Invariant($"Scaling from {from} to {to} nodes: {reason}");
+        Begin(description, async cancellation =>
         {
             await provider.ChangeAsync(from, to, reason, cancellation).ConfigureAwait(false);
-            return new Acted(what, null, to);
+            return new Acted(description, null, to);
         });
     }
 
     /// <summary>Proposes a ring change.</summary>
-    /// <param name="what">A description for the log.</param>
+    /// <param name="description">A description for the log.</param>
     /// <param name="change">The change.</param>
     /// <param name="wanted">The provider's target node count once the change is decided; null to leave it unchanged.</param>
-    private void Propose(string what, ChangeOfRing change, int? wanted)
+    private void Propose(string description, ChangeOfRing change, int? wanted)
     {
         var changes = _administration.Changes!;
-        Begin(what, async cancellation =>
+        Begin(description, async cancellation =>
         {
             await changes.ProposeAsync(change, cancellation).ConfigureAwait(false);
-            return new Acted(what, null, wanted);
+            return new Acted(description, null, wanted);
         });
     }
 
-    private void Begin(string what, Func<CancellationToken, Task<Acted>> act)
+    private void Begin(string description, Func<CancellationToken, Task<Acted>> act)
     {
-        Say(what);
+        LogOnce(description);
         _isBusy = true;
-        Call(act, failure => new Acted(what, failure, null));
+        Call(act, failure => new Acted(description, failure, null));
     }
 
     private void OnActed(Acted acted)
@@ -256,22 +256,22 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _isBusy = false;
         if (acted.Wanted is { } wanted) _wanted = wanted;
         if (acted.Failure is null) return;
-        _log.Warning("Autoscaler: a step failed and will be retried ({0}): {1}", acted.What, acted.Failure);
+        _log.Warning("Autoscaler: a step failed and will be retried ({0}): {1}", acted.Description, acted.Failure);
         _autoscaler.Rest(Now);
     }
 
     /// <summary>Logs a message, unless it repeats the last one.</summary>
-    /// <param name="what">The message.</param>
+    /// <param name="description">The message.</param>
     /// <param name="verdict">If set, a message with the same verdict counts as a duplicate even if its numbers differ.</param>
-    private void Say(string what, object? verdict = null)
+    private void LogOnce(string description, object? verdict = null)
     {
-        var said = verdict?.ToString() ?? what;
-        if (said == _said) return;
-        _said = said;
-        _log.Info("Autoscaler: {0}", what);
+        var key = verdict?.ToString() ?? description;
+        if (key == _lastLogged) return;
+        _lastLogged = key;
+        _log.Info("Autoscaler: {0}", description);
     }
 
-    /// <summary>Runs a call on the thread pool, for at most <see cref="CallLimit"/>, and sends this actor the outcome.</summary>
+    /// <summary>Runs a call on the thread pool, for at most <see cref="CallTimeout"/>, and sends this actor the outcome.</summary>
     private void Call<T>(Func<CancellationToken, Task<T>> call, Func<string, T> failed)
         where T : notnull
     {
@@ -279,7 +279,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         Task.Run(async () =>
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            limit.CancelAfter(CallLimit);
+            limit.CancelAfter(CallTimeout);
             T outcome;
             try
             {

@@ -18,7 +18,7 @@ internal sealed class LoadReporterActor : ReceiveActor
 {
     public const string Path = "/user/akkakv/load";
 
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     public LoadReporterActor(NodeParts node)
     {
@@ -35,7 +35,7 @@ internal sealed class LoadReporterActor : ReceiveActor
         var reporter = system.ActorSelection(new RootActorPath(new Address(self.Protocol, self.System, member.Host, member.Port)) + Path);
         try
         {
-            return await reporter.Ask<NodeReport>(query, AnswerLimit).ConfigureAwait(false);
+            return await reporter.Ask<NodeReport>(query, ResponseTimeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {

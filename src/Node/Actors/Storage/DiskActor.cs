@@ -16,7 +16,7 @@ namespace AkkaKv.Node;
 internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
 {
     /// <summary>The minimum number of intervals between startup and a restart. It does not apply to a disk that was full.</summary>
-    private const int StartsApart = 10;
+    private const int IntervalsBeforeRestart = 10;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -25,51 +25,52 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _startedAt;
-    private long _rangesTold;
-    private bool _isAtWork;
-    private string? _outageTold;
+    private long _rangesLogged;
+    private bool _isChecking;
+    private string? _loggedOutage;
 
-    public DiskActor(NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient questions, IRegisterSettler settler, RingChanges changes)
+    public DiskActor(
+        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient replicaClient, IRegisterSettler settler, RingChanges changes)
     {
         _node = node;
         _disk = disk;
         _life = life;
         _startedAt = Monotonic.Milliseconds(node.Time);
-        var strong = new StrongRebuild(node, disk, questions.AskAsync, settler, changes);
+        var strong = new StrongRebuild(node, disk, replicaClient.AskAsync, settler, changes);
         var rateLimiter = new RepairRateLimiter(node.Settings.Disks.RebuildBytesPerSecond, node.Time);
-        _rebuild = new RangeRebuild(node, disk, questions.AskAsync, strong, rateLimiter);
-        Receive<Look>(_ => OnLook());
-        Receive<Looked>(OnLooked);
+        _rebuild = new RangeRebuild(node, disk, replicaClient.AskAsync, strong, rateLimiter);
+        Receive<Tick>(_ => OnTick());
+        Receive<Checked>(OnChecked);
     }
 
-    private sealed class Look : INoSerializationVerificationNeeded
+    private sealed class Tick : INoSerializationVerificationNeeded
     {
-        public static Look Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
-    private sealed record Looked(string? WaitingFor) : INoSerializationVerificationNeeded;
+    private sealed record Checked(string? WaitingFor) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient questions, IRegisterSettler settler, RingChanges changes) =>
-        Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, questions, settler, changes));
+        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient replicaClient, IRegisterSettler settler, RingChanges changes) =>
+        Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, replicaClient, settler, changes));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _node.Settings.Disks.LookInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _node.Settings.Disks.LookInterval);
 
     /// <inheritdoc/>
     protected override void PostStop() => _stopping.Cancel();
 
-    private void OnLook()
+    private void OnTick()
     {
         LogOutage();
-        if (_isAtWork) return;
-        _isAtWork = true;
+        if (_isChecking) return;
+        _isChecking = true;
         var (self, stopping) = (Self, _stopping.Token);
         Task.Run(async () =>
         {
@@ -86,7 +87,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
             }
             finally
             {
-                self.Tell(new Looked(waitingFor), self);
+                self.Tell(new Checked(waitingFor), self);
             }
         });
     }
@@ -99,7 +100,8 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_disk.Stores.FirstOrDefault(store => StoreOutage.MayPass(store.State.Cause)) is not { } stopped) return;
         // A recurring cause must not produce a restart loop. A full disk cannot, because HasSpaceAgain requires enough free space.
-        var isSoon = Monotonic.Milliseconds(_node.Time) - _startedAt < StartsApart * _node.Settings.Disks.LookInterval.TotalMilliseconds;
+        var uptime = Monotonic.Milliseconds(_node.Time) - _startedAt;
+        var isSoon = uptime < IntervalsBeforeRestart * _node.Settings.Disks.LookInterval.TotalMilliseconds;
         if ((isSoon && !DiskSpace.IsFull(stopped.State.Cause)) || !_disk.HasSpaceAgain()) return;
         _life.Refuse($"A store stopped accepting writes ({stopped.State.Cause!.Message}), and the cause has cleared", canStartAgain: true);
     }
@@ -107,23 +109,23 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private void LogOutage()
     {
         var outage = _disk.WhyReadOnly;
-        if (outage == _outageTold) return;
-        _outageTold = outage;
+        if (outage == _loggedOutage) return;
+        _loggedOutage = outage;
         if (outage is not null) _log.Error("{0}. Reads are still served", string.Concat(outage[..1].ToUpperInvariant(), outage.AsSpan(1)));
     }
 
-    private void OnLooked(Looked looked)
+    private void OnChecked(Checked result)
     {
-        _isAtWork = false;
+        _isChecking = false;
         foreach (var damage in _disk.Rebuild.TakeDamage()) _log.Error("{0}. Rebuilding its rows from the other owners", damage);
-        var waitingFor = looked.WaitingFor ?? "";
+        var waitingFor = result.WaitingFor ?? "";
         if (waitingFor != _disk.Rebuild.WaitingFor && waitingFor.Length > 0)
             _log.Warning("The rebuild of lost rows is waiting for {0}", waitingFor);
         _disk.Rebuild.WaitingFor = waitingFor;
-        if (_disk.Rebuild.RangesDone == _rangesTold) return;
+        if (_disk.Rebuild.RangesDone == _rangesLogged) return;
         _log.Info(
             "Rebuilt {0} lost ranges ({1} rows so far); {2} ranges remain",
-            _disk.Rebuild.RangesDone - _rangesTold, _disk.Rebuild.Rows, _disk.Lost.Sum(lost => lost.All.Length));
-        _rangesTold = _disk.Rebuild.RangesDone;
+            _disk.Rebuild.RangesDone - _rangesLogged, _disk.Rebuild.Rows, _disk.Lost.Sum(lost => lost.All.Length));
+        _rangesLogged = _disk.Rebuild.RangesDone;
     }
 }

@@ -23,25 +23,25 @@ namespace AkkaKv.Node;
 /// on them.</para>
 /// <para>Nothing is fetched for partitions that this node does not own. If a partition has no other owner, no other node has its rows, so a
 /// corrupt range is left untouched and a lost range stays lost.</para>
-/// <para>Bounds: one page from a peer and <see cref="WritesAtOnce"/> writes at a time.</para>
+/// <para>Bounds: one page from a peer and <see cref="ConcurrentWrites"/> writes at a time.</para>
 /// </remarks>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="ask">Sends a request to the local replica or a remote one.</param>
+/// <param name="send">Sends a request to the local replica or a remote one.</param>
 /// <param name="strong">Restores the votes on strong keys.</param>
-/// <param name="pace">Limits the rate of fetched bytes.</param>
-internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica ask, StrongRebuild strong, IRateLimiter pace)
+/// <param name="rateLimiter">Limits the rate of fetched bytes.</param>
+internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica send, StrongRebuild strong, IRateLimiter rateLimiter)
 {
-    private const int WritesAtOnce = 64;
+    private const int ConcurrentWrites = 64;
     private const int PageRows = 512;
 
     /// <summary>About the size of one frame on a lane.</summary>
     private const int PageBytes = 48 * 1024;
 
     /// <summary>The owners that have sent all rows of each part. Not persisted, so they are queried again after a restart.</summary>
-    private readonly Dictionary<(int Store, int Partition), HashSet<ReplicaId>> _given = [];
+    private readonly Dictionary<(int Store, int Partition), HashSet<ReplicaId>> _fetchedFrom = [];
 
-    /// <summary>The partition count for which <see cref="_given"/> is valid. A different count changes every partition's range.</summary>
+    /// <summary>The partition count for which <see cref="_fetchedFrom"/> is valid. A different count changes every range.</summary>
     private int _partitions;
 
     /// <summary>Rebuilds all rows that can be rebuilt now. Throws only if canceled.</summary>
@@ -49,7 +49,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
     public async Task<string?> RunAsync(CancellationToken cancellation)
     {
         if (node.Ring is not { } ring || !disk.Identity.IsConfirmed) return null;
-        if (_partitions != ring.Document.Partitions.Length) _given.Clear();
+        if (_partitions != ring.Document.Partitions.Length) _fetchedFrom.Clear();
         _partitions = ring.Document.Partitions.Length;
         string? waitingFor = null;
         for (var store = 0; store < disk.Stores.Length; store++)
@@ -57,7 +57,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
             if (!disk.Stores[store].State.AcceptsCommits) continue;
             try
             {
-                NoteDamage(ring, store);
+                MarkCorruptRanges(ring, store);
                 foreach (var range in disk.Lost[store].All.Where(range => range.IsDamaged))
                     await DropAsync(store, range, cancellation).ConfigureAwait(false);
                 var dropped = disk.Lost[store].All.Where(range => range is { IsDamaged: false, IsFetched: false });
@@ -78,7 +78,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
         return waitingFor;
     }
 
-    private void NoteDamage(Ring ring, int store)
+    private void MarkCorruptRanges(Ring ring, int store)
     {
         foreach (var damaged in disk.Stores[store].DamagedRanges())
         {
@@ -88,7 +88,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
             disk.Lost[store].Add(range);
             disk.Rebuild.NoteDamage(range.What);
             // The owners have not sent this range's rows yet.
-            foreach (var part in _given.Keys.Where(part => part.Store == store).ToList()) _given.Remove(part);
+            foreach (var part in _fetchedFrom.Keys.Where(part => part.Store == store).ToList()) _fetchedFrom.Remove(part);
         }
     }
 
@@ -101,9 +101,9 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
         var engine = disk.Stores[store];
         disk.Directory.Epochs.Raise(store, TokenRange.All);
         var upTo = engine.SyncedSequence;
-        foreach (var keys in engine.ReadableKeys(range.From, range.Until).Chunk(WritesAtOnce))
+        foreach (var keys in engine.ReadableKeys(range.From, range.Until).Chunk(ConcurrentWrites))
         {
-            var replies = await Task.WhenAll(keys.Select(key => ask(node.Self, new RewriteRequest(key), cancellation)))
+            var replies = await Task.WhenAll(keys.Select(key => send(node.Self, new RewriteRequest(key), cancellation)))
                 .ConfigureAwait(false);
             foreach (var reply in replies)
             {
@@ -120,21 +120,22 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
     /// <returns>A description of an owner that is still pending; null if the part is complete or has no other owner.</returns>
     private async Task<string?> FetchAsync(Ring ring, int store, LostPart part, CancellationToken cancellation)
     {
-        if (!_given.TryGetValue((store, part.Partition), out var given)) _given.Add((store, part.Partition), given = []);
+        if (!_fetchedFrom.TryGetValue((store, part.Partition), out var fetchedFrom))
+            _fetchedFrom.Add((store, part.Partition), fetchedFrom = []);
         string? waitingFor = null;
         if (LostPart.OthersOf(ring, part.Partition, node.Self) is { } others)
         {
             if (others.IsEmpty) return null;
-            foreach (var other in others.Where(other => !given.Contains(other)))
+            foreach (var other in others.Where(other => !fetchedFrom.Contains(other)))
             {
                 if (await FetchFromAsync(other, store, part, cancellation).ConfigureAwait(false) is { } refusal)
                     waitingFor = $"partition {part.Partition} from {ring.NameOf(other)} ({refusal.Reason}: {refusal.Detail})";
-                else given.Add(other);
+                else fetchedFrom.Add(other);
             }
         }
 
         if (waitingFor is not null) return waitingFor;
-        _given.Remove((store, part.Partition));
+        _fetchedFrom.Remove((store, part.Partition));
         if (ring.Conflicts.HasStrong)
         {
             disk.Lost[store].NoteFetched(part.From, part.Until);
@@ -157,7 +158,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
                 // The local stores reject rows that were read under an older purge number.
                 PurgeNumber = disk.Directory.Purges.NumberOf(RowKey.TokenAt(from.Span)),
             };
-            var reply = await ask(other, scan, cancellation).ConfigureAwait(false);
+            var reply = await send(other, scan, cancellation).ConfigureAwait(false);
             if (reply is ReplicaRefusal refusal) return refusal;
             if (reply is not ReplicaRows page)
                 return new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}");
@@ -173,10 +174,10 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
         var bytes = page.Rows.Sum(row => (long)row.RowKey.Length + row.Record.Length);
         var rows = page.Rows.Where(row => RowKey.IsRecord(row.RowKey.Span)
             && StoreIndex.Of(RowKey.TokenOf(row.RowKey.Span), disk.Stores.Length) == store).ToList();
-        foreach (var some in rows.Chunk(WritesAtOnce))
+        foreach (var chunk in rows.Chunk(ConcurrentWrites))
         {
-            var writes = some.Select(row => new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = page.PurgeNumber });
-            var replies = await Task.WhenAll(writes.Select(write => ask(node.Self, write, cancellation))).ConfigureAwait(false);
+            var writes = chunk.Select(row => new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = page.PurgeNumber });
+            var replies = await Task.WhenAll(writes.Select(write => send(node.Self, write, cancellation))).ConfigureAwait(false);
             foreach (var reply in replies)
             {
                 // A promise may prevent storing a strong key's record. That key is settled later.
@@ -185,7 +186,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica a
         }
 
         disk.Rebuild.Fetched(rows.Count, bytes);
-        await pace.SpendAsync(bytes, cancellation).ConfigureAwait(false);
+        await rateLimiter.SpendAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
     private static void Expect(ReplicaReply reply)

@@ -30,7 +30,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly PurgeTable _purges;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
-    private readonly Outgoing<Answer> _answers = new();
+    private readonly Outgoing<Answer> _responses = new();
     private readonly RowReaders<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
     private readonly RowReaders<byte[]> _fetchers;
     private readonly StoreReplica _replica;
@@ -54,7 +54,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         _engine = stores[index];
         _purges = merge.Purges;
         _self = Self;
-        _readers = new(_engine, ReadLimit, AnswerRead);
+        _readers = new(_engine, ReadLimit, RespondToReads);
 
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
@@ -119,18 +119,18 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 return false;
         }
 
-        _answers.Flush(_self);
+        _responses.Flush(_self);
         return true;
     }
 
-    void IStorePort.Answer(object caller, Answer answer) => _answers.Add((IActorRef)caller, answer);
+    void IStorePort.Answer(object caller, Answer response) => _responses.Add((IActorRef)caller, response);
 
     /// <summary>Drains at the end of the event loop iteration, so that all of the iteration's writes form one batch.</summary>
     void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, TurnEnd.Commit);
 
     void IStorePort.Commit(WriteBatch batch)
     {
-        _answers.Flush(_self);
+        _responses.Flush(_self);
         _engine.Commit(batch, _tellCommitted);
     }
 
@@ -148,7 +148,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         var sender = (IActorRef)caller;
         if (_scans >= ScanLimit)
         {
-            _answers.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress")));
+            _responses.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress")));
             return;
         }
 
@@ -177,18 +177,18 @@ internal sealed class StorageActor : ActorBase, IStorePort
     void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
 
     /// <summary>Called on a reader's thread.</summary>
-    private void AnswerRead(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
+    private void RespondToReads(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
     {
-        var answers = new Outgoing<Answer>();
+        var responses = new Outgoing<Answer>();
         foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
             var reply = failure is null
                 ? StoreReplica.ReplyOf(read, value, purge)
                 : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
-            answers.Add(caller, new Answer(number, reply));
+            responses.Add(caller, new Answer(number, reply));
         }
 
-        answers.Flush(_self);
+        responses.Flush(_self);
     }
 
     /// <summary>Called on a reader's thread.</summary>

@@ -16,10 +16,10 @@ namespace AkkaKv.Node;
 /// </remarks>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="ask">Sends a request to another replica.</param>
+/// <param name="send">Sends a request to another replica.</param>
 /// <param name="settler">Settles strong keys.</param>
 /// <param name="changes">Proposes rings.</param>
-internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica ask, IRegisterSettler settler, RingChanges changes)
+internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica send, IRegisterSettler settler, RingChanges changes)
 {
     private const int PageRows = 512;
     private const int PageBytes = 48 * 1024;
@@ -109,7 +109,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
         for (var from = part.From; ;)
         {
             var scan = new ReplicaScan(from, part.Until, PageRows, PageBytes) { TakesPartial = true, OmitsValues = true };
-            var reply = await ask(other, scan, cancellation).ConfigureAwait(false);
+            var reply = await send(other, scan, cancellation).ConfigureAwait(false);
             if (reply is not ReplicaRows page)
             {
                 return reply as ReplicaRefusal
@@ -133,7 +133,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica 
     {
         var range = NodeExchange.RangeOf(node, ring, partition);
         var query = new TransferQuery(range, default, LimitBytes: 1, ring.PartitionAt(partition).ChangedInEpoch);
-        var reply = await ask(other, query, cancellation).ConfigureAwait(false);
+        var reply = await send(other, query, cancellation).ConfigureAwait(false);
         // An owner reports that it is rebuilding only after it has passed the ring check.
         return reply is ReplicaRefusal { Reason: not RefusalReason.Rebuilding } refusal ? refusal : null;
     }

@@ -45,10 +45,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private LaneConnection? _connection;
-    private long _lastHeard;
+    private long _lastReceivedAt;
 
     /// <summary>When the client last acknowledged response frames.</summary>
-    private long _lastTaken;
+    private long _lastAckAt;
     private bool _isPumpScheduled;
 
     /// <summary>The number of requests in flight that went directly to coordinators.</summary>
@@ -61,13 +61,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private LaneAck? _heldAck;
 
     /// <summary>The large requests in flight, by number.</summary>
-    private readonly Dictionary<ulong, (int Bytes, long TakenAt)> _large = [];
+    private readonly Dictionary<ulong, (int Bytes, long AdmittedAt)> _large = [];
 
     /// <summary>The bytes in this lane's outbox that are already counted in <see cref="Traffic.Unread"/>.</summary>
     private int _unread;
 
     /// <summary>The one request whose duration is being sampled for <see cref="Admission"/>.</summary>
-    private (ulong Number, long TakenAt) _sample;
+    private (ulong Number, long AdmittedAt) _sample;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Opens the lane of a client.</summary>
@@ -98,7 +98,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _inbox.Open(_session);
-        _lastHeard = _lastTaken = Now;
+        _lastReceivedAt = _lastAckAt = Now;
     }
 
     /// <inheritdoc/>
@@ -131,10 +131,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 OnFrame(frame);
                 return true;
             case Batch<Answer> batch:
-                foreach (var answer in batch.Items) OnResponse(answer);
+                foreach (var response in batch.Items) OnResponse(response);
                 return true;
-            case Answer answer:
-                OnResponse(answer);
+            case Answer response:
+                OnResponse(response);
                 return true;
             case LanePump:
                 OnPump();
@@ -188,7 +188,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnFrame(LaneFrame frame)
     {
-        _lastHeard = Now;
+        _lastReceivedAt = Now;
         if (_inbox.Accept(frame, out var messages) is { } ack && frame.NeedsAck) _heldAck = ack;
         foreach (var item in messages)
         {
@@ -288,15 +288,15 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnAck(LaneAck ack)
     {
-        _lastHeard = _lastTaken = Now;
+        _lastReceivedAt = _lastAckAt = Now;
         _outbox.Acknowledge(ack.Session, ack.Through);
         SchedulePump();
     }
 
-    private void OnResponse(Answer answer)
+    private void OnResponse(Answer response)
     {
-        if (!Sender.Equals(_router)) OnCoordinated(answer.Number);
-        SendResponse(answer.Number, answer.Message);
+        if (!Sender.Equals(_router)) OnCoordinated(response.Number);
+        SendResponse(response.Number, response.Message);
     }
 
     /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
@@ -306,7 +306,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _traffic.Admission.Leave();
         if (number == _sample.Number)
         {
-            _traffic.Admission.Note(Now - _sample.TakenAt);
+            _traffic.Admission.Note(Now - _sample.AdmittedAt);
             _sample = default;
         }
 
@@ -318,9 +318,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void SendResponse(ulong number, MessageKind kind, byte[] reply)
     {
-        if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.TakenAt);
+        if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.AdmittedAt);
         var isFull = _outbox.QueuedBytes > Admission.LargeBytes && _traffic.Unread.Bytes + reply.Length > _node.Settings.UntakenBytes;
-        if (isFull && Now - _lastTaken >= UnreadResponses.Patience.TotalMilliseconds)
+        if (isFull && Now - _lastAckAt >= UnreadResponses.Patience.TotalMilliseconds)
         {
             _log.Warning(
                 "Disconnecting a client that is not reading its responses: {0} bytes are queued for it, and {1} for all clients " +
@@ -379,6 +379,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
-        if (Now - _lastHeard > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
+        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
     }
 }

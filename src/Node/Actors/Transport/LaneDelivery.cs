@@ -32,11 +32,11 @@ internal sealed class LaneDelivery(
     public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);
 
     /// <inheritdoc/>
-    public bool TryAnswer(Answer answer)
+    public bool TryAnswer(Answer response)
     {
         var senders = receivers.Path.Senders;
-        if (SenderMark.SenderOf(answer.Number) is var sender && sender >= senders.Length) return false;
-        _toSenders.Add(senders[sender], answer);
+        if (SenderMark.SenderOf(response.Number) is var sender && sender >= senders.Length) return false;
+        _toSenders.Add(senders[sender], response);
         return true;
     }
 

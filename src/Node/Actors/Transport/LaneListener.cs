@@ -10,13 +10,13 @@ namespace AkkaKv.Node;
 /// Accepts lane connections from other nodes and from clients. It reads each connection's hello, then passes the connection to its lane.
 /// </summary>
 /// <remarks>
-/// Bounds: <see cref="UnknownLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloLimit"/>.
+/// Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
 /// </remarks>
 internal sealed class LaneListener : IDisposable
 {
-    private const int UnknownLimit = 256;
+    private const int HandshakeLimit = 256;
 
-    private static readonly TimeSpan HelloLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Socket _listener;
     private readonly PeerTls? _tls;
@@ -26,7 +26,7 @@ internal sealed class LaneListener : IDisposable
     private readonly Descriptors _descriptors;
     private readonly EventLoop? _loop;
     private readonly CancellationTokenSource _closing = new();
-    private int _unknown;
+    private int _handshakes;
 
     /// <summary>Starts listening.</summary>
     /// <param name="host">The address to listen on.</param>
@@ -55,7 +55,7 @@ internal sealed class LaneListener : IDisposable
         }
 
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
-        _ = TakeAsync();
+        _ = AcceptAsync();
     }
 
     /// <summary>The port on which it listens.</summary>
@@ -89,14 +89,14 @@ internal sealed class LaneListener : IDisposable
         }
     }
 
-    private async Task TakeAsync()
+    private async Task AcceptAsync()
     {
         while (!_closing.IsCancellationRequested)
         {
             try
             {
                 var socket = await _listener.AcceptAsync(_closing.Token).ConfigureAwait(false);
-                if (Interlocked.Increment(ref _unknown) <= UnknownLimit && _descriptors.AllowPeer) _ = OpenAsync(socket);
+                if (Interlocked.Increment(ref _handshakes) <= HandshakeLimit && _descriptors.AllowPeer) _ = OpenAsync(socket);
                 else Reject(socket);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -114,7 +114,7 @@ internal sealed class LaneListener : IDisposable
 
     private void Reject(Socket socket)
     {
-        Interlocked.Decrement(ref _unknown);
+        Interlocked.Decrement(ref _handshakes);
         socket.Dispose();
     }
 
@@ -122,7 +122,7 @@ internal sealed class LaneListener : IDisposable
     {
         var from = socket.RemoteEndPoint;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
-        limit.CancelAfter(HelloLimit);
+        limit.CancelAfter(HelloTimeout);
         try
         {
             var (connection, hello) = await LaneConnection.AcceptAsync(socket, _tls?.ToAccept(), _loop, limit.Token).ConfigureAwait(false);
@@ -136,7 +136,7 @@ internal sealed class LaneListener : IDisposable
         }
         finally
         {
-            Interlocked.Decrement(ref _unknown);
+            Interlocked.Decrement(ref _handshakes);
         }
     }
 }

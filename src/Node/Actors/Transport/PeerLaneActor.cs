@@ -213,7 +213,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         return new LaneRefused(hello.Session, reason) { Verdict = verdict };
     }
 
-    /// <summary>Why the hello's protocol version, cluster, destination, replica or features do not fit this lane; null if they do.</summary>
+    /// <summary>Why the hello's version, cluster, destination, replica or features do not match this lane; null if they do.</summary>
     private string? Mismatch(LaneHello hello)
     {
         if (hello.Version != LaneHello.ProtocolVersion)

@@ -15,20 +15,20 @@ namespace AkkaKv.Node;
 /// <param name="disk">Its data directory and stores.</param>
 /// <param name="peers">The state of the other nodes.</param>
 /// <param name="life">This node's lifecycle.</param>
-/// <param name="ask">Sends a request to a member.</param>
-internal sealed class PurgeIntake(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, AskReplica ask)
+/// <param name="send">Sends a request to a member.</param>
+internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, AskReplica send)
 {
     private static readonly RepairRange AllTokens = new(0, 1, 0);
 
     /// <summary>Queries the reachable members one by one until one sends its numbers, and persists them.</summary>
     /// <returns>False if no member has sent its numbers.</returns>
     /// <exception cref="IOException">The numbers cannot be written to disk.</exception>
-    public async Task<bool> TryTakeAsync(CancellationToken cancellation)
+    public async Task<bool> TryFetchAsync(CancellationToken cancellation)
     {
         if (node.Ring is not { } ring) return false;
         foreach (var member in ring.Members.Where(member => member.ReplicaId != node.Self && peers.IsReachable(member.ReplicaId)))
         {
-            var reply = await ask(member.ReplicaId, new PurgeNumbersQuery(AllTokens, ring.Epoch), cancellation).ConfigureAwait(false);
+            var reply = await send(member.ReplicaId, new PurgeNumbersQuery(AllTokens, ring.Epoch), cancellation).ConfigureAwait(false);
             if (reply is not PurgeNumbers numbers) continue;
             disk.Directory.TakePurgeNumbers(numbers.Encoded);
             disk.Identity.LacksPurgeNumbers = false;
