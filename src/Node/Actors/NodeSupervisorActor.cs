@@ -128,7 +128,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             _listener = new LaneListener(
                 settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _path, clients, log,
                 _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
-            _parts.Peers.Addresses.NoteLane(_parts.Context.Self, settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port);
+            var port = settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port;
+            _parts.Peers.Addresses.SetLanePort(_parts.Context.Self, port);
         }
         catch (SocketException e)
         {

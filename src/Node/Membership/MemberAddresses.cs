@@ -51,7 +51,7 @@ internal sealed class MemberAddresses(ReplicaId self)
     public int LanePortOf(ReplicaId replica) => _lanePorts.GetValueOrDefault(replica);
 
     /// <summary>Records the port on which a member, or this node, accepts lane connections.</summary>
-    public void NoteLane(ReplicaId replica, int port) => _lanePorts[replica] = port;
+    public void SetLanePort(ReplicaId replica, int port) => _lanePorts[replica] = port;
 
     /// <summary>Handles a new ring. If it changes the address of a member, that address is newer than the announced one.</summary>
     public void Take(Ring? before, Ring ring)

@@ -175,7 +175,9 @@ internal sealed class LivenessWorld
                 .Where(other => Now - _delivered.GetValueOrDefault((other.Place, host.Place), long.MinValue / 2) <= Settings.SuspectAfter)
                     .ToList();
             if (heard.Count > 0)
-                throw new SimulationFault($"{Now} ms: {host.Place} alone says that {subject} is down, and hears {string.Join(' ', heard.Select(other => other.Place))}.");
+                throw new SimulationFault(
+                    $"{Now} ms: {host.Place} alone says that {subject} is down, " +
+                    $"and hears {string.Join(' ', heard.Select(other => other.Place))}.");
         }
 
         var slack = Settings.SuspectAfter + LongestProbation + (8 * Settings.Interval);

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
+using Debug = System.Diagnostics.Debug;
 
 namespace AkkaKv.Node;
 

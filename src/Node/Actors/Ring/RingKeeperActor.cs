@@ -280,9 +280,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             + (ring.HasLeft(name) ? $"; '{name}' has left the ring, and can rejoin only with 'akkakv cluster join'" : "");
         if (ring.StateOf(_node.Self) is { } state)
         {
-            var fate = state == RingMemberState.Lost ? "declared lost" : "removed";
+            var fate = state == RingMemberState.Lost ? "declared lost" : "removed from the ring";
             _life.Retire(
-                $"replica {_node.Self} was {fate} in ring {ring.Epoch} of cluster {ring.Document.ClusterId}",
+                $"replica {_node.Self} was {fate} (epoch {ring.Epoch} of cluster {ring.Document.ClusterId})",
                 startsAgain: !_disk.Identity.IsConfirmed);
         }
         else if (_node.Ring is null && !Sender.IsNobody())

@@ -428,7 +428,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void RecordHello(LaneHello hello)
     {
         _peers.Memories.Note(hello);
-        _peers.Addresses.NoteLane(_peer.ReplicaId, hello.LanePort);
+        _peers.Addresses.SetLanePort(_peer.ReplicaId, hello.LanePort);
         _peer.Process = hello.Process;
         _node.Clocks.Observe(_peer.ReplicaId, hello.PhysicalMilliseconds);
     }
