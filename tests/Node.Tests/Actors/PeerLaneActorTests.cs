@@ -60,7 +60,7 @@ public sealed class PeerLaneActorTests : TestKit
         var stranger = Guid.NewGuid();
         Refused(Hello() with { ClusterId = stranger }, $"{stranger}");
         Refused(Hello() with { ClusterId = Guid.Empty }, "belongs to the cluster");
-        Refused(Hello() with { Replica = LoneNode.Third, Name = "n3" }, "not as n3");
+        Refused(Hello() with { Replica = LoneNode.Third, Name = "n3" }, "at this address, not n3");
         Refused(Hello() with { Version = 2 }, "version 1");
 
         // None of them opened the lane.
