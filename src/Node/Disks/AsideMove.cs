@@ -5,15 +5,14 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Moves data that must not be served any more to the directories <c>aside-1</c>, <c>aside-2</c> and so on, below the data directory.
-/// Nothing is ever deleted.
+/// Moves data that must no longer be served into the subdirectories <c>aside-1</c>, <c>aside-2</c> and so on. Nothing is ever deleted.
 /// </summary>
 /// <remarks>
-/// <para>The target is below the data directory and not beside it, because the data directory may be a mount point. That cannot be renamed,
-/// and its file system has no directory beside it.</para>
-/// <para>Moving a whole directory takes several steps. So the file <c>retired</c> is written first, durably, and is moved last. If a start
-/// finds it, it continues the move. The first file of a store to be moved is <c>CURRENT</c>, without which it is no store. So a store that
-/// is only partly moved is never opened.</para>
+/// <para>The target is inside the data directory, not next to it, because the data directory may be a mount point, which cannot be renamed
+/// and has no sibling on the same file system.</para>
+/// <para>Moving a whole directory takes several steps, so the marker file <c>retired</c> is made durable first and moved last. A start that
+/// finds the marker resumes the move. A store's <c>CURRENT</c> file is moved before its other files, so a partly moved store can never be
+/// opened.</para>
 /// </remarks>
 /// <param name="files">The file system.</param>
 /// <param name="path">The data directory.</param>
@@ -24,8 +23,8 @@ internal sealed class AsideMove(IFileSystem files, string path)
     private const string CurrentName = "CURRENT";
     private const int StoresLimit = 64;
 
-    /// <summary>Marks the directory, so that the next start moves it aside. The mark is durable when this returns.</summary>
-    /// <param name="reason">The reason, for people. It is kept with the data.</param>
+    /// <summary>Marks the directory so that the next start moves it aside. Durable on return.</summary>
+    /// <param name="reason">A human-readable reason, which is kept with the data.</param>
     public void Retire(string reason)
     {
         var retired = new Wire.RetiredDirectory { Reason = reason, Place = FirstFreePlace() };
@@ -33,7 +32,7 @@ internal sealed class AsideMove(IFileSystem files, string path)
     }
 
     /// <summary>Moves the directory aside if it is marked.</summary>
-    /// <returns>The new place of the data, and the reason; null if the directory is not marked.</returns>
+    /// <returns>The data's new location and the reason; null if the directory is not marked.</returns>
     public (string Target, string Reason)? FinishRetirement()
     {
         if (ReadMarker() is not { } retired) return null;
@@ -64,10 +63,10 @@ internal sealed class AsideMove(IFileSystem files, string path)
         {
             return CheckedFile.Read(files, Path.Combine(path, Marker)) is { } bytes ? Wire.RetiredDirectory.Parser.ParseFrom(bytes) : null;
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
         {
-            // The marker exists, which is enough to move the directory.
-            return new Wire.RetiredDirectory { Reason = $"the reason cannot be read: {damage.Message}", Place = FirstFreePlace() };
+            // The marker's existence is reason enough to move the directory.
+            return new Wire.RetiredDirectory { Reason = $"the reason cannot be read: {corruption.Message}", Place = FirstFreePlace() };
         }
     }
 

@@ -2,22 +2,22 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Detects that a store stopped because the disk was full, and that there is free space again.</summary>
+/// <summary>Detects when a store has stopped because the disk is full, and when space is available again.</summary>
 /// <param name="files">The file system.</param>
 /// <param name="directory">The data directory.</param>
 internal sealed class DiskSpace(IFileSystem files, string directory)
 {
-    /// <summary>The file that is written as a test and deleted at once.</summary>
+    /// <summary>The probe file, which is written and immediately deleted.</summary>
     private const string FileName = "space-check";
 
     private const int ChunkBytes = 1024 * 1024;
 
     /// <summary>
-    /// ENOSPC and EDQUOT on Unix, ERROR_DISK_FULL and ERROR_HANDLE_DISK_FULL on Windows. .NET puts them into the lower half of the HResult.
+    /// ENOSPC and EDQUOT on Unix, ERROR_DISK_FULL and ERROR_HANDLE_DISK_FULL on Windows. .NET reports them in the low 16 bits of HResult.
     /// </summary>
     private static readonly int[] FullErrors = [28, 122, 112, 39];
 
-    /// <summary>True if an exception or one of its causes says that the disk is full.</summary>
+    /// <summary>True if the exception or an inner exception indicates a full disk.</summary>
     public static bool IsFull(Exception? failure)
     {
         for (; failure is not null; failure = failure.InnerException)
@@ -28,7 +28,7 @@ internal sealed class DiskSpace(IFileSystem files, string directory)
         return false;
     }
 
-    /// <summary>The free bytes and the size of the disk that holds a directory; null if the operating system does not tell.</summary>
+    /// <summary>The free and total bytes of the disk that holds a directory; null if the operating system does not report them.</summary>
     public static (long Free, long Size)? Of(string directory)
     {
         try
@@ -52,7 +52,7 @@ internal sealed class DiskSpace(IFileSystem files, string directory)
             using (var file = files.Create(path))
             {
                 var chunk = new byte[ChunkBytes];
-                // Random bytes, because a file system with compression has room for any number of zeros.
+                // Use random bytes, because a compressing file system can store any number of zeros.
                 Random.Shared.NextBytes(chunk);
                 for (var written = 0L; written < bytes; written += chunk.Length) file.Append(chunk);
                 file.Sync();

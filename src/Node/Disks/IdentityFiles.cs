@@ -6,12 +6,12 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The files with the identity of a node: one beside its stores, and a copy in each store. With the copies, a node recognises a store that
-/// belongs to another node, or that is not the one that it had there before. They also make up for a damaged file.
+/// A node's identity files: the main file in the data directory, and a copy in each store. The copies let a node detect a store that
+/// belongs to another node or has been swapped, and they replace the main file if it is corrupt.
 /// </summary>
 /// <remarks>
-/// <para>The copies are written before the file beside the stores, so none of them is ever older. An identity that is restored from a copy
-/// is treated as after an unclean stop. A copy also has the number of its store (<c>store</c>) and the ids of all stores.</para>
+/// <para>The copies are written before the main file, so they are never older than it. Recovering the identity from a copy counts as an
+/// unclean shutdown. A copy also holds its store's number (<c>store</c>) and the IDs of all stores.</para>
 /// <para>On a full disk, each file is overwritten in place, so that the node can start and serve reads. Only one file is written at a time,
 /// so the others are always intact.</para>
 /// </remarks>
@@ -19,7 +19,7 @@ namespace AkkaKv.Node;
 /// <param name="path">The data directory.</param>
 internal sealed class IdentityFiles(IFileSystem files, string path)
 {
-    /// <summary>The name of the file, both beside the stores and in them.</summary>
+    /// <summary>The name of the main file and of each copy.</summary>
     public const string Name = "identity";
 
     /// <summary>An upper bound for the number of stores.</summary>
@@ -29,48 +29,49 @@ internal sealed class IdentityFiles(IFileSystem files, string path)
     public string StorePath(int index) => Path.Combine(path, FormattableString.Invariant($"store-{index}"));
 
     /// <summary>Reads the identity; null if the directory has none.</summary>
-    /// <exception cref="InvalidDataException">The file is damaged, and no store has a copy.</exception>
+    /// <exception cref="InvalidDataException">The file is corrupt, and no store has a copy.</exception>
     public Wire.NodeIdentity? Read()
     {
         try
         {
             if (CheckedFile.Read(files, Path.Combine(path, Name)) is { } bytes) return Wire.NodeIdentity.Parser.ParseFrom(bytes);
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
         {
-            return Newest() ?? throw new InvalidDataException(damage.Message, damage);
+            return Newest() ?? throw new InvalidDataException(corruption.Message, corruption);
         }
 
         return Newest();
     }
 
-    /// <summary>Writes the copies and then the file beside the stores. All are durable when this returns.</summary>
+    /// <summary>Writes the copies and then the main file. Durable on return.</summary>
     public void Write(Wire.NodeIdentity identity)
     {
         for (var index = 0; index < (int)identity.Stores; index++) WriteCopy(identity, index);
         WriteOwn(identity);
     }
 
-    /// <summary>Writes only the file beside the stores. It is durable when this returns.</summary>
+    /// <summary>Writes only the main file. Durable on return.</summary>
     public void WriteOwn(Wire.NodeIdentity identity) => Write(Path.Combine(path, Name), identity);
 
-    /// <summary>Why a store's directory does not hold the store that this node had there; null if it does.</summary>
+    /// <summary>Explains why a store directory does not hold the expected store; null if it does.</summary>
     public string? WhyLost(Wire.NodeIdentity identity, int index)
     {
-        // The identity is from a release without store ids. Any store in the directory is the node's own.
+        // The identity predates store IDs, so any store in the directory is assumed to be this node's.
         if (identity.StoreIds.Count == 0) return null;
         var hasData = files.FileExists(Path.Combine(StorePath(index), "CURRENT"));
-        if (ReadCopy(index) is not { } copy) return hasData ? null : "it is not there any more";
-        if (copy.Replica != identity.Replica || copy.Name != identity.Name) return $"its directory holds a store of {copy.Name} ({new ReplicaId(copy.Replica)})";
+        if (ReadCopy(index) is not { } copy) return hasData ? null : "it is missing";
+        if (copy.Replica != identity.Replica || copy.Name != identity.Name)
+            return $"its directory holds a store that belongs to {copy.Name} ({new ReplicaId(copy.Replica)})";
         var isSame = copy.Store == index + 1 && copy.StoreIds.Count > index && copy.StoreIds[index] == identity.StoreIds[index];
-        return isSame ? null : "its directory holds another store of this node, or an earlier one";
+        return isSame ? null : "its directory holds a different or older store of this node";
     }
 
     private void WriteCopy(Wire.NodeIdentity identity, int index)
     {
         var copy = identity.Clone();
         copy.Store = (uint)index + 1;
-        // Only the file beside the stores records whether the node was stopped cleanly.
+        // Only the main file records a clean shutdown.
         copy.IsCleanlyStopped = false;
         files.CreateDirectory(StorePath(index));
         Write(Path.Combine(StorePath(index), Name), copy);
@@ -97,14 +98,15 @@ internal sealed class IdentityFiles(IFileSystem files, string path)
         return newest;
     }
 
-    /// <summary>Reads the copy in a store; null if it is missing or damaged.</summary>
+    /// <summary>Reads a store's copy; null if it is missing or corrupt.</summary>
     private Wire.NodeIdentity? ReadCopy(int index)
     {
         try
         {
-            return CheckedFile.Read(files, Path.Combine(StorePath(index), Name)) is { } bytes ? Wire.NodeIdentity.Parser.ParseFrom(bytes) : null;
+            var bytes = CheckedFile.Read(files, Path.Combine(StorePath(index), Name));
+            return bytes is null ? null : Wire.NodeIdentity.Parser.ParseFrom(bytes);
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
         {
             return null;
         }

@@ -9,24 +9,26 @@ namespace AkkaKv.Node;
 /// <param name="Until">The end, exclusive; empty for no bound.</param>
 internal readonly record struct LostPart(int Partition, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)
 {
-    /// <summary>The parts of some ranges.</summary>
-    public static IEnumerable<LostPart> Of(Ring ring, IEnumerable<LostRange> ranges) => ranges.SelectMany(range => PartitionsOf(ring, range).Select(partition =>
-    {
-        var (start, end) = BoundsOf(ring, partition);
-        var part = range.Within(start, end);
-        return new LostPart(partition, part.From, part.Until);
-    }));
+    /// <summary>Splits ranges at partition boundaries.</summary>
+    public static IEnumerable<LostPart> Of(Ring ring, IEnumerable<LostRange> ranges) =>
+        ranges.SelectMany(range => PartitionsOf(ring, range).Select(partition =>
+        {
+            var (start, end) = BoundsOf(ring, partition);
+            var part = range.Within(start, end);
+            return new LostPart(partition, part.From, part.Until);
+        }));
 
-    /// <summary>The partitions of which a range has rows.</summary>
-    public static IEnumerable<int> PartitionsOf(Ring ring, LostRange range) => Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition =>
-    {
-        var (start, end) = BoundsOf(ring, partition);
-        return range.Overlaps(start.Span, end.Span);
-    });
+    /// <summary>The partitions that a range overlaps.</summary>
+    public static IEnumerable<int> PartitionsOf(Ring ring, LostRange range) =>
+        Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition =>
+        {
+            var (start, end) = BoundsOf(ring, partition);
+            return range.Overlaps(start.Span, end.Span);
+        });
 
     /// <summary>
-    /// The other owners of a partition, including both the old and the new ones if it moves; null if a node does not own it. Lost members are left out,
-    /// because they cannot give anything.
+    /// The partition's other replicas, both old and new if it is moving; null if this node is not a replica. Lost members are omitted,
+    /// because they have no data to send.
     /// </summary>
     public static ImmutableArray<ReplicaId>? OthersOf(Ring ring, int partition, ReplicaId self)
     {
@@ -37,7 +39,7 @@ internal readonly record struct LostPart(int Partition, ReadOnlyMemory<byte> Fro
             : null;
     }
 
-    /// <summary>The first row key of a partition, and the first one after it; empty for no bound.</summary>
+    /// <summary>The partition's row key range, end exclusive. An empty bound means unbounded.</summary>
     private static (ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) BoundsOf(Ring ring, int partition) => (
         partition == 0 ? ReadOnlyMemory<byte>.Empty : RowKey.First(ring.StartOf(partition)),
         partition + 1 == ring.Document.Partitions.Length ? ReadOnlyMemory<byte>.Empty : RowKey.First(ring.StartOf(partition + 1)));

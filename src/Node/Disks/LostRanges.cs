@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
@@ -8,20 +9,19 @@ namespace AkkaKv.Node;
 /// <summary>A range of rows that a store has lost, or may have lost.</summary>
 /// <param name="From">The first row key.</param>
 /// <param name="Until">The end, exclusive; empty for no bound.</param>
-/// <param name="What">What happened, as a clause for people.</param>
+/// <param name="What">What happened, as a human-readable clause.</param>
 /// <param name="IsDamaged">
-/// True until the damaged rows that are left have been dropped. Until then, the storage engine itself refuses every operation that needs
-/// them.
+/// True until the remaining corrupt rows have been dropped. Until then, the storage engine itself rejects every operation that needs them.
 /// </param>
 internal sealed record LostRange(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until, string What, bool IsDamaged)
 {
     /// <summary>
-    /// The epoch of the node's ring when the loss was noted; 0 until then. Of strong keys the node has forgotten what it had promised under that ring and
-    /// older ones.
+    /// The node's ring epoch when the loss was recorded; 0 until then. For strong keys, the node has forgotten the promises that it made
+    /// under that ring and older ones.
     /// </summary>
     public long RingEpoch { get; init; }
 
-    /// <summary>True once the rows were fetched. Only strong keys still count as lost, until the other owners have settled them.</summary>
+    /// <summary>True once the rows have been fetched. Strong keys still count as lost until the other replicas have settled them.</summary>
     public bool IsFetched { get; init; }
 
     /// <summary>The range of all rows of a store.</summary>
@@ -45,12 +45,16 @@ internal sealed record LostRange(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
         return rest;
     }
 
-    /// <summary>The part of the range that lies in [from, until). REQUIRES: they overlap.</summary>
-    public LostRange Within(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => this with
+    /// <summary>The intersection with [from, until).</summary>
+    public LostRange Within(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
-        From = From.Span.SequenceCompareTo(from.Span) > 0 ? From : from,
-        Until = Until.IsEmpty || (!until.IsEmpty && until.Span.SequenceCompareTo(Until.Span) < 0) ? until : Until,
-    };
+        Invariant.Assert(Overlaps(from.Span, until.Span));
+        return this with
+        {
+            From = From.Span.SequenceCompareTo(from.Span) > 0 ? From : from,
+            Until = Until.IsEmpty || (!until.IsEmpty && until.Span.SequenceCompareTo(Until.Span) < 0) ? until : Until,
+        };
+    }
 
     /// <summary>True if another range contains all of this one.</summary>
     public bool IsWithin(LostRange other) =>
@@ -58,12 +62,12 @@ internal sealed record LostRange(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
 }
 
 /// <summary>
-/// The lost ranges of one store. They must not be read until their rows have been fetched from all other owners. The list is on disk in the
+/// One store's lost ranges. They must not be read until their rows have been fetched from all other replicas. The list is kept in the
 /// store's directory, so it survives a restart.
 /// </summary>
 /// <remarks>
 /// The file <c>lost</c> is a <see cref="CheckedFile"/>. A range is added before anything makes its rows look absent, and removed after the
-/// rows have been restored. If the file itself is damaged, all rows count as lost. Thread-safe; reads take no lock.
+/// rows have been restored. If the file itself is corrupt, all rows count as lost. Thread-safe; reads take no lock.
 /// </remarks>
 internal sealed class LostRanges
 {
@@ -109,30 +113,29 @@ internal sealed class LostRanges
         return false;
     }
 
-    /// <summary>Adds a range. The list is durable when this returns.</summary>
+    /// <summary>Adds a range. Durable on return.</summary>
     public void Add(LostRange range)
     {
         lock (_gate) Write(_ranges.RemoveAll(known => known.IsWithin(range) && !known.IsDamaged).Add(range));
     }
 
-    /// <summary>
-    /// Notes that the damaged rows of a range were dropped, so that the range can be fetched. The list is durable when this returns.
-    /// </summary>
+    /// <summary>Records that a range's corrupt rows were dropped, so that the range can be fetched. Durable on return.</summary>
     public void NoteDropped(LostRange range)
     {
         lock (_gate) Write([.. _ranges.Select(known => known == range ? known with { IsDamaged = false } : known)]);
     }
 
-    /// <summary>Notes the node's ring for the ranges that have none. The list is durable when this returns.</summary>
+    /// <summary>Sets the ring epoch of the ranges that have none. Durable on return.</summary>
     public void NoteRing(long epoch)
     {
         lock (_gate)
         {
-            if (_ranges.Any(range => range.RingEpoch == 0)) Write([.. _ranges.Select(range => range.RingEpoch == 0 ? range with { RingEpoch = epoch } : range)]);
+            if (_ranges.Any(range => range.RingEpoch == 0))
+                Write([.. _ranges.Select(range => range.RingEpoch == 0 ? range with { RingEpoch = epoch } : range)]);
         }
     }
 
-    /// <summary>Notes that the rows of [from, until) were fetched. The list is durable when this returns.</summary>
+    /// <summary>Records that the rows in [from, until) were fetched. Durable on return.</summary>
     public void NoteFetched(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
         lock (_gate)
@@ -144,8 +147,8 @@ internal sealed class LostRanges
     }
 
     /// <summary>
-    /// Removes [from, until), whose rows have been restored. Ranges with damaged rows that were not dropped yet stay. The list is durable
-    /// when this returns.
+    /// Removes [from, until) after its rows have been restored. Ranges whose corrupt rows have not been dropped yet are kept. Durable on
+    /// return.
     /// </summary>
     public void Remove(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
@@ -167,9 +170,9 @@ internal sealed class LostRanges
                     }),
             ];
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
         {
-            return [LostRange.All($"the list of its lost ranges is damaged: {damage.Message}")];
+            return [LostRange.All($"its list of lost ranges is corrupt: {corruption.Message}")];
         }
     }
 

@@ -2,14 +2,14 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Decides whether a store that accepts no writes can recover by itself, and describes its state to people.</summary>
+/// <summary>Decides whether a store that rejects writes can recover automatically, and describes its state to operators.</summary>
 /// <remarks>
-/// A full disk, missing file descriptors and a file that could not be opened leave no doubt about acknowledged writes. So the store may be
-/// opened again. After a failed write or sync, nobody knows what the disk has kept, and an operator must decide.
+/// A full disk, exhausted file descriptors and a failed open cannot affect acknowledged writes, so the store can be reopened. After any
+/// other failed write or fsync, the disk's contents are unknown and an operator must decide.
 /// </remarks>
 internal static class StoreOutage
 {
-    /// <summary>ENFILE and EMFILE on Unix. .NET puts them into the lower half of the HResult.</summary>
+    /// <summary>ENFILE and EMFILE on Unix. .NET reports them in the low 16 bits of HResult.</summary>
     private static readonly int[] DescriptorErrors = [23, 24];
 
     /// <summary>True if the failed operation may succeed later.</summary>
@@ -24,12 +24,17 @@ internal static class StoreOutage
         return false;
     }
 
-    /// <summary>What has happened, and what ends it, in one or two sentences.</summary>
+    /// <summary>Describes the outage and how it will end, in one or two sentences.</summary>
     /// <param name="state">The state of the store.</param>
     /// <param name="directory">The data directory.</param>
     /// <param name="neededBytes">How much free space a node needs before it accepts writes again.</param>
-    public static string Describe(StorageState state, string directory, long neededBytes) => $"a store takes no writes: {state}. " + (
-        DiskSpace.IsFull(state.Cause) ? FormattableString.Invariant($"It will accept writes again when {neededBytes / (1024 * 1024.0):0.#} MiB are free in {directory}")
-        : MayPass(state.Cause) ? "It will be opened again when the cause is gone"
-        : "Repair the disk, then restart the node");
+    public static string Describe(StorageState state, string directory, long neededBytes) =>
+        $"a store is not accepting writes: {state}. " + NextStep(state.Cause, directory, neededBytes / (1024 * 1024.0));
+
+    private static string NextStep(Exception? cause, string directory, double neededMebibytes)
+    {
+        if (DiskSpace.IsFull(cause))
+            return FormattableString.Invariant($"It will accept writes again when {neededMebibytes:0.#} MiB are free in {directory}");
+        return MayPass(cause) ? "It will be reopened once the cause is resolved" : "Repair the disk, then restart the node";
+    }
 }

@@ -3,28 +3,26 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Recognises a node that replaces a member with a lost disk: it has the member's name and address, but a new replica id. It takes over the
-/// member's partitions without an operator. Its existence proves that the old replica is lost, because another one is now in its only
-/// place.
+/// Recognizes a node that replaces a member whose disk was lost: it has the member's name and address, but a new replica ID. It takes over
+/// the member's partitions automatically. Because it occupies the old replica's name and address, that replica must be gone.
 /// </summary>
 internal static class Successor
 {
-    /// <summary>Returns the edit of the ring by which a node replaces its predecessor; null if it has none.</summary>
-    /// <param name="ring">The present ring.</param>
+    /// <summary>Returns the ring edit that replaces the node's predecessor with the node; null if it has no predecessor.</summary>
+    /// <param name="ring">The current ring.</param>
     /// <param name="card">
-    /// How the node introduces itself. A node with another name or address joins like any other, or replaces a member at an operator's
-    /// request.
+    /// The node's identity. A node with a different name or address joins normally, or replaces a member at an operator's request.
     /// </param>
-    /// <param name="isThere">
-    /// Whether a replica is heard now. A replica that is heard still has its disk. The new node then has its name and address only because
-    /// of a configuration error.
+    /// <param name="isAlive">
+    /// Whether a replica is still sending heartbeats. If so, it still has its disk, and the new node shares its name and address only
+    /// because of a configuration error.
     /// </param>
-    public static ReplaceEdit? EditFor(Ring ring, MemberCard card, Func<ReplicaId, bool> isThere)
+    public static ReplaceEdit? EditFor(Ring ring, MemberCard card, Func<ReplicaId, bool> isAlive)
     {
         var members = ring.Document.Members;
         if (members.Any(member => member.ReplicaId.Value == card.Replica)) return null;
         var before = members.FirstOrDefault(member =>
             member.IsPresent && member.Name == card.Name && member.Host == card.Host && member.Port == card.Port);
-        return before is null || isThere(before.ReplicaId) ? null : new ReplaceEdit(before.ReplicaId, card, IsLost: true);
+        return before is null || isAlive(before.ReplicaId) ? null : new ReplaceEdit(before.ReplicaId, card, IsLost: true);
     }
 }

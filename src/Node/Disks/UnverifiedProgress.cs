@@ -8,9 +8,9 @@ namespace AkkaKv.Node;
 
 /// <summary>Freezes the store progress that a restarted node reports, until its peers have verified its disk. Thread-safe.</summary>
 /// <remarks>
-/// An unverified node takes ordinary writes, so a restored disk would soon overtake the sequence numbers that an absent peer remembers,
-/// and pass that peer's check. The frozen numbers are kept in a file, so another restart does not hide the restore either.
-/// Invariant: while the file is valid, no peer has been told higher numbers. Otherwise peers would reject a healthy disk.
+/// An unverified node accepts ordinary writes, so a restored disk would soon overtake the sequence numbers that an unreachable peer
+/// remembers, and pass that peer's check. The frozen numbers are kept in a file, so another restart does not hide the restore either.
+/// Invariant: while the file is valid, no peer has been sent higher numbers. Otherwise peers would reject a healthy disk.
 /// </remarks>
 internal sealed class UnverifiedProgress
 {
@@ -24,12 +24,12 @@ internal sealed class UnverifiedProgress
     /// <summary>Freezes the progress, or continues with the numbers that the previous process froze.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="path">The path of the file.</param>
-    /// <param name="starts">The number of this start.</param>
+    /// <param name="starts">The data directory's start count, including this start.</param>
     /// <param name="current">The progress of the stores, which have just been opened.</param>
     public UnverifiedProgress(IFileSystem files, string path, ulong starts, ImmutableArray<StoreProgress> current)
     {
         (_files, _path, _frozen) = (files, path, current);
-        // A gap in the starts means that a process ran without updating the file, and may have reported higher numbers.
+        // A gap in the start count means that a process ran without updating the file, and may have reported higher numbers.
         if (Read() is { } previous && previous.Starts + 1 == starts)
         {
             IsCarriedOver = true;
@@ -78,7 +78,7 @@ internal sealed class UnverifiedProgress
         {
             return CheckedFile.Read(_files, _path) is { } bytes ? Wire.PeerMemory.Parser.ParseFrom(bytes) : null;
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
         {
             return null;
         }

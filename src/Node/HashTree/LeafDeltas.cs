@@ -6,13 +6,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The changes that a batch of writes makes to the leaves of the hash tree. They are written to the commit log as the batch's note, so that
-/// a replay of the log can update the leaves without reading old rows.
+/// The changes that a write batch makes to the Merkle tree's leaves. They are written to the commit log as the batch's note, so that log
+/// replay can update the leaves without reading old rows.
 /// </summary>
 /// <remarks>
-/// Format of a note: the byte <see cref="Version"/>, then for each changed record the first <see cref="LeafShape.SliceBits"/> bits of its
-/// token (3 bytes, big endian) and the xor of its old and its new hash (8 bytes, little endian). Not thread-safe. One object serves batch
-/// after batch.
+/// A note consists of the byte <see cref="Version"/> and then, for each changed record, the first <see cref="LeafShape.SliceBits"/> bits of
+/// its token (3 bytes, big-endian) and the XOR of its old and new hashes (8 bytes, little-endian). Not thread-safe. One instance is reused
+/// across batches.
 /// </remarks>
 internal sealed class LeafDeltas
 {

@@ -28,8 +28,7 @@ internal static class LeafFile
     private static ReadOnlySpan<byte> Magic => "AKKAKVLV"u8;
 
     /// <summary>
-    /// Replaces the file. The new content is durable when this returns. If the disk refuses, this throws <see cref="IOException"/> and the
-    /// old file stays.
+    /// Replaces the file. Durable on return. If the write fails, this throws <see cref="IOException"/> and the old file is kept.
     /// </summary>
     /// <param name="files">The file system.</param>
     /// <param name="directory">The store's directory.</param>
@@ -50,8 +49,8 @@ internal static class LeafFile
     }
 
     /// <summary>
-    /// Reads the file. Returns null if it is missing or damaged, or has another shape or format version. The caller then builds the leaves
-    /// from the rows.
+    /// Reads the file. Returns null if it is missing or corrupt, or has a different shape or format version. The caller then rebuilds the
+    /// leaves from the rows.
     /// </summary>
     public static LeafImage? Read(IFileSystem files, string directory, LeafShape shape)
     {
@@ -70,7 +69,7 @@ internal static class LeafFile
         }
     }
 
-    /// <summary>True if the file exists and is damaged. Its shape does not matter.</summary>
+    /// <summary>True if the file exists and is corrupt, whatever its shape.</summary>
     public static bool IsDamaged(IFileSystem files, string directory)
     {
         var path = Path.Combine(directory, Name);
@@ -155,8 +154,13 @@ internal static class LeafFile
             var block = BinaryPrimitives.ReadInt32LittleEndian(rest);
             if (block < 0 || block >= shape.Blocks) return null;
             var target = leaves.AsSpan(block * shape.BlockLeaves, shape.BlockLeaves);
-            if (BitConverter.IsLittleEndian) MemoryMarshal.Cast<byte, ulong>(rest.Slice(4, blockBytes - 4)).CopyTo(target);
-            else for (var leaf = 0; leaf < target.Length; leaf++) target[leaf] = BinaryPrimitives.ReadUInt64LittleEndian(rest[(4 + leaf * 8)..]);
+            if (BitConverter.IsLittleEndian)
+            {
+                MemoryMarshal.Cast<byte, ulong>(rest.Slice(4, blockBytes - 4)).CopyTo(target);
+                continue;
+            }
+
+            for (var leaf = 0; leaf < target.Length; leaf++) target[leaf] = BinaryPrimitives.ReadUInt64LittleEndian(rest[(4 + leaf * 8)..]);
         }
 
         return new LeafImage(shape, BinaryPrimitives.ReadUInt64LittleEndian(content[16..]), nextCheck, doubtful, leaves);

@@ -3,31 +3,30 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// How the hash tree divides the token space. Node i of level n covers the 4^n leaves from i x 4^n on. The nodes of one level are called
-/// blocks: their hashes are cached, and leaves are marked as doubtful and checked a block at a time.
+/// How the Merkle tree divides the token space. Node i on level n covers the 4^n leaves starting at i * 4^n. The nodes on
+/// <see cref="BlockLevel"/> are called blocks. Their hashes are cached, and leaves are marked as doubtful (possibly wrong) and verified one
+/// block at a time.
 /// </summary>
 /// <remarks>
-/// Each node has four children. With more, an exchange that finds many differences transfers more hashes; with two it transfers nearly as
-/// many hashes and needs twice the round trips. Where few nodes differ, an exchange asks for two levels at once, so it finds one difference
-/// in a partition of 4,096 leaves with four requests for hashes.
+/// The fan-out is four. With more, an exchange that finds many differences transfers more hashes; with two, it transfers nearly as many and
+/// needs twice the round trips. Where few nodes differ, an exchange requests two levels at once, so it finds a single difference in a
+/// partition of 4,096 leaves with four hash requests.
 /// </remarks>
-/// <param name="LeafBits">Binary logarithm of the number of leaves, 0 to <see cref="SliceBits"/>.</param>
+/// <param name="LeafBits">The base-2 logarithm of the number of leaves, from 0 to <see cref="SliceBits"/>.</param>
 internal readonly record struct LeafShape(int LeafBits)
 {
-    /// <summary>
-    /// Leading bits of a token that select its leaf in the finest division. The notes of the commit log store this many bits.
-    /// </summary>
+    /// <summary>The number of leading token bits that select a leaf at the finest resolution. Commit log notes store this many.</summary>
     public const int SliceBits = 20;
 
     public const int FanOut = 4;
 
     private const int FanOutBits = 2;
-    private const int MostBlockLevels = 4;
+    private const int MaximumBlockLevels = 4;
 
     public int Leaves => 1 << LeafBits;
 
     /// <summary>The level whose nodes are the blocks.</summary>
-    public int BlockLevel => Math.Min(MostBlockLevels, LeafBits / FanOutBits);
+    public int BlockLevel => Math.Min(MaximumBlockLevels, LeafBits / FanOutBits);
 
     public int BlockLeaves => 1 << (BlockLevel * FanOutBits);
 
@@ -40,16 +39,17 @@ internal readonly record struct LeafShape(int LeafBits)
 
     public int LeafOf(Token token) => LeafBits == 0 ? 0 : (int)(token.Value >> (64 - LeafBits));
 
-    /// <summary>The leaf that contains a slice of the token space, as a note of the commit log names it.</summary>
+    /// <summary>The leaf that contains a token slice from a commit log note.</summary>
     public int LeafOf(uint slice) => (int)(slice >> (SliceBits - LeafBits));
 
-    /// <summary>The first token of a leaf; null for the leaf number behind the last leaf.</summary>
+    /// <summary>The first token of a leaf; null past the last leaf.</summary>
     public Token? StartOf(int leaf) => leaf >= Leaves ? null : new Token(LeafBits == 0 ? 0 : (ulong)leaf << (64 - LeafBits));
 
     /// <summary>The leaves of a partition. Throws <see cref="ArgumentException"/> if there are more partitions than leaves.</summary>
     public LeafRange RangeOf(int partition, int partitions)
     {
-        if (partitions > Leaves) throw new ArgumentException($"{Leaves} leaves cannot tell {partitions} partitions apart.", nameof(partitions));
+        if (partitions > Leaves)
+            throw new ArgumentException($"{Leaves} Merkle tree leaves are too few for {partitions} partitions.", nameof(partitions));
         var each = Leaves / partitions;
         return new LeafRange(partition * each, (partition + 1) * each);
     }
@@ -62,7 +62,7 @@ internal readonly record struct LeafShape(int LeafBits)
         return (level, [.. Enumerable.Range(first, range.Count >> (level * FanOutBits)).Select(node => (uint)node)]);
     }
 
-    /// <summary>The range of row keys that belong to leaves; the end is exclusive.</summary>
+    /// <summary>The row keys that a range of leaves covers; the end is exclusive.</summary>
     public (byte[] From, byte[] Until) RowsOf(LeafRange range) =>
         (RowKey.First(StartOf(range.From)!.Value), StartOf(range.Until) is { } end ? RowKey.First(end) : RowKey.End);
 }

@@ -4,25 +4,25 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The leaves of one store's hash tree. A leaf is the xor of the hashes of all records in its slice of the token space. The notes of the
-/// commit log keep the leaves up to date, so opening a store reads no rows: it loads the leaves from their file and applies the notes that
-/// were logged since.
+/// The leaves of one store's Merkle tree. A leaf is the XOR of the hashes of all records in its slice of the token space. Commit log notes
+/// (<see cref="LeafDeltas"/>) keep the leaves up to date, so opening a store reads no rows: it loads the leaves from their file and applies
+/// the notes that were logged since.
 /// </summary>
 /// <remarks>
-/// <para>Invariant: a block that is not doubtful is exactly what the rows up to <see cref="Sequence"/> give. Whatever may have changed rows
-/// without notes (a damaged file, a log without notes, a dropped range) marks blocks as doubtful, durably where a restart would otherwise
-/// forget it. A check against the rows (<see cref="LeafCheck"/>) corrects them.</para>
-/// <para>The store's log thread updates the leaves, not the storage actor. Only on that thread do the leaves always match one sequence
-/// number exactly.</para>
-/// <para>Thread-safe. The lock is held while a batch's changes are applied, and while the leaves are copied: 8 MiB, 1 to 3 ms, for each
-/// memtable that is flushed.</para>
+/// <para>Invariant: a block that is not marked as doubtful exactly matches the rows up to <see cref="Sequence"/>. Anything that may have
+/// changed rows without a note (a corrupt file, a log without notes, a dropped range) marks blocks as doubtful, durably if a restart would
+/// otherwise forget it. <see cref="LeafCheck"/> recomputes those blocks from the rows.</para>
+/// <para>The store's log thread updates the leaves, not the storage actor, because only on that thread do the leaves always match exactly
+/// one sequence number.</para>
+/// <para>Thread-safe. The lock is held while a batch's changes are applied, and while the leaves are copied (8 MiB, 1 to 3 ms) for each
+/// memtable flush.</para>
 /// </remarks>
 internal sealed class LeafTable : INoteKeeper
 {
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly Lock _gate = new();
-    private readonly Lock _keeping = new();
+    private readonly Lock _saveLock = new();
 
     private readonly List<(uint Slice, ulong Delta)> _deltas = [];
     private readonly bool[] _changed;
@@ -30,8 +30,8 @@ internal sealed class LeafTable : INoteKeeper
     private bool[] _doubtful;
     private bool _isLoaded;
     private bool _isDropping;
-    private bool _isKept;
-    private ulong _keptSequence;
+    private bool _isSaved;
+    private ulong _savedSequence;
     private ulong _takenSequence;
     private LeafWatch? _watch;
     private int _nextCheck;
@@ -71,7 +71,7 @@ internal sealed class LeafTable : INoteKeeper
         lock (_gate) return _doubtful[block];
     }
 
-    /// <summary>Combines adjacent leaves, from a given one on, with the values in a span, by xor.</summary>
+    /// <summary>XORs consecutive leaves, starting at <paramref name="from"/>, into <paramref name="sums"/>.</summary>
     public void AddTo(int from, Span<ulong> sums)
     {
         lock (_gate)
@@ -101,7 +101,7 @@ internal sealed class LeafTable : INoteKeeper
         {
             if (!_isLoaded) Load();
             _takenSequence = Math.Max(_takenSequence, goneSequence);
-            if (_keptSequence >= goneSequence) return;
+            if (_savedSequence >= goneSequence) return;
             DoubtAll();
             Sequence = Math.Max(Sequence, goneSequence);
         }
@@ -115,7 +115,7 @@ internal sealed class LeafTable : INoteKeeper
             _takenSequence = lastSequence;
             if (lastSequence <= Sequence) return;
             Sequence = lastSequence;
-            // The note is of a format that a newer release wrote. The rows are correct, so the leaves can be built from them.
+            // A newer release wrote this note in an unknown format. The rows are correct, so the leaves can be rebuilt from them.
             if (!LeafDeltas.TryRead(note, _deltas)) DoubtAll();
             foreach (var (slice, delta) in _deltas)
             {
@@ -129,37 +129,37 @@ internal sealed class LeafTable : INoteKeeper
     /// <inheritdoc/>
     public void Keep() => TryKeep();
 
-    /// <summary>Writes the leaves to their file. Returns false if the disk refuses; the old file then stays valid.</summary>
+    /// <summary>Writes the leaves to their file. Returns false if the write fails, in which case the old file stays valid.</summary>
     public bool TryKeep()
     {
-        lock (_keeping)
+        lock (_saveLock)
         {
             LeafImage image;
             lock (_gate)
             {
-                // The file includes rows that the store no longer has: a power loss took rows that were never acknowledged.
+                // The file includes rows that the store no longer has: unacknowledged rows were lost in a power failure.
                 if (_takenSequence < Sequence)
                 {
                     DoubtAll();
                     Sequence = _takenSequence;
                 }
 
-                if (_isKept && _keptSequence == Sequence) return true;
+                if (_isSaved && _savedSequence == Sequence) return true;
                 var copy = ArrayPool<ulong>.Shared.Rent(_leaves.Length);
                 _leaves.CopyTo(copy, 0);
                 image = new LeafImage(Shape, Sequence, _nextCheck, [.. _doubtful], copy);
-                _isKept = true;
+                _isSaved = true;
             }
 
             try
             {
                 LeafFile.Write(_files, _directory, image);
-                _keptSequence = image.Sequence;
+                _savedSequence = image.Sequence;
                 return true;
             }
             catch (IOException)
             {
-                lock (_gate) _isKept = false;
+                lock (_gate) _isSaved = false;
                 return false;
             }
             finally
@@ -172,17 +172,17 @@ internal sealed class LeafTable : INoteKeeper
     /// <inheritdoc/>
     public void Dropping(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
-        // The rows behind the records are in no leaf.
+        // Rows that sort after the records, such as hints, belong to no leaf.
         if (from.Span.SequenceCompareTo(RowKey.End) >= 0) return;
         lock (_gate)
         {
             var first = BlockOf(from.Span, 0);
             var last = BlockOf(until.Span, Shape.Blocks - 1);
             for (var block = first; block <= last; block++) _doubtful[block] = true;
-            (_isDropping, _isKept, _watch) = (true, false, null);
+            (_isDropping, _isSaved, _watch) = (true, false, null);
         }
 
-        if (!TryKeep()) throw new IOException($"The leaves of {_directory} cannot be written.");
+        if (!TryKeep()) throw new IOException($"The Merkle tree leaves in {_directory} cannot be written.");
     }
 
     /// <inheritdoc/>
@@ -192,13 +192,13 @@ internal sealed class LeafTable : INoteKeeper
     }
 
     /// <summary>The first doubtful block that the caller does not skip. Null if there is none, or while a range is being dropped.</summary>
-    public int? NextDoubtful(Func<int, bool> isPassedOver)
+    public int? NextDoubtful(Func<int, bool> isSkipped)
     {
         lock (_gate)
         {
             for (var block = 0; block < _doubtful.Length && !_isDropping; block++)
             {
-                if (_doubtful[block] && !isPassedOver(block)) return block;
+                if (_doubtful[block] && !isSkipped(block)) return block;
             }
 
             return null;
@@ -217,7 +217,7 @@ internal sealed class LeafTable : INoteKeeper
     }
 
     /// <summary>
-    /// Starts to record the changes of a block, so that it can be checked against its rows. Null while a range is being dropped.
+    /// Starts recording a block's changes, so that it can be checked against its rows. Returns null while a range is being dropped.
     /// </summary>
     public LeafWatch? Watch(int block)
     {
@@ -230,7 +230,7 @@ internal sealed class LeafTable : INoteKeeper
     }
 
     /// <summary>
-    /// The leaves of a watched block as of a sequence number. Ends the recording of changes. Null if the watch was cancelled.
+    /// Returns a watched block's leaves as of a sequence number, and stops recording changes. Returns null if the watch was canceled.
     /// </summary>
     /// <param name="watch">The watch.</param>
     /// <param name="sequence">The sequence number of the last row to include; not below <see cref="LeafWatch.Sequence"/>.</param>
@@ -239,8 +239,8 @@ internal sealed class LeafTable : INoteKeeper
         lock (_gate) return _watch == watch ? watch.At(sequence) : null;
     }
 
-    /// <summary>Corrects a watched block by the differences that a check has found, and marks it as right.</summary>
-    /// <returns>The number of leaves that were wrong; null if the watch was cancelled, and then nothing was changed.</returns>
+    /// <summary>Applies the differences that a check found to a watched block, and clears its doubtful mark.</summary>
+    /// <returns>The number of leaves that were wrong; null if the watch was canceled, in which case nothing changes.</returns>
     public int? Correct(LeafWatch watch, ReadOnlySpan<ulong> off)
     {
         lock (_gate)
@@ -255,7 +255,7 @@ internal sealed class LeafTable : INoteKeeper
                 Change(watch.FirstLeaf + i, off[i]);
             }
 
-            if (wrong > 0 || _doubtful[watch.Block]) _isKept = false;
+            if (wrong > 0 || _doubtful[watch.Block]) _isSaved = false;
             _doubtful[watch.Block] = false;
             return wrong;
         }
@@ -282,14 +282,14 @@ internal sealed class LeafTable : INoteKeeper
         if (LeafFile.Read(_files, _directory, Shape) is not { } image) return;
         (_leaves, _doubtful, _nextCheck) = (image.Leaves, image.Doubtful, image.NextCheck);
         Array.Fill(_changed, true);
-        Sequence = _keptSequence = image.Sequence;
-        _isKept = true;
+        Sequence = _savedSequence = image.Sequence;
+        _isSaved = true;
     }
 
     private void DoubtAll()
     {
         Array.Fill(_doubtful, true);
-        (_isKept, _watch) = (false, null);
+        (_isSaved, _watch) = (false, null);
     }
 
     private int BlockOf(ReadOnlySpan<byte> rowKey, int ifUnbounded)
@@ -301,10 +301,12 @@ internal sealed class LeafTable : INoteKeeper
     }
 }
 
-/// <summary>A block of leaves as of one sequence number, and the changes made to it since.</summary>
+/// <summary>
+/// A snapshot of a block's leaves, plus the changes made since. <see cref="LeafTable"/> calls its methods only under its own lock.
+/// </summary>
 /// <param name="block">The block.</param>
 /// <param name="firstLeaf">The first leaf of the block.</param>
-/// <param name="sequence">The sequence number that the leaves are of.</param>
+/// <param name="sequence">The snapshot's sequence number.</param>
 /// <param name="leaves">The leaves of the block.</param>
 internal sealed class LeafWatch(int block, int firstLeaf, ulong sequence, ulong[] leaves)
 {
@@ -315,16 +317,16 @@ internal sealed class LeafWatch(int block, int firstLeaf, ulong sequence, ulong[
     /// <summary>The first leaf of the block.</summary>
     public int FirstLeaf { get; } = firstLeaf;
 
-    /// <summary>The sequence number from which on changes are recorded.</summary>
+    /// <summary>The sequence number after which changes are recorded.</summary>
     public ulong Sequence { get; } = sequence;
 
-    /// <summary>Records a change of a leaf. REQUIRES: the table's lock.</summary>
+    /// <summary>Records a change to a leaf.</summary>
     public void Add(ulong sequence, int leaf, ulong delta)
     {
         if (leaf >= FirstLeaf && leaf < FirstLeaf + leaves.Length) _changes?.Add((sequence, leaf, delta));
     }
 
-    /// <summary>The leaves as of a sequence number. Ends the recording of changes. REQUIRES: the table's lock.</summary>
+    /// <summary>Returns the leaves as of a sequence number, and stops recording changes.</summary>
     public ulong[] At(ulong sequence)
     {
         foreach (var change in _changes ?? [])

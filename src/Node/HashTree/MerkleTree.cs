@@ -5,16 +5,16 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The hash tree (Merkle, 1987) over all records that a node holds. It combines the leaves of the node's stores by xor, so nodes with
-/// different numbers of stores have the same tree for the same records.
+/// The Merkle tree over all of a node's records, used for anti-entropy. It XORs the leaves of the node's stores together, so nodes with the
+/// same records have the same tree regardless of their store counts.
 /// </summary>
 /// <remarks>
-/// <para>The hash of a tree node is 0 if the hashes of all its children are 0. Otherwise it is the XxHash3 of its children's hashes, 8
-/// bytes each, little endian. A write changes only a leaf and marks the leaf's block. The hash of a block is calculated on demand and
-/// cached until one of its leaves changes. All other hashes are calculated for each request, which is cheap: a partition of 4,096 leaves
-/// has 16 blocks.</para>
-/// <para>A partition is a range of leaves. An owner compares only the ranges of its own partitions, so the copies that it holds for other
-/// owners do not matter.</para>
+/// <para>A tree node's hash is 0 if all of its children's hashes are 0. Otherwise it is the XxHash3 of its children's hashes, each as 8
+/// little-endian bytes. A write changes only a leaf and marks the leaf's block as dirty. A block's hash is computed on demand and cached
+/// until one of its leaves changes. All other hashes are computed per request, which is cheap: a partition of 4,096 leaves has 16
+/// blocks.</para>
+/// <para>A partition is a range of leaves. A replica compares only the ranges of its own partitions, so the fallback copies that it holds
+/// for other replicas do not matter.</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
 /// <param name="stores">The leaves of each store. All have the same shape.</param>
@@ -27,7 +27,7 @@ internal sealed class MerkleTree(ImmutableArray<LeafTable> stores)
     /// <summary>How the token space is divided into leaves.</summary>
     public LeafShape Shape { get; } = stores[0].Shape;
 
-    /// <summary>True if all leaves of a range are right. False while any of them is being built or checked.</summary>
+    /// <summary>True if all leaves in a range are known to be correct. False while any of them is waiting to be rebuilt.</summary>
     public bool IsWhole(LeafRange range)
     {
         for (var block = range.From / Shape.BlockLeaves; block <= (range.Until - 1) / Shape.BlockLeaves; block++)

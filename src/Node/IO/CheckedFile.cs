@@ -5,11 +5,11 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A small file that is always replaced as a whole. After a crash it has either the old or the new content, and a checksum detects damage.
+/// A small file that is replaced atomically. After a crash it has either the old or the new content, and a checksum detects corruption.
 /// </summary>
 /// <remarks>
-/// Format: the 8 bytes <c>AKKAKV01</c>, the length of the content (4 bytes, little endian), the XxHash3 of the content (8 bytes, little
-/// endian), the content.
+/// Format: the 8 bytes <c>AKKAKV01</c>, the content length (4 bytes, little-endian), the content's XxHash3 (8 bytes, little-endian), and
+/// the content.
 /// </remarks>
 internal static class CheckedFile
 {
@@ -17,7 +17,7 @@ internal static class CheckedFile
 
     private static ReadOnlySpan<byte> Magic => "AKKAKV01"u8;
 
-    /// <summary>Replaces the file. The new content is durable when this returns.</summary>
+    /// <summary>Replaces the file. Durable on return.</summary>
     public static void Write(IFileSystem files, string path, ReadOnlySpan<byte> content)
     {
         var bytes = Framed(content);
@@ -34,8 +34,8 @@ internal static class CheckedFile
     }
 
     /// <summary>
-    /// Overwrites an existing file in place, for a disk without free space. A crash during the write leaves a damaged file, so the caller
-    /// must have a copy of the content elsewhere. The new content is durable when this returns.
+    /// Overwrites an existing file in place, for use on a full disk. A crash during the write corrupts the file, so the caller must have a
+    /// copy of the content elsewhere. Durable on return.
     /// </summary>
     public static void WriteOver(IFileSystem files, string path, ReadOnlySpan<byte> content)
     {
@@ -47,7 +47,7 @@ internal static class CheckedFile
 
     /// <summary>
     /// Returns the content, or null if the file does not exist. Throws <see cref="InvalidDataException"/> with the file's path if it is
-    /// damaged.
+    /// corrupt.
     /// </summary>
     public static byte[]? Read(IFileSystem files, string path)
     {
@@ -55,10 +55,11 @@ internal static class CheckedFile
         using var file = files.OpenRead(path);
         var bytes = new byte[file.Length];
         var length = file.Read(0, bytes);
-        if (length < HeadBytes || !bytes.AsSpan(0, 8).SequenceEqual(Magic)) throw Damaged(path, "it does not begin with AKKAKV01");
+        if (length < HeadBytes || !bytes.AsSpan(0, 8).SequenceEqual(Magic)) throw Corrupt(path, "it does not begin with AKKAKV01");
         var content = bytes.AsSpan(HeadBytes, length - HeadBytes);
-        if (BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8)) != content.Length) throw Damaged(path, "its length is wrong");
-        if (BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(12)) != XxHash3.HashToUInt64(content)) throw Damaged(path, "its checksum is wrong");
+        if (BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8)) != content.Length) throw Corrupt(path, "its length is wrong");
+        if (BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(12)) != XxHash3.HashToUInt64(content))
+            throw Corrupt(path, "its checksum is wrong");
         return content.ToArray();
     }
 
@@ -72,5 +73,5 @@ internal static class CheckedFile
         return bytes;
     }
 
-    private static InvalidDataException Damaged(string path, string how) => new($"The file {path} is damaged: {how}.");
+    private static InvalidDataException Corrupt(string path, string how) => new($"The file {path} is corrupt: {how}.");
 }

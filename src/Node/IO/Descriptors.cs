@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Limits how many file descriptors connections may take, so that enough are left for the stores and for other nodes. .NET ends a process
-/// that has run out of descriptors, without an error message.
+/// Limits how many file descriptors connections may use, so that enough remain for the stores and for peer connections. When a .NET process
+/// runs out of descriptors, it exits without an error message.
 /// </summary>
 /// <remarks>
 /// The operating system always assigns the lowest free descriptor number. So the number of a new descriptor is a lower bound for how many
@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class Descriptors
 {
-    /// <summary>Descriptors that a node needs after it has opened its stores: for connections to other nodes, tables and logs.</summary>
+    /// <summary>The descriptors that a node needs after opening its stores, for peer connections, SSTables and commit logs.</summary>
     public const int Least = 32;
 
     private const int LargestReserve = 1024;
@@ -44,8 +44,7 @@ internal sealed class Descriptors
     public bool AllowPeer => Left > _reserve / 2;
 
     /// <summary>
-    /// Calculates the reserve again, from the descriptors that are free once the node has opened its own files. Only the first call has an
-    /// effect.
+    /// Recomputes the reserve from the descriptors that are free once the node has opened its own files. Only the first call has an effect.
     /// </summary>
     public void Settle()
     {
@@ -67,7 +66,7 @@ internal sealed class Descriptors
         return int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : int.MaxValue;
     }
 
-    // Where the system does not tell the limit, only the configured numbers of connections bound the doors.
+    // If the operating system does not report a limit, only the configured connection limits apply to the listeners.
     private static int LimitOfThisProcess()
     {
         try

@@ -3,6 +3,6 @@ namespace AkkaKv.Node;
 /// <summary>Limits the rate at which exchanges send, receive or read bytes.</summary>
 internal interface IRateLimiter
 {
-    /// <summary>Counts bytes against the rate, and completes when the caller may go on.</summary>
+    /// <summary>Charges bytes against the rate limit, and completes when the caller may proceed.</summary>
     ValueTask SpendAsync(long bytes, CancellationToken cancellation);
 }

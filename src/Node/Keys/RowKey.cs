@@ -4,16 +4,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The key of a record's row in a store: the token, big endian, followed by the record's key. Rows are therefore in token order, and a
-/// partition is one range of every store.
+/// A record's row key in a store: the big-endian token followed by the record's key. Rows are therefore in token order, and a partition is
+/// one contiguous range in every store.
 /// </summary>
 internal static class RowKey
 {
     public const int TokenBytes = 8;
 
     /// <summary>
-    /// The end, exclusive, of the row keys of records. A store keeps its other rows from here on. (A key with the greatest token that also
-    /// begins with the bytes of that token would lie behind this end, and no scan or exchange would find it. The chance is one in 2^128.)
+    /// The exclusive upper bound of record row keys. A store's other rows, such as hints, start here. (A key that has the maximum token and
+    /// also begins with that token's bytes would sort past this bound, where no scan or exchange finds it. The probability is 2^-128.)
     /// </summary>
     public static byte[] End { get; } = [.. Enumerable.Repeat((byte)0xFF, 2 * TokenBytes)];
 
@@ -25,7 +25,7 @@ internal static class RowKey
         return row;
     }
 
-    /// <summary>The lowest row key with a token.</summary>
+    /// <summary>The lowest row key with the given token.</summary>
     public static byte[] First(Token token)
     {
         var row = new byte[TokenBytes];
@@ -33,10 +33,10 @@ internal static class RowKey
         return row;
     }
 
-    /// <summary>The end, exclusive, of the row keys with a token.</summary>
+    /// <summary>The exclusive upper bound of the row keys with the given token.</summary>
     public static byte[] EndOf(Token token) => token.Value == ulong.MaxValue ? End : First(new Token(token.Value + 1));
 
-    /// <summary>The lowest row key above another one.</summary>
+    /// <summary>The immediate successor of a row key.</summary>
     public static byte[] After(ReadOnlySpan<byte> row) => [.. row, 0];
 
     /// <summary>True if a row holds a record: its token is the hash of its key. False for the store's other rows.</summary>

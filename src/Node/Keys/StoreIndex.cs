@@ -2,11 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Which of a node's stores holds the keys of a token.</summary>
+/// <summary>Maps a token to one of a node's stores.</summary>
 internal static class StoreIndex
 {
     /// <summary>The low bits of the token choose the store, so rows stay in their stores when the number of partitions changes.</summary>
     /// <param name="token">The token.</param>
-    /// <param name="stores">How many stores the node has: a power of two.</param>
+    /// <param name="stores">The node's store count, a power of two.</param>
     public static int Of(Token token, int stores) => (int)(token.Value & (ulong)(stores - 1));
 }

@@ -3,11 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Maps every token to a value, stored as ranges of tokens with equal values. Immutable. A look-up is a binary search without allocations.
+/// An immutable map from every token to a value, stored as ranges with equal values. A lookup is an allocation-free binary search.
 /// </summary>
 /// <remarks>
-/// State that belongs to partitions is kept in such maps. When a partition is split, both halves keep its value. When two partitions are
-/// joined, each token keeps the value that it had.
+/// Per-partition state is kept in these maps. When a partition is split, both halves keep its value. When two partitions are merged, each
+/// token keeps its previous value.
 /// </remarks>
 internal sealed class TokenMap<T>
     where T : notnull, IEquatable<T>
@@ -34,11 +34,11 @@ internal sealed class TokenMap<T>
     /// </summary>
     public static TokenMap<T> Of(IReadOnlyList<(ulong From, T Value)> parts)
     {
-        if (parts.Count == 0 || parts[0].From != 0) throw new InvalidDataException("the first of the ranges does not begin at 0");
+        if (parts.Count == 0 || parts[0].From != 0) throw new InvalidDataException("the first token range does not start at 0");
         var (starts, values) = (new List<ulong>(parts.Count), new List<T>(parts.Count));
         foreach (var (from, value) in parts)
         {
-            if (starts.Count > 0 && from <= starts[^1]) throw new InvalidDataException("the ranges do not ascend");
+            if (starts.Count > 0 && from <= starts[^1]) throw new InvalidDataException("the token ranges are not in ascending order");
             if (values.Count > 0 && values[^1].Equals(value)) continue;
             starts.Add(from);
             values.Add(value);
@@ -47,15 +47,16 @@ internal sealed class TokenMap<T>
         return new TokenMap<T>([.. starts], [.. values]);
     }
 
-    public T ValueOf(Token token) => _starts.Length == 1 ? _values[0] : _values[PlaceOf(token)];
+    public T ValueOf(Token token) => _starts.Length == 1 ? _values[0] : _values[IndexOf(token)];
 
     /// <summary>The values of the ranges that overlap a range of tokens.</summary>
     public IEnumerable<T> ValuesOf(TokenRange range)
     {
-        for (var place = PlaceOf(range.First); place < _starts.Length && _starts[place] <= range.Last.Value; place++) yield return _values[place];
+        for (var index = IndexOf(range.First); index < _starts.Length && _starts[index] <= range.Last.Value; index++)
+            yield return _values[index];
     }
 
-    /// <summary>Returns a map in which the values of all tokens of a range are changed.</summary>
+    /// <summary>Returns a copy with <paramref name="change"/> applied to the value of every token in the range.</summary>
     public TokenMap<T> With(TokenRange range, Func<T, T> change)
     {
         var parts = new List<(ulong From, T Value)>(_starts.Length + 2);
@@ -76,11 +77,11 @@ internal sealed class TokenMap<T>
         return Of(parts);
     }
 
-    private int PlaceOf(Token token)
+    private int IndexOf(Token token)
     {
-        var place = Array.BinarySearch(_starts, token.Value);
-        return place >= 0 ? place : ~place - 1;
+        var index = Array.BinarySearch(_starts, token.Value);
+        return index >= 0 ? index : ~index - 1;
     }
 
-    private ulong LastOf(int place) => place + 1 < _starts.Length ? _starts[place + 1] - 1 : ulong.MaxValue;
+    private ulong LastOf(int index) => index + 1 < _starts.Length ? _starts[index + 1] - 1 : ulong.MaxValue;
 }

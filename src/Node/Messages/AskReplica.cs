@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Sends a request to a replica, from any thread. It throws only if it is cancelled. All other failures are returned as
+/// Sends a request to a replica. Thread-safe. Throws only on cancellation; every other failure is returned as a
 /// <see cref="ReplicaRefusal"/>.
 /// </summary>
 /// <param name="replica">A member of the ring, or this node.</param>
 /// <param name="request">The request.</param>
-/// <param name="cancellation">Cancels the wait for the answer.</param>
+/// <param name="cancellation">Cancels the wait for the response.</param>
 internal delegate Task<ReplicaReply> AskReplica(ReplicaId replica, ReplicaRequest request, CancellationToken cancellation);
 
 /// <summary>Sends the same request to every store of this node.</summary>

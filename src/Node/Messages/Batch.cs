@@ -11,17 +11,17 @@ internal sealed record Batch<T>(IReadOnlyList<T> Items) : INoSerializationVerifi
     where T : notnull;
 
 /// <summary>
-/// Collects the messages that an actor sends to others while it handles one message, and sends them when it is done: one
-/// <see cref="Batch{T}"/> for each target. A batch that comes in goes on as a batch, and no message waits for later ones.
+/// Buffers the messages that an actor produces while it handles one message, then sends one <see cref="Batch{T}"/> per target. An incoming
+/// batch is therefore forwarded as a batch, and no message waits for later ones.
 /// </summary>
-/// <remarks>Not thread-safe. It holds no more than the handling of one message produces.</remarks>
+/// <remarks>Not thread-safe. Bounded by the output of one handled message.</remarks>
 internal sealed class Outgoing<T>
     where T : notnull
 {
     // A node has only a few stores, coordinators and lanes, so a linear search is faster than a dictionary.
     private readonly List<(IActorRef Target, List<T> Items)> _targets = new(4);
 
-    /// <summary>Keeps a message until the next <see cref="Flush"/>.</summary>
+    /// <summary>Buffers a message until the next <see cref="Flush"/>.</summary>
     public void Add(IActorRef target, T item)
     {
         foreach (var (known, items) in _targets)
@@ -34,7 +34,7 @@ internal sealed class Outgoing<T>
         _targets.Add((target, [item]));
     }
 
-    /// <summary>Sends the collected messages. Each target gets its own in the order in which they were added.</summary>
+    /// <summary>Sends the buffered messages, preserving their order per target.</summary>
     public void Flush(IActorRef sender)
     {
         if (_targets.Count == 0) return;

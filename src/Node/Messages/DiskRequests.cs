@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Asks this node's store to write a row again unchanged, so that the row is newer than a range that will be dropped around it. Answered by
+/// Asks a local store to rewrite a row unchanged, so that the row is newer than a pending drop of the surrounding range. The response is
 /// <see cref="ReplicaStored"/> or <see cref="ReplicaRefusal"/>. Never leaves the process.
 /// </summary>
 /// <param name="RowKey">The key of the row.</param>

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Marks the messages between the parts of repair, within a node and between nodes. They are serialized by the <c>RepairSerializer</c>.
+/// Marks the messages that repair components exchange, within a node and between nodes. <c>RepairSerializer</c> serializes them.
 /// </summary>
 internal interface IRepairMessage;

@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Asks the local replica to store a hint beside its record of a strong key, without changing the record. Never leaves the process.
+/// Asks the local replica to store a hint for a strong key without changing the key's record. Never leaves the process.
 /// </summary>
 /// <param name="Key">The key.</param>
-/// <param name="Target">The owner that missed a write.</param>
+/// <param name="Target">The replica that missed a write.</param>
 internal sealed record KeepRegisterHint(ReadOnlyMemory<byte> Key, ReplicaId Target) : ReplicaRequest
 {
     /// <inheritdoc/>

@@ -4,22 +4,23 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Asks a store to remove a record for a purge. Answered by <see cref="PurgeApplied"/> when the removal is synced. Never leaves the process.
+/// Asks a store to purge a record. The response, <see cref="PurgeApplied"/>, is sent once the removal is durable. Never leaves the process.
 /// </summary>
-/// <param name="RowKey">The key of the record's row.</param>
-/// <param name="Hash">The hash that the record has on all owners. A record that has changed since then stays.</param>
+/// <param name="RowKey">The record's row key.</param>
+/// <param name="Hash">The hash that all replicas reported for the record. The record is kept if it has changed since.</param>
 internal sealed record RemoveRequest(ReadOnlyMemory<byte> RowKey, ulong Hash) : ReplicaRequest
 {
-    /// <summary>The number of the purge. The record stays if a later purge has begun.</summary>
+    /// <summary>Identifies the purge. The record is kept if a later purge has started.</summary>
     public required ulong PurgeNumber { get; init; }
 
     /// <summary>
-    /// Versions that expired at this time or before count as deleted. In milliseconds since 1970 (UTC); null if this node's clock is not
-    /// reliable enough.
+    /// Versions that expired at or before this Unix time in milliseconds count as deleted. Null if this node's clock is not trusted.
     /// </summary>
     public required long? ExpiredBy { get; init; }
 
-    /// <summary>The ring with which the purge runs. The record of a strong key stays if the owners are changing, or have changed since.</summary>
+    /// <summary>
+    /// The ring version that the purge runs under. A strong key's record is kept if its replica set is changing or has changed since.
+    /// </summary>
     public required long RingEpoch { get; init; }
 
     /// <inheritdoc/>
@@ -27,20 +28,19 @@ internal sealed record RemoveRequest(ReadOnlyMemory<byte> RowKey, ulong Hash) : 
 }
 
 /// <summary>
-/// Asks a store to prune a record's vector for a purge. Answered by <see cref="PurgeApplied"/> when the change is synced. Never leaves the
-/// process.
+/// Asks a store to prune a record's version vector. The response, <see cref="PurgeApplied"/>, is sent once the change is durable. Never
+/// leaves the process.
 /// </summary>
-/// <param name="RowKey">The key of the record's row.</param>
+/// <param name="RowKey">The record's row key.</param>
 /// <param name="Hash">
-/// The hash that the record has on all owners. A record that has changed since then keeps its memory of repeated writes.
+/// The hash that all replicas reported for the record. If the record has changed since, it keeps the entries that deduplicate retries.
 /// </param>
 /// <param name="Actors">
-/// The entries to remove from the vector. They are removed even if the record has changed, because no new version can have one of their
-/// dots.
+/// The entries to remove from the vector. They are removed even if the record has changed, because they can never issue another dot.
 /// </param>
 internal sealed record PruneRequest(ReadOnlyMemory<byte> RowKey, ulong Hash, ImmutableArray<VersionActor> Actors) : ReplicaRequest
 {
-    /// <summary>The number of the purge. The record stays unchanged if a later purge has begun.</summary>
+    /// <summary>Identifies the purge. The record is left unchanged if a later purge has started.</summary>
     public required ulong PurgeNumber { get; init; }
 
     /// <inheritdoc/>
@@ -51,14 +51,14 @@ internal sealed record PruneRequest(ReadOnlyMemory<byte> RowKey, ulong Hash, Imm
 internal sealed record PurgeApplied(bool IsChanged) : ReplicaReply;
 
 /// <summary>
-/// An empty request to a store. It is answered by <see cref="ReplicaStored"/> once everything that the store accepted before is durable,
-/// and so visible to scans. Never leaves the process.
+/// A no-op write. The store responds with <see cref="ReplicaStored"/> once every earlier write is durable and therefore visible to scans.
+/// Never leaves the process.
 /// </summary>
 internal sealed record StoreBarrier : ReplicaRequest
 {
     /// <summary>
-    /// The row key of requests that concern no record, because a store's queue of writes needs one. It is a token without a key, which no
-    /// record has.
+    /// A placeholder row key for requests that touch no record, because the write queue needs one. It is a token with an empty key, so it
+    /// cannot collide with a record.
     /// </summary>
     public static byte[] RowKey { get; } = Node.RowKey.First(default);
 }

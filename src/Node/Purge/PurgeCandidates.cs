@@ -1,23 +1,23 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Remembers, for each purge that this node runs, the deleted records that all owners listed with the same hash before the first member
-/// raised the purge number. The purge may remove only these.
+/// Remembers the candidates of each purge that this node runs: the deleted records that all replicas listed with the same hash before any
+/// member raised the purge number. The purge may remove only these.
 /// </summary>
 /// <remarks>
-/// <para>Even a tombstone that all owners hold at the time of the removal may not be enough. Assume that a replica creates a write after it
-/// has raised the number, and the key is deleted at once. The tombstone may then reach all owners while a copy of the write is still on its
-/// way to a member that has already reported to hold none. That member would accept the copy after the removal, and the deleted value would
-/// come back. So such a tombstone is left to the next purge.</para>
-/// <para>A process cannot continue a purge that another process has begun. Members that have raised the number for the other purge refuse
-/// the ticket of this one, and the job chooses a higher number.</para>
-/// <para>Thread-safe. It remembers <see cref="RunsLimit"/> purges, and forgets the oldest first. Each has up to <see cref="RecordsLimit"/>
-/// records, and further ones are left to a later purge.</para>
+/// <para>It is not enough that all replicas hold a tombstone at the time of removal. Suppose a replica accepts a write after raising the
+/// number, and the key is deleted immediately. The tombstone can reach all replicas while a copy of the write is still in flight to a
+/// member that has already reported holding no copies. That member would accept the copy after the removal and resurrect the deleted value.
+/// Such a tombstone is therefore left for the next purge.</para>
+/// <para>A process cannot resume a purge that another process started. Members that raised the number for the earlier attempt reject this
+/// one's ticket, and the job chooses a higher number.</para>
+/// <para>Thread-safe. Remembers up to <see cref="RunsLimit"/> purges and evicts the oldest first. Each has up to <see cref="RecordsLimit"/>
+/// records; the rest are left for a later purge.</para>
 /// </remarks>
-/// <param name="newId">Creates the random ids by which members know a purge; never 0.</param>
+/// <param name="newId">Generates the random, nonzero IDs by which members identify a purge.</param>
 internal sealed class PurgeCandidates(Func<ulong> newId)
 {
-    /// <summary>The limit for the records of a purge. Each takes 16 bytes and the overhead of a hash set.</summary>
+    /// <summary>The maximum number of records per purge. Each takes 16 bytes plus hash set overhead.</summary>
     public const int RecordsLimit = 1_000_000;
 
     private const int RunsLimit = 16;
@@ -26,16 +26,16 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     private readonly Dictionary<ulong, (ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike)> _runs = [];
     private readonly Queue<ulong> _order = new();
 
-    /// <summary>The id by which members know a purge; null if this process has not begun it.</summary>
-    /// <param name="run">The purge's own id.</param>
+    /// <summary>The ID by which members identify a purge; null if this process did not start it.</summary>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     public ulong? TicketOf(ulong run)
     {
         lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Ticket : null;
     }
 
-    /// <summary>Begins a purge. REQUIRES: no member has been asked to raise the number for it.</summary>
-    /// <param name="run">The purge's own id.</param>
-    /// <param name="alike">The token and the hash of each deleted record that all owners listed with the same hash.</param>
+    /// <summary>Starts a purge. Call this before asking any member to raise the purge number.</summary>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
+    /// <param name="alike">The token and hash of each deleted record that all replicas listed with the same hash.</param>
     public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike)
     {
         lock (_gate)
@@ -47,14 +47,14 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     }
 
     /// <summary>Forgets a purge that has ended.</summary>
-    /// <param name="run">The purge's own id.</param>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     public void End(ulong run)
     {
         lock (_gate) _runs.Remove(run);
     }
 
-    /// <summary>The records that a purge may remove; none if this process has not begun it.</summary>
-    /// <param name="run">The purge's own id.</param>
+    /// <summary>The records that a purge may remove; empty if this process did not start it.</summary>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     public IReadOnlySet<(ulong Token, ulong Hash)> AlikeIn(ulong run)
     {
         lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Alike : [];

@@ -3,13 +3,15 @@ namespace AkkaKv.Node;
 /// <summary>The next step of a purge. The numbers are persisted.</summary>
 internal enum PurgePhase
 {
-    /// <summary>An owner checks whether it holds any record that could be purged.</summary>
+    /// <summary>One replica checks whether it holds any record that could be purged.</summary>
     Survey = 0,
 
-    /// <summary>All members raise the partition's purge number, and report whether they hold stray copies.</summary>
+    /// <summary>
+    /// All members raise the partition's purge number, and report stray copies: records that they hold without being a replica.
+    /// </summary>
     Raise = 1,
 
-    /// <summary>The owners remove the deleted records that all of them listed with the same hash.</summary>
+    /// <summary>The replicas remove the deleted records that all of them listed with the same hash.</summary>
     Remove = 2,
 
     /// <summary>All members are told that the purge has ended.</summary>

@@ -6,66 +6,66 @@ namespace AkkaKv.Node;
 /// <summary>The result of one step of a purge.</summary>
 internal enum PurgeOutcome
 {
-    /// <summary>All members that take part have completed the step.</summary>
+    /// <summary>All participating members have completed the step.</summary>
     Done = 0,
 
     /// <summary>There is nothing to purge.</summary>
     Nothing = 1,
 
-    /// <summary>A member cannot be asked, or holds a stray copy. So nothing may be removed.</summary>
+    /// <summary>A member is unreachable or holds a stray copy, so nothing may be removed.</summary>
     Blocked = 2,
 
-    /// <summary>Another purge has raised the number at least as high, or the ring has changed. This purge is void.</summary>
+    /// <summary>Another purge has raised the number at least as high, or the ring has changed. This purge is abandoned.</summary>
     Overtaken = 3,
 
-    /// <summary>The step was not completed and must be repeated.</summary>
+    /// <summary>The step did not complete and must be retried.</summary>
     Failed = 4,
 }
 
 /// <summary>The result of a step with its details.</summary>
 /// <param name="Outcome">The result.</param>
-/// <param name="Detail">Why the purge cannot continue, for people; otherwise empty.</param>
+/// <param name="Detail">A human-readable reason why the purge cannot continue; otherwise empty.</param>
 internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 {
     /// <summary>The highest purge number that a member has reported.</summary>
     public ulong Number { get; init; }
 
-    /// <summary>After a survey: the hash over the members and owners with which the purge must run.</summary>
+    /// <summary>After a survey, a hash of the members and replicas that the purge must run with.</summary>
     public ulong RingDigest { get; init; }
 
-    /// <summary>The number of removed records, at the owner that removed the most.</summary>
+    /// <summary>The number of records removed by the replica that removed the most.</summary>
     public long Removed { get; init; }
 }
 
 /// <summary>
-/// Runs the steps of one purge of a partition, as docs/architecture.md describes them. First the owners list their deleted records, and all
-/// members raise the purge number. Then each owner deletes the records that all owners listed with the same hash and that have not changed
-/// since. Finally all members are told that the purge has ended. Pure: it uses no disk, network or clock of its own.
+/// Runs the steps of one partition's purge (see docs/design/purge.md). First the replicas list their deleted records, and all members raise
+/// the purge number. Then each replica removes the records that all replicas listed with the same hash and that have not changed since.
+/// Finally all members are told that the purge has ended. This class does no I/O and reads no clock itself.
 /// </summary>
 /// <remarks>
-/// <para>Each step can be repeated. A record is removed if every owner lists it with the same hash, or has no record under its token. An
-/// owner without the record may have removed it before the step was interrupted. It will not accept an older copy, because all members have
-/// raised the number. So an interrupted step can continue.</para>
-/// <para>It holds one page of each owner's list at a time, besides <see cref="PurgeCandidates"/>.</para>
+/// <para>Each step is idempotent, so an interrupted step can be retried. A record is removed if every replica either lists it with the same
+/// hash or has no record under its token. A replica without the record may have removed it before the interruption, and will not accept an
+/// older copy, because all members have raised the number.</para>
+/// <para>Besides <see cref="PurgeCandidates"/>, only one page of each replica's list is in memory at a time.</para>
 /// </remarks>
 /// <param name="range">The partition.</param>
-/// <param name="run">The state of the purge, with its next step.</param>
-/// <param name="ringEpoch">The epoch of the ring with which it runs.</param>
-/// <param name="owners">The owners of the partition.</param>
-/// <param name="members">All members, owners or not.</param>
-/// <param name="candidates">The records that the purges of this node may remove.</param>
-/// <param name="ask">Sends a request to a member, or to this node.</param>
+/// <param name="run">The purge's state, including its next step.</param>
+/// <param name="ringEpoch">The epoch of the ring that the purge runs under.</param>
+/// <param name="owners">The partition's replicas.</param>
+/// <param name="members">All members, including those that are not replicas.</param>
+/// <param name="candidates">The records that this node's purges may remove.</param>
+/// <param name="ask">Sends a request to a member, including this node.</param>
 /// <param name="nameOf">The name of a member.</param>
 internal sealed class PurgeRound(
-    RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members, PurgeCandidates candidates, AskReplica ask,
-    Func<ReplicaId, string> nameOf)
+    RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members,
+    PurgeCandidates candidates, AskReplica ask, Func<ReplicaId, string> nameOf)
 {
-    private const uint CandidatesAtOnce = 1000;
+    private const uint CandidatesPerPage = 1000;
 
     private PurgeTicket Ticket => new(run.Number, candidates.TicketOf(run.Id) ?? run.Id, ringEpoch, run.RingDigest);
 
-    /// <summary>Takes the next step. The survey is not included, because it only concerns this node.</summary>
-    /// <param name="own">Carries out this node's own part.</param>
+    /// <summary>Runs the next step. This excludes the survey, which involves only this node.</summary>
+    /// <param name="own">This node's purge server.</param>
     /// <param name="cancellation">Cancels the step.</param>
     public Task<PurgeReport> TakeStepAsync(PurgeServer own, CancellationToken cancellation) => run.Phase switch
     {
@@ -79,29 +79,31 @@ internal sealed class PurgeRound(
     /// </summary>
     private async Task<PurgeReport> RaiseAsync(CancellationToken cancellation)
     {
-        if (candidates.TicketOf(run.Id) is null && await FindAlikeAsync(cancellation).ConfigureAwait(false) is { } trouble) return trouble;
-        var replies = await AskAllAsync(members, new PurgeRaise(range, Ticket), cancellation).ConfigureAwait(false);
+        if (candidates.TicketOf(run.Id) is null && await FindCandidatesAsync(cancellation).ConfigureAwait(false) is { } failure)
+            return failure;
+        var replies = await BroadcastAsync(members, new PurgeRaise(range, Ticket), cancellation).ConfigureAwait(false);
         if (OvertakenBy(replies) is { } overtaken) return overtaken;
         foreach (var (member, reply) in replies)
         {
             if (reply is PurgeRaised { HoldsCopies: false }) continue;
-            return new PurgeReport(PurgeOutcome.Blocked, reply is PurgeRaised ? $"{nameOf(member)} holds stray copies" : WhyNot(member, reply));
+            var reason = reply is PurgeRaised ? $"{nameOf(member)} holds stray copies" : WhyNot(member, reply);
+            return new PurgeReport(PurgeOutcome.Blocked, reason);
         }
 
         return new PurgeReport(PurgeOutcome.Done);
     }
 
-    /// <summary>
-    /// Finds the deleted records that every owner lists with the same hash. REQUIRES: no member was asked to raise the number.
-    /// </summary>
-    private async Task<PurgeReport?> FindAlikeAsync(CancellationToken cancellation)
+    /// <summary>Finds the deleted records that every replica lists with the same hash, before any member raises the number.</summary>
+    private async Task<PurgeReport?> FindCandidatesAsync(CancellationToken cancellation)
     {
+        Invariant.Assert(run.Phase == PurgePhase.Raise);
         var alike = new HashSet<(ulong Token, ulong Hash)>();
         for (ulong? from = TokenRange.Of(range).First.Value; from is { } start && alike.Count < PurgeCandidates.RecordsLimit;)
         {
-            var (pages, until, trouble) = await ListAsync(Ticket with { Id = PurgeList.BeforeRaising }, start, cancellation).ConfigureAwait(false);
+            var ticket = Ticket with { Id = PurgeList.BeforeRaising };
+            var (pages, until, failure) = await ListAsync(ticket, start, cancellation).ConfigureAwait(false);
             // No member has raised the number yet, so there is nothing to close.
-            if (trouble is not null) return trouble with { Outcome = PurgeOutcome.Blocked };
+            if (failure is not null) return failure with { Outcome = PurgeOutcome.Blocked };
             alike.UnionWith(pages.Select(page => EntriesOf(page, until)).Aggregate((one, other) => one.Intersect(other)));
             from = until;
         }
@@ -110,24 +112,24 @@ internal sealed class PurgeRound(
         return null;
     }
 
-    /// <summary>
-    /// Removes the records that all owners list with the same hash, now and before the number was raised. REQUIRES: all members have raised
-    /// the number.
-    /// </summary>
+    /// <summary>Removes the records that all replicas list with the same hash, both now and before the number was raised.</summary>
     private async Task<PurgeReport> RemoveAsync(CancellationToken cancellation)
     {
+        // A purge reaches this phase only after all members have raised the number.
+        Invariant.Assert(run.Phase == PurgePhase.Remove);
         var removed = 0L;
         for (ulong? from = TokenRange.Of(range).First.Value; from is { } start;)
         {
-            var (pages, until, trouble) = await ListAsync(Ticket, start, cancellation).ConfigureAwait(false);
-            if (trouble is not null) return trouble;
+            var (pages, until, failure) = await ListAsync(Ticket, start, cancellation).ConfigureAwait(false);
+            if (failure is not null) return failure;
             var (common, refusal) = await CommonAsync(pages, until, cancellation).ConfigureAwait(false);
             if (refusal is not null) return refusal;
             foreach (var chunk in common.Chunk(PurgeRemove.MaximumRecords))
             {
-                var command = new PurgeRemove(range, Ticket, [.. chunk.Select(entry => entry.Token)], [.. chunk.Select(entry => entry.Hash)]);
-                var replies = await AskAllAsync(owners, command, cancellation).ConfigureAwait(false);
-                if (Trouble<PurgeRemoved>(replies) is { } broken) return broken with { Removed = removed };
+                var command = new PurgeRemove(
+                    range, Ticket, [.. chunk.Select(entry => entry.Token)], [.. chunk.Select(entry => entry.Hash)]);
+                var replies = await BroadcastAsync(owners, command, cancellation).ConfigureAwait(false);
+                if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed with { Removed = removed };
                 removed += replies.Max(reply => ((PurgeRemoved)reply.Reply).Count);
             }
 
@@ -137,13 +139,12 @@ internal sealed class PurgeRound(
         return new PurgeReport(PurgeOutcome.Done) { Removed = removed };
     }
 
-    /// <summary>
-    /// Prunes the records of this node that all other owners hold with the same hash. REQUIRES: all members have raised the number.
-    /// </summary>
+    /// <summary>Prunes the version vectors of the local records that all other replicas hold with the same hash.</summary>
     /// <param name="own">Lists this node's records.</param>
     /// <param name="cancellation">Cancels the step.</param>
     private async Task<PurgeReport> PruneAsync(PurgeServer own, CancellationToken cancellation)
     {
+        Invariant.Assert(run.Phase == PurgePhase.Remove);
         for (ulong? from = TokenRange.Of(range).First.Value; from is { } start;)
         {
             var (keys, next) = await own.ToPruneAsync(TokenRange.Of(range), start, cancellation).ConfigureAwait(false);
@@ -152,12 +153,12 @@ internal sealed class PurgeRound(
             var offer = new EntryOffer(range, [.. keys.Select(key => key.Token)], [.. keys.Select(key => key.Hash)]);
             var held = await Task.WhenAll(owners.Select(owner => ask(owner, offer, cancellation))).ConfigureAwait(false);
             List<(ReplicaId, ReplicaReply)> replies = [.. owners.Zip(held)];
-            if (Trouble<EntriesWanted>(replies) is { } trouble) return trouble;
-            var unlike = held.SelectMany(reply => ((EntriesWanted)reply).Tokens).ToHashSet();
-            ImmutableArray<PrunedKey> alike = [.. keys.Where(key => !unlike.Contains(key.Token))];
+            if (FailureOf<EntriesWanted>(replies) is { } failure) return failure;
+            var differing = held.SelectMany(reply => ((EntriesWanted)reply).Tokens).ToHashSet();
+            ImmutableArray<PrunedKey> alike = [.. keys.Where(key => !differing.Contains(key.Token))];
             if (alike.IsEmpty) continue;
-            replies = await AskAllAsync(owners, new PurgePrune(range, Ticket, alike), cancellation).ConfigureAwait(false);
-            if (Trouble<PurgeRemoved>(replies) is { } broken) return broken;
+            replies = await BroadcastAsync(owners, new PurgePrune(range, Ticket, alike), cancellation).ConfigureAwait(false);
+            if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed;
         }
 
         return new PurgeReport(PurgeOutcome.Done);
@@ -166,8 +167,7 @@ internal sealed class PurgeRound(
     /// <summary>Removes records and then prunes vectors. If pruning fails, the report still counts the removed records.</summary>
     private async Task<PurgeReport> RemoveAndPruneAsync(PurgeServer own, CancellationToken cancellation)
     {
-        // Another process has begun this purge, and only that one knew which records may be removed. So this one just closes it, and the
-        // next purge removes them.
+        // Another process started this purge, and only it knew the candidates. Just close the purge; the next one removes them.
         if (candidates.TicketOf(run.Id) is null) return new PurgeReport(PurgeOutcome.Done);
         var removal = await RemoveAsync(cancellation).ConfigureAwait(false);
         if (removal.Outcome != PurgeOutcome.Done) return removal;
@@ -177,47 +177,53 @@ internal sealed class PurgeRound(
 
     private async Task<PurgeReport> CloseAsync(CancellationToken cancellation)
     {
-        var replies = await AskAllAsync(members, new PurgeClose(range, Ticket), cancellation).ConfigureAwait(false);
-        var report = OvertakenBy(replies) ?? Trouble<ReplicaStored>(replies) ?? new PurgeReport(PurgeOutcome.Done);
+        var replies = await BroadcastAsync(members, new PurgeClose(range, Ticket), cancellation).ConfigureAwait(false);
+        var report = OvertakenBy(replies) ?? FailureOf<ReplicaStored>(replies) ?? new PurgeReport(PurgeOutcome.Done);
         if (report.Outcome != PurgeOutcome.Failed) candidates.End(run.Id);
         return report;
     }
 
     /// <summary>
-    /// Gets the next page of each owner's list, and the token up to which all lists are known; null for the end of the partition.
+    /// Gets the next page of each replica's list, and the token up to which all lists are complete (null at the end of the partition).
     /// </summary>
-    private async Task<(List<(ReplicaId Member, LeafEntries Entries)> Pages, ulong? Until, PurgeReport? Trouble)> ListAsync(
+    private async Task<(List<(ReplicaId Member, LeafEntries Entries)> Pages, ulong? Until, PurgeReport? Failure)> ListAsync(
         PurgeTicket ticket, ulong from, CancellationToken cancellation)
     {
-        var replies = await AskAllAsync(owners, new PurgeList(range, ticket, from, CandidatesAtOnce), cancellation).ConfigureAwait(false);
-        if (Trouble<LeafEntries>(replies) is { } trouble) return ([], null, trouble);
+        var request = new PurgeList(range, ticket, from, CandidatesPerPage);
+        var replies = await BroadcastAsync(owners, request, cancellation).ConfigureAwait(false);
+        if (FailureOf<LeafEntries>(replies) is { } failure) return ([], null, failure);
         var pages = replies.Select(reply => (reply.Member, Entries: (LeafEntries)reply.Reply)).ToList();
         if (pages.All(page => page.Entries.IsEnd)) return (pages, null, null);
         var until = pages.Min(page => page.Entries.IsEnd ? ulong.MaxValue : page.Entries.NextToken);
-        return until > from ? (pages, until, null) : ([], null, new PurgeReport(PurgeOutcome.Failed, "a list of candidates makes no progress"));
+        return until > from
+            ? (pages, until, null)
+            : ([], null, new PurgeReport(PurgeOutcome.Failed, "listing the purge candidates made no progress"));
     }
 
     private static IEnumerable<(ulong Token, ulong Hash)> EntriesOf((ReplicaId Member, LeafEntries Entries) page, ulong? until) =>
         page.Entries.Tokens.Zip(page.Entries.Hashes).Where(entry => until is null || entry.First < until);
 
-    /// <summary>The records that may be removed and that every owner either lists with the same hash or does not have.</summary>
-    private async Task<(IReadOnlyList<(ulong Token, ulong Hash)> Common, PurgeReport? Trouble)> CommonAsync(
+    /// <summary>The candidates that every replica either lists with the same hash or does not have.</summary>
+    private async Task<(IReadOnlyList<(ulong Token, ulong Hash)> Common, PurgeReport? Failure)> CommonAsync(
         List<(ReplicaId Member, LeafEntries Entries)> pages, ulong? until, CancellationToken cancellation)
     {
         var alike = candidates.AlikeIn(run.Id);
         var lists = pages.Select(page => EntriesOf(page, until).Where(alike.Contains).ToHashSet()).ToList();
         var common = lists.SelectMany(list => list).Distinct().Order().ToList();
-        for (var place = 0; place < pages.Count; place++)
+        for (var index = 0; index < pages.Count; index++)
         {
-            var lacking = common.Where(entry => !lists[place].Contains(entry)).Select(entry => entry.Token).Distinct().ToList();
-            foreach (var tokens in lacking.Chunk(RecordQuery.MaximumTokens))
+            var missing = common.Where(entry => !lists[index].Contains(entry)).Select(entry => entry.Token).Distinct().ToList();
+            foreach (var tokens in missing.Chunk(RecordQuery.MaximumTokens))
             {
                 var query = new RecordQuery(range, [.. tokens], default, RecordQuery.MaximumLimitBytes) { PurgeNumber = run.Number };
-                var reply = await ask(pages[place].Member, query, cancellation).ConfigureAwait(false);
+                var reply = await ask(pages[index].Member, query, cancellation).ConfigureAwait(false);
                 if (reply is not ReplicaRows rows)
-                    return ([], new PurgeReport(PurgeOutcome.Failed, $"{nameOf(pages[place].Member)} does not say what it holds ({Why(reply)})"));
+                {
+                    var reason = $"{nameOf(pages[index].Member)} did not list its records ({Why(reply)})";
+                    return ([], new PurgeReport(PurgeOutcome.Failed, reason));
+                }
                 var held = rows.Rows.Select(row => RowKey.TokenOf(row.RowKey.Span).Value).ToHashSet();
-                // The reply may end before the last token. The tokens behind its end are left to the next purge.
+                // The reply may be truncated. Tokens past its end are left for the next purge.
                 var known = rows.IsEnd ? ulong.MaxValue : rows.Rows.IsEmpty ? 0 : RowKey.TokenOf(rows.Rows[^1].RowKey.Span).Value;
                 var other = tokens.Where(token => token > known || held.Contains(token)).ToHashSet();
                 common.RemoveAll(entry => other.Contains(entry.Token));
@@ -227,14 +233,14 @@ internal sealed class PurgeRound(
         return (common, null);
     }
 
-    private async Task<List<(ReplicaId Member, ReplicaReply Reply)>> AskAllAsync(
-        ImmutableArray<ReplicaId> asked, PurgeRequest request, CancellationToken cancellation)
+    private async Task<List<(ReplicaId Member, ReplicaReply Reply)>> BroadcastAsync(
+        ImmutableArray<ReplicaId> recipients, PurgeRequest request, CancellationToken cancellation)
     {
-        var replies = await Task.WhenAll(asked.Select(member => ask(member, request, cancellation))).ConfigureAwait(false);
-        return [.. asked.Zip(replies)];
+        var replies = await Task.WhenAll(recipients.Select(member => ask(member, request, cancellation))).ConfigureAwait(false);
+        return [.. recipients.Zip(replies)];
     }
 
-    private PurgeReport? Trouble<T>(List<(ReplicaId Member, ReplicaReply Reply)> replies)
+    private PurgeReport? FailureOf<T>(List<(ReplicaId Member, ReplicaReply Reply)> replies)
         where T : ReplicaReply
     {
         if (OvertakenBy(replies) is { } overtaken) return overtaken;
@@ -248,13 +254,15 @@ internal sealed class PurgeRound(
 
     private static PurgeReport? OvertakenBy(List<(ReplicaId Member, ReplicaReply Reply)> replies)
     {
-        var refusals = replies.Select(reply => reply.Reply).OfType<ReplicaRefusal>().Where(refusal => refusal.Reason == RefusalReason.StalePurge).ToList();
+        var refusals = replies.Select(reply => reply.Reply).OfType<ReplicaRefusal>()
+            .Where(refusal => refusal.Reason == RefusalReason.StalePurge).ToList();
         return refusals.Count == 0
             ? null
             : new PurgeReport(PurgeOutcome.Overtaken, refusals[0].Detail) { Number = refusals.Max(refusal => refusal.PurgeNumber) };
     }
 
-    private string WhyNot(ReplicaId member, ReplicaReply reply) => $"{nameOf(member)} cannot be asked ({Why(reply)})";
+    private string WhyNot(ReplicaId member, ReplicaReply reply) => $"{nameOf(member)} is unavailable ({Why(reply)})";
 
-    private static string Why(ReplicaReply reply) => reply is ReplicaRefusal refusal ? $"{refusal.Reason}: {refusal.Detail}" : reply.GetType().Name;
+    private static string Why(ReplicaReply reply) =>
+        reply is ReplicaRefusal refusal ? $"{refusal.Reason}: {refusal.Detail}" : reply.GetType().Name;
 }

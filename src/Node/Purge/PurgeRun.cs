@@ -2,27 +2,27 @@ namespace AkkaKv.Node;
 
 /// <summary>The state of a partition's purge, as its repair job persists it.</summary>
 /// <param name="Number">The purge number to which this purge raises the partition.</param>
-/// <param name="Id">A random id, because two purges may choose the same number.</param>
+/// <param name="Id">A random ID, because two purges may choose the same number.</param>
 /// <param name="Phase">The next step.</param>
-/// <param name="StartedAt">In milliseconds since 1970 (UTC).</param>
+/// <param name="StartedAt">Unix time in milliseconds.</param>
 internal sealed record PurgeRun(ulong Number, ulong Id, PurgePhase Phase, long StartedAt) : IRepairMessage
 {
-    /// <summary>A hash over the members and the partition's owners, in the ring with which the purge began.</summary>
+    /// <summary>A hash of the members and the partition's replicas in the ring that the purge started under.</summary>
     public ulong RingDigest { get; init; }
 
     /// <summary>The number of removed records.</summary>
     public long Removed { get; init; }
 
-    /// <summary>Why some or all records could not be removed, for people; empty if all were.</summary>
+    /// <summary>A human-readable reason why some or all records could not be removed; empty if all were.</summary>
     public string BlockedBy { get; init; } = "";
 
-    /// <summary>In milliseconds since 1970 (UTC); 0 until the purge has ended.</summary>
+    /// <summary>Unix time in milliseconds; 0 until the purge has ended.</summary>
     public long EndedAt { get; init; }
 
-    /// <summary>The state after a step. A step that failed is repeated.</summary>
+    /// <summary>Returns the state after a step. A failed step is retried.</summary>
     /// <param name="report">The result of the step.</param>
-    /// <param name="nextId">A random id, in case the purge must choose another number.</param>
-    /// <param name="now">In milliseconds since 1970 (UTC).</param>
+    /// <param name="nextId">A random ID, in case the purge must choose another number.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
     public PurgeRun Stepped(PurgeReport report, ulong nextId, long now) => (Phase, report.Outcome) switch
     {
         (_, PurgeOutcome.Failed) => this with { Removed = Removed + report.Removed },
@@ -32,7 +32,7 @@ internal sealed record PurgeRun(ulong Number, ulong Id, PurgePhase Phase, long S
             Number = Math.Max(Number, report.Number + 1),
             RingDigest = report.RingDigest,
         },
-        // A purge that this job does not know has used the number: by an earlier job, or by one on the other side of a network partition.
+        // An unknown purge has used the number: one from an earlier job, or from a job on the other side of a network partition.
         (PurgePhase.Raise, PurgeOutcome.Overtaken) when report.Number > 0 => this with { Number = report.Number + 1, Id = nextId },
         (PurgePhase.Raise, PurgeOutcome.Done) => this with { Phase = PurgePhase.Remove },
         (PurgePhase.Raise, PurgeOutcome.Blocked) => this with { Phase = PurgePhase.Close, BlockedBy = report.Detail },
@@ -42,10 +42,10 @@ internal sealed record PurgeRun(ulong Number, ulong Id, PurgePhase Phase, long S
     };
 
     /// <summary>
-    /// Takes all steps until the purge has ended or has failed several times. The next purge of the partition then completes it.
+    /// Runs steps until the purge ends or has failed several times. In the latter case, the partition's next purge completes the work.
     /// </summary>
-    /// <param name="step">Takes the next step.</param>
-    /// <param name="newId">Creates random ids.</param>
+    /// <param name="step">Runs the next step.</param>
+    /// <param name="newId">Generates random IDs.</param>
     /// <param name="time">The clock.</param>
     public static async Task<PurgeRun> ToEndAsync(Func<PurgeRun, Task<PurgeReport>> step, Func<ulong> newId, TimeProvider time)
     {

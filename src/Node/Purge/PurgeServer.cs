@@ -4,66 +4,67 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Gives a purge access to this node's stores. The methods throw only if they are cancelled.</summary>
+/// <summary>Gives a purge access to this node's stores. The methods throw only on cancellation.</summary>
 internal interface IPurgeStore
 {
-    /// <summary>Removes a record unless it has changed. Answered by <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
+    /// <summary>Removes a record unless it has changed. Returns <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
     Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation);
 
-    /// <summary>Prunes a record's vector. Answered by <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
+    /// <summary>Prunes a record's version vector. Returns <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
     Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation);
 
     /// <summary>
-    /// Waits until everything that the stores have accepted is durable. Answered by <see cref="ReplicaStored"/> or
+    /// Waits until every write that the stores have accepted is durable. Returns <see cref="ReplicaStored"/> or
     /// <see cref="ReplicaRefusal"/>.
     /// </summary>
     Task<ReplicaReply> SettleAsync(CancellationToken cancellation);
 }
 
-/// <summary>The role of this node in a partition, by its ring.</summary>
-/// <param name="Digest">A hash over the members and the partition's owners (<see cref="Ring.PurgeDigestOf"/>).</param>
-/// <param name="IsOwner">Whether this node owns the partition.</param>
+/// <summary>This node's role in a partition, according to its ring.</summary>
+/// <param name="Digest">A hash of the members and the partition's replicas (<see cref="Ring.PurgeDigestOf"/>).</param>
+/// <param name="IsOwner">Whether this node is a replica of the partition.</param>
 internal readonly record struct PurgeStanding(ulong Digest, bool IsOwner);
 
 /// <summary>
-/// Carries out the steps of a purge at one member: it raises the purge number, lists records that could be removed, removes and prunes
-/// records, and notes that the purge has ended.
+/// Executes the steps of a purge on one member: raises the purge number, lists removable records, removes and prunes records, and records
+/// the end of the purge.
 /// </summary>
 /// <remarks>
-/// <para>The order of the steps makes a purge safe. A member makes the new number durable before it answers. Then it waits for everything
-/// that it has accepted under an older number, so that its list and its search for stray copies include that. From then on it refuses data
-/// with an older number. The owners list their records a second time after all members have raised the number. A record that is not in a
-/// second list is in no store, and in no message that a member would still accept. The first lists, from before the raise, determine which
-/// records may be removed (<see cref="PurgeCandidates"/>).</para>
-/// <para>It reads the disk on the calling thread, limited to the rate of repair.</para>
+/// <para>The order of the steps makes a purge safe. A member makes the new number durable, and from then on rejects data with an older
+/// number. Before responding, it waits for every write that it accepted under an older number, so that its list and its search for stray
+/// copies include them. The replicas list their records a second time after all members have raised the number. A record that is missing
+/// from the second lists is in no store, and in no message that a member would still accept. The first lists, from before the number was
+/// raised, determine which records may be removed (<see cref="PurgeCandidates"/>).</para>
+/// <para>Reads from disk on the calling thread, subject to the repair rate limit.</para>
 /// </remarks>
 /// <param name="table">The purge numbers.</param>
 /// <param name="rows">The rows of this node's stores.</param>
 /// <param name="store">Changes the stores.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
-/// <param name="standingOf">The role of this node in a partition; null if it has no ring, or its ring has no such partition.</param>
+/// <param name="standingOf">Returns this node's role in a partition; null if it has no ring, or its ring has no such partition.</param>
 internal sealed class PurgeServer(
     PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeStanding?> standingOf)
 {
-    /// <summary>A page of a list ends after the row that exceeds this size, so that a response does not take too long.</summary>
+    /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
 
     private const long StrongTombstoneMilliseconds = 10 * 60 * 1000;
 
-    /// <summary>Versions that expired at this time or before count as deleted; null if this node's clock is not reliable enough.</summary>
+    /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
 
     /// <summary>
-    /// Called when this node has found stray copies, which block the purge. If there are no hints for them, they must be given to the
-    /// owners. Otherwise they would block every purge of the partition.
+    /// Called when this node finds stray copies, which block the purge. Copies without hints must be handed off to the replicas, or they
+    /// would block every purge of the partition.
     /// </summary>
     public Action<TokenRange> CopiesFound { get; init; } = _ => { };
 
-    /// <summary>Carries out one step.</summary>
+    /// <summary>Executes one step.</summary>
     public async Task<ReplicaReply> AnswerAsync(PurgeRequest request, CancellationToken cancellation)
     {
         if (standingOf(request.Range) is not { } standing || standing.Digest != request.Ticket.RingDigest)
-            return new ReplicaRefusal(RefusalReason.StaleRing, $"its ring has other members or owners than that of epoch {request.Ticket.RingEpoch}");
+            return new ReplicaRefusal(
+                RefusalReason.StaleRing, $"its ring's members or replicas differ from those in ring {request.Ticket.RingEpoch}");
         var range = TokenRange.Of(request.Range);
         var (number, id) = (request.Ticket.Number, request.Ticket.Id);
         switch (request)
@@ -78,7 +79,7 @@ internal sealed class PurgeServer(
             case PurgeClose:
                 return table.Close(range, number, id) ? new ReplicaStored() : Overtaken(range);
             case PurgeList or PurgeRemove or PurgePrune when !standing.IsOwner:
-                return new ReplicaRefusal(RefusalReason.StaleRing, "it does not own the partition");
+                return new ReplicaRefusal(RefusalReason.StaleRing, "it is not a replica of the partition");
             case PurgeList { Ticket.Id: PurgeList.BeforeRaising } list:
                 return await ListAsync(range, list.FromToken, list.Limit, cancellation).ConfigureAwait(false);
             case PurgeList or PurgeRemove or PurgePrune when !table.IsOf(range, number, id):
@@ -90,7 +91,7 @@ internal sealed class PurgeServer(
             case PurgePrune prune:
                 return await PruneAsync(range, prune, cancellation).ConfigureAwait(false);
             default:
-                return new ReplicaRefusal(RefusalReason.NotComparable, $"a {request.GetType().Name} has no answer");
+                return new ReplicaRefusal(RefusalReason.NotComparable, $"{request.GetType().Name} is not a supported purge request");
         }
     }
 
@@ -111,9 +112,10 @@ internal sealed class PurgeServer(
     }
 
     /// <summary>
-    /// This node's records that a purge may prune, from a token on, and the token at which to continue; null after the last.
+    /// Returns a page of local records that a purge may prune, and the token to continue from (null after the last page).
     /// </summary>
-    public async Task<(ImmutableArray<PrunedKey> Keys, ulong? Next)> ToPruneAsync(TokenRange range, ulong fromToken, CancellationToken cancellation)
+    public async Task<(ImmutableArray<PrunedKey> Keys, ulong? Next)> ToPruneAsync(
+        TokenRange range, ulong fromToken, CancellationToken cancellation)
     {
         var keys = ImmutableArray.CreateBuilder<PrunedKey>();
         foreach (var row in Rows(range, new Token(fromToken)).Where(row => RowKey.IsRecord(row.Key.Span)))
@@ -122,19 +124,21 @@ internal sealed class PurgeServer(
             if (keys.Count >= PurgePrune.MaximumKeys / 2 && keys[^1].Token != token) return (keys.ToImmutable(), token);
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
             var record = RecordCodec.Decode(row.Value);
-            if (IsToPrune(row.Value, record)) keys.Add(new PrunedKey(token, record.Hash(RowKey.KeyOf(row.Key).Span), Pruning.PrunableOf(record)));
+            if (IsToPrune(row.Value, record))
+                keys.Add(new PrunedKey(token, record.Hash(RowKey.KeyOf(row.Key).Span), Pruning.PrunableOf(record)));
         }
 
         return (keys.ToImmutable(), null);
     }
 
     /// <summary>
-    /// True if a purge could remove a record. That of a strong key stays for ten minutes after its delete or expiry, because it knows which writes have
-    /// taken effect: a client that still repeats one gets its answer.
+    /// True if a purge could remove a record. A strong key's record is kept for ten minutes after its deletion or expiration, because it
+    /// remembers which writes took effect, so a client that is still retrying one gets the original result.
     /// </summary>
     private static bool IsToRemove(ReadOnlyMemory<byte> row, Record record, long? now) =>
         RegisterCodec.IsRegister(row)
-            ? record.IsGone(now - StrongTombstoneMilliseconds) && record.LatestTimestamp.UnixMilliseconds + StrongTombstoneMilliseconds <= now
+            ? record.IsGone(now - StrongTombstoneMilliseconds)
+                && record.LatestTimestamp.UnixMilliseconds + StrongTombstoneMilliseconds <= now
             : record.IsGone(now);
 
     private static bool IsToPrune(ReadOnlyMemory<byte> row, Record record) => Pruning.IsToPrune(record) && !RegisterCodec.IsRegister(row);
@@ -180,14 +184,15 @@ internal sealed class PurgeServer(
     private async Task<ReplicaReply> RemoveAsync(PurgeRemove remove, CancellationToken cancellation)
     {
         var expiredBy = ExpiredBy();
-        var forgets = new List<RemoveRequest>();
+        var requests = new List<RemoveRequest>();
         for (var i = 0; i < remove.Tokens.Length; i++)
         {
             var token = new Token(remove.Tokens[i]);
             foreach (var row in Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span)))
             {
-                if (RegisterCodec.PurgeHashOf(row.Value, RecordCodec.Decode(row.Value), RowKey.KeyOf(row.Key).Span) != remove.Hashes[i]) continue;
-                forgets.Add(new RemoveRequest(row.Key, remove.Hashes[i])
+                var hash = RegisterCodec.PurgeHashOf(row.Value, RecordCodec.Decode(row.Value), RowKey.KeyOf(row.Key).Span);
+                if (hash != remove.Hashes[i]) continue;
+                requests.Add(new RemoveRequest(row.Key, remove.Hashes[i])
                 {
                     PurgeNumber = remove.Ticket.Number,
                     ExpiredBy = expiredBy,
@@ -196,24 +201,27 @@ internal sealed class PurgeServer(
             }
         }
 
-        var replies = await Task.WhenAll(forgets.Select(forget => store.RemoveAsync(forget, cancellation))).ConfigureAwait(false);
-        return replies.FirstOrDefault(reply => reply is not PurgeApplied) ?? new PurgeRemoved((uint)replies.Count(reply => reply is PurgeApplied { IsChanged: true }));
+        return Summarize(await Task.WhenAll(requests.Select(request => store.RemoveAsync(request, cancellation))).ConfigureAwait(false));
     }
 
     private async Task<ReplicaReply> PruneAsync(TokenRange range, PurgePrune prune, CancellationToken cancellation)
     {
         table.NotePruned(range, prune.Keys);
-        var trims = new List<PruneRequest>();
+        var requests = new List<PruneRequest>();
         foreach (var key in prune.Keys)
         {
             var token = new Token(key.Token);
-            trims.AddRange(Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span))
+            requests.AddRange(Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span))
                 .Select(row => new PruneRequest(row.Key, key.Hash, key.Actors) { PurgeNumber = prune.Ticket.Number }));
         }
 
-        var replies = await Task.WhenAll(trims.Select(trim => store.PruneAsync(trim, cancellation))).ConfigureAwait(false);
-        return replies.FirstOrDefault(reply => reply is not PurgeApplied) ?? new PurgeRemoved((uint)replies.Count(reply => reply is PurgeApplied { IsChanged: true }));
+        return Summarize(await Task.WhenAll(requests.Select(request => store.PruneAsync(request, cancellation))).ConfigureAwait(false));
     }
+
+    /// <summary>Returns the first failure, or else the number of changed records.</summary>
+    private static ReplicaReply Summarize(ReplicaReply[] replies) =>
+        replies.FirstOrDefault(reply => reply is not PurgeApplied)
+        ?? new PurgeRemoved((uint)replies.Count(reply => reply is PurgeApplied { IsChanged: true }));
 
     private IEnumerable<StorageRow> Rows(TokenRange range, Token from) =>
         rows.Scan(RowKey.First(from), range.Last.Value == ulong.MaxValue ? [] : RowKey.First(new Token(range.Last.Value + 1)));

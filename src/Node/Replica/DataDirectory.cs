@@ -7,18 +7,18 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The files that a node keeps besides its stores: its identity, its ring, and its vote on the next ring. Holds the directory's lock while it is
-/// open, so that two processes never serve one replica id. Any thread.
+/// A node's metadata files: its identity, its ring, and its vote on the next ring. Holds the directory lock while open, so that two
+/// processes never serve the same replica ID. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Files: <c>LOCK</c>; <c>identity</c>, <c>ring</c> and <c>vote</c>, each a <see cref="CheckedFile"/> around a message of <c>akkakv.proto</c>
-/// (NodeIdentity, RingDocument, RingAcceptorState); <c>epochs</c> (<see cref="EpochTable"/>); <c>purges</c> (<see cref="PurgeTable"/>);
-/// <c>store-0</c> and so on, one directory for each store, with a copy of the identity (<see cref="IdentityFiles"/>); <c>aside-1</c> and so on,
-/// data that is no longer served (<see cref="AsideMove"/>).
+/// Files: <c>LOCK</c>; <c>identity</c>, <c>ring</c> and <c>vote</c>, each a <see cref="CheckedFile"/> that wraps an <c>akkakv.proto</c>
+/// message (NodeIdentity, RingDocument, RingAcceptorState); <c>epochs</c> (<see cref="EpochTable"/>); <c>purges</c>
+/// (<see cref="PurgeTable"/>); one <c>store-N</c> directory per store, each with a copy of the identity (<see cref="IdentityFiles"/>); and
+/// <c>aside-N</c> directories with data that is no longer served (<see cref="AsideMove"/>).
 /// </remarks>
 internal sealed class DataDirectory : IDisposable
 {
-    /// <summary>The ring epoch of the first ring.</summary>
+    /// <summary>The epoch of a cluster's first ring.</summary>
     public const long FirstEpoch = 1;
 
     private const string RingName = "ring";
@@ -47,52 +47,52 @@ internal sealed class DataDirectory : IDisposable
         _aside = new AsideMove(files, path);
     }
 
-    /// <summary>The replica id, drawn when the directory was initialised.</summary>
+    /// <summary>The replica ID, generated at random when the directory was initialized.</summary>
     public ReplicaId ReplicaId => new(_identity.Replica);
 
-    /// <summary>The highest dot epoch that was handed out. <see cref="Epochs"/> says where it is used.</summary>
+    /// <summary>The highest dot epoch allocated so far. <see cref="Epochs"/> maps token ranges to epochs.</summary>
     public uint Epoch => _identity.Epoch;
 
-    /// <summary>The dot epochs in which this replica counts now.</summary>
+    /// <summary>The dot epochs in which this replica currently assigns dots.</summary>
     public EpochTable Epochs { get; private set; } = null!;
 
     /// <summary>The purge numbers of the partitions.</summary>
     public PurgeTable Purges { get; private set; } = null!;
 
-    /// <summary>How often the directory has been opened, this time included.</summary>
+    /// <summary>The number of times the directory has been opened, including this time.</summary>
     public ulong Starts => _identity.Starts;
 
-    /// <summary>The number of stores, fixed when the directory was initialised.</summary>
+    /// <summary>The number of stores, fixed when the directory was initialized.</summary>
     public int Stores => (int)_identity.Stores;
 
-    /// <summary>True if the directory was opened before: other replicas may have taken writes meanwhile that this one lacks.</summary>
+    /// <summary>True if the directory was opened before, so this replica may have missed writes while it was down.</summary>
     public bool IsRestart => _identity.Starts > 1;
 
-    /// <summary>The ids of the stores, in order. Each is drawn when its store is created.</summary>
+    /// <summary>The store IDs, in store order. Each is generated when its store is created.</summary>
     public IReadOnlyList<ulong> StoreIds => _identity.StoreIds;
 
     /// <summary>
-    /// True if the replica has joined a ring that is not new and has not adopted another member's purge numbers yet. Until then it accepts no
-    /// record, because the record might have been purged.
+    /// True if the replica has joined an existing cluster and has not yet adopted another member's purge numbers. Until it does, it accepts
+    /// no records, because they might already have been purged.
     /// </summary>
     public bool LacksPurgeNumbers => _identity.LacksPurgeNumbers;
 
-    /// <summary>What was moved aside when the directory was opened, and why; for the log.</summary>
+    /// <summary>Log messages about data that was moved aside while opening the directory, and why.</summary>
     public IReadOnlyList<string> Notices => _notices;
 
-    /// <summary>The cluster to which the data belongs; null until a ring was decided.</summary>
+    /// <summary>The cluster that the data belongs to; null until a ring has been decided.</summary>
     public Guid? ClusterId => _identity.ClusterId.IsEmpty ? null : new Guid(_identity.ClusterId.Span);
 
     /// <summary>
-    /// Opens a directory, and initialises it if it is empty. After an unclean stop dots may be lost that other nodes hold, so the dot epoch is
-    /// raised before anything is served.
+    /// Opens a directory, initializing it if it is empty. An unclean shutdown may have lost dots that other nodes hold, so in that case the
+    /// dot epoch is advanced before anything is served.
     /// </summary>
     /// <param name="files">The file system.</param>
     /// <param name="path">The directory.</param>
     /// <param name="name">The node's name.</param>
-    /// <param name="leastStores">The least number of stores for a new directory.</param>
-    /// <exception cref="NodeStartException">The directory belongs to another node, is in use or damaged, or cannot be written.</exception>
-    public static DataDirectory Open(IFileSystem files, string path, string name, int leastStores = 1)
+    /// <param name="minimumStores">The minimum number of stores for a new directory.</param>
+    /// <exception cref="NodeStartException">The directory belongs to another node, or is in use, corrupt or not writable.</exception>
+    public static DataDirectory Open(IFileSystem files, string path, string name, int minimumStores = 1)
     {
         IDisposable? directoryLock = null;
         try
@@ -101,18 +101,19 @@ internal sealed class DataDirectory : IDisposable
             directoryLock = files.Lock(Path.Combine(path, "LOCK"));
             var retired = new AsideMove(files, path).FinishRetirement();
             var known = new IdentityFiles(files, path).Read();
-            if (known is null && (files.FileExists(Path.Combine(path, "ring")) || files.ListFiles(Path.Combine(path, "store-0")).Any(IsData)))
+            if (known is null
+                && (files.FileExists(Path.Combine(path, "ring")) || files.ListFiles(Path.Combine(path, "store-0")).Any(IsData)))
             {
                 throw new NodeStartException(
-                    $"The data directory {path} has data but no identity file, so the node that it belongs to is unknown. " +
-                    "Move it aside and let the node start on an empty one, or restore its identity file.");
+                    $"The data directory {path} has data but no identity file, so its owner is unknown. " +
+                    "Restore the identity file, or move the directory aside and start the node with an empty one.");
             }
 
-            var identity = known ?? Initialised(name, leastStores);
+            var identity = known ?? NewIdentity(name, minimumStores);
             if (identity.Name != name)
             {
                 throw new NodeStartException(
-                    $"The data directory {path} belongs to the node '{identity.Name}', and this node is called '{name}'. " +
+                    $"The data directory {path} belongs to the node '{identity.Name}', but this node is named '{name}'. " +
                     "Give this node its own directory (akkakv.node.data-directory).");
             }
 
@@ -121,15 +122,16 @@ internal sealed class DataDirectory : IDisposable
             identity.Starts++;
             identity.IsCleanlyStopped = false;
             var directory = new DataDirectory(files, path, directoryLock, identity);
-            if (retired is var (target, reason)) directory._notices.Add($"The data directory was moved aside to {target}, because {reason}");
+            if (retired is var (target, reason))
+                directory._notices.Add($"The data directory was moved aside to {target}, because {reason}");
             isUnclean |= directory.RecreateLostStores();
             directory.Save(directory._identity);
             directory.Epochs = directory.OpenEpochs(isUnclean);
-            if (directory.TryOpenPurges() is { } damage)
+            if (directory.TryOpenPurges() is { } corruption)
             {
-                directory.Retire(damage);
+                directory.Retire(corruption);
                 directoryLock.Dispose();
-                return Open(files, path, name, leastStores);
+                return Open(files, path, name, minimumStores);
             }
 
             return directory;
@@ -140,7 +142,9 @@ internal sealed class DataDirectory : IDisposable
             throw new NodeStartException(directoryLock is null && files.FileExists(Path.Combine(path, "LOCK"))
                 ? $"The data directory {path} is in use by another process, or cannot be locked: {e.Message}"
                 : $"The data directory {path} cannot be opened: {e.Message}"
-                    + (DiskSpace.IsFull(e) ? ". Make room on that disk: a node takes writes where two memtables a store fit (akkakv.storage.memtable-bytes)" : ""), e);
+                    + (DiskSpace.IsFull(e)
+                        ? ". Free up disk space: writes require space for two memtables per store (akkakv.storage.memtable-bytes)"
+                        : ""), e);
         }
         catch
         {
@@ -156,8 +160,8 @@ internal sealed class DataDirectory : IDisposable
     public string StorePath(int index) => _identityFiles.StorePath(index);
 
     /// <summary>
-    /// Moves a store aside that cannot be opened or is not this node's, and creates a new one in which every row counts as lost (
-    /// <see cref="LostRanges"/>). The caller must close the store's dot epochs, because dots may be lost.
+    /// Moves aside a store that cannot be opened or belongs to another node, and creates an empty one with every row marked as lost
+    /// (<see cref="LostRanges"/>). The caller must close the store's dot epochs, because dots may have been lost.
     /// </summary>
     /// <param name="index">The store's index.</param>
     /// <param name="why">The reason as a clause, for the log and the status.</param>
@@ -168,28 +172,31 @@ internal sealed class DataDirectory : IDisposable
             var target = _aside.MoveStore(index);
             _files.CreateDirectory(StorePath(index));
             new LostRanges(_files, StorePath(index)).Add(LostRange.All(why));
-            // Rows that were pulled for moves are lost with the store, so their progress is forgotten and they are pulled again.
+            // Rows streamed for partition moves are lost with the store, so reset the progress and stream them again.
             _files.Delete(PathOf("transfers"));
             _files.SyncDirectory(_path);
             var renewed = _identity.Clone();
             renewed.StoreIds[index] = NewStoreId();
             renewed.Epoch++;
             Save(renewed);
-            _notices.Add($"Store {index} is replaced by an empty one, and its rows are fetched from the other owners, because {why}. The old store was moved to {target}");
+            _notices.Add(
+                $"Store {index} was replaced with an empty one because {why}. " +
+                $"Its rows will be rebuilt from the other replicas. The old store was moved to {target}");
         }
     }
 
-    /// <summary>Marks the directory as not to be served any more: it is moved aside when it is opened next. Durable when it returns.</summary>
+    /// <summary>Marks the directory as retired, so that the next open moves it aside. Durable on return.</summary>
     public void Retire(string reason)
     {
-        // Several peers may ask for this at once.
+        // Several peers may request this concurrently.
         lock (_gate) _aside.Retire(reason);
     }
 
     /// <summary>
-    /// The newest decided ring that was stored. Null if none was ever decided, or if the file is damaged, because the other members have the ring.
+    /// Returns the latest decided ring on disk. Returns null if none was ever decided, or if the file is corrupt, in which case the ring
+    /// can be fetched from another member.
     /// </summary>
-    /// <exception cref="InvalidDataException">The file is damaged, and the node does not belong to a cluster yet.</exception>
+    /// <exception cref="InvalidDataException">The file is corrupt, and the node does not belong to a cluster yet.</exception>
     public RingDocument? ReadRing()
     {
         try
@@ -198,21 +205,21 @@ internal sealed class DataDirectory : IDisposable
             _lostVoteEpoch ??= ring?.Epoch;
             return ring;
         }
-        catch (InvalidDataException damage) when (ClusterId is not null)
+        catch (InvalidDataException corruption) when (ClusterId is not null)
         {
-            SetAside(RingName, damage, "The ring will be fetched from another member");
+            SetAside(RingName, corruption, "The ring will be fetched from another member");
             return null;
         }
     }
 
-    /// <summary>Stores a decided ring. Durable when it returns.</summary>
+    /// <summary>Stores a decided ring. Durable on return.</summary>
     public void WriteRing(RingDocument ring)
     {
         lock (_gate)
         {
             if (ClusterId is null && ring.Epoch > FirstEpoch && !LacksPurgeNumbers)
             {
-                // Before the ring is stored: from then on the other nodes take this one for a member.
+                // Set the flag before storing the ring, because from then on the other nodes treat this one as a member.
                 var lacking = _identity.Clone();
                 lacking.LacksPurgeNumbers = true;
                 Save(lacking);
@@ -228,7 +235,7 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Adopts the purge numbers of another member (<see cref="LacksPurgeNumbers"/>). Durable when it returns.</summary>
+    /// <summary>Adopts another member's purge numbers (see <see cref="LacksPurgeNumbers"/>). Durable on return.</summary>
     public void TakePurgeNumbers(ReadOnlyMemory<byte> encoded)
     {
         Purges.TakeAll(encoded);
@@ -241,16 +248,16 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// True if the record of what this node has promised and accepted for the next ring is lost, so that it must not vote on that ring. It votes
-    /// again once the other members have decided it.
+    /// True if this node has lost what it promised and accepted for the next ring, so it must not vote on that ring. It resumes voting once
+    /// the other members have decided that ring.
     /// </summary>
     public bool IsVoteLost => _files.FileExists(Path.Combine(_path, VoteName + DamagedSuffix));
 
     /// <summary>
-    /// The stored vote on the ring of an epoch; a blank one if there is none, or if it is lost (then <see cref="IsVoteLost"/> is true and it must
-    /// not be used).
+    /// Returns the stored vote for a ring epoch, or a blank vote if there is none. A lost vote also yields a blank one, which must not be
+    /// used: check <see cref="IsVoteLost"/>.
     /// </summary>
-    /// <exception cref="InvalidDataException">The file is damaged, and the first ring is not decided yet.</exception>
+    /// <exception cref="InvalidDataException">The file is corrupt, and the first ring is not decided yet.</exception>
     public RingAcceptor ReadVote(long epoch = FirstEpoch)
     {
         byte[]? bytes;
@@ -258,9 +265,9 @@ internal sealed class DataDirectory : IDisposable
         {
             bytes = CheckedFile.Read(_files, Path.Combine(_path, VoteName));
         }
-        catch (InvalidDataException damage) when (ClusterId is not null)
+        catch (InvalidDataException corruption) when (ClusterId is not null)
         {
-            SetAside(VoteName, damage, "This node does not vote on the next ring");
+            SetAside(VoteName, corruption, "This node will not vote on the next ring");
             bytes = null;
         }
 
@@ -271,7 +278,7 @@ internal sealed class DataDirectory : IDisposable
             : new RingAcceptor(ReplicaId);
     }
 
-    /// <summary>Stores the vote on the ring of an epoch, in place of votes on earlier ones. Durable when it returns.</summary>
+    /// <summary>Stores the vote for a ring epoch, replacing any vote for an earlier one. Durable on return.</summary>
     public void WriteVote(RingAcceptor vote, long epoch = FirstEpoch)
     {
         var state = new Wire.RingAcceptorState
@@ -284,7 +291,7 @@ internal sealed class DataDirectory : IDisposable
         CheckedFile.Write(_files, Path.Combine(_path, VoteName), state.ToByteArray());
     }
 
-    /// <summary>Notes that every store was closed with all its writes, so that the next start need not raise the dot epoch.</summary>
+    /// <summary>Records that every store was closed without losing writes, so the next start can keep the dot epoch.</summary>
     public void MarkCleanlyStopped()
     {
         lock (_gate)
@@ -299,15 +306,15 @@ internal sealed class DataDirectory : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
 
-    private static Wire.NodeIdentity Initialised(string name, int leastStores) => new()
+    private static Wire.NodeIdentity NewIdentity(string name, int minimumStores) => new()
     {
         Name = name,
         Replica = ReplicaId.Draw().Value,
         Epoch = 1,
-        Stores = BitOperations.RoundUpToPowerOf2((uint)Math.Max(Math.Clamp(Environment.ProcessorCount / 4, 1, 8), leastStores)),
+        Stores = BitOperations.RoundUpToPowerOf2((uint)Math.Max(Math.Clamp(Environment.ProcessorCount / 4, 1, 8), minimumStores)),
     };
 
-    /// <summary>Hands out a dot epoch in which nothing was counted. Durable when it returns.</summary>
+    /// <summary>Allocates an unused dot epoch. Durable on return.</summary>
     private uint NextEpoch()
     {
         lock (_gate)
@@ -322,7 +329,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>False for files that an interrupted first start may have left.</summary>
     private static bool IsData(string name) => name != "LOCK" && !name.StartsWith(IdentityFiles.Name, StringComparison.Ordinal);
 
-    /// <summary>A random store id; never 0, which means none.</summary>
+    /// <summary>Generates a random store ID. 0 is reserved to mean none.</summary>
     private static ulong NewStoreId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
     private bool RecreateLostStores()
@@ -344,16 +351,16 @@ internal sealed class DataDirectory : IDisposable
         return isAnyLost;
     }
 
-    /// <summary>Opens the dot epochs. If their file is damaged, all of them are raised.</summary>
+    /// <summary>Opens the dot epoch table. If its file is corrupt, advances every epoch.</summary>
     private EpochTable OpenEpochs(bool isRaised)
     {
         try
         {
             return EpochTable.Open(_files, _path, Stores, Epoch, isRaised, NextEpoch);
         }
-        catch (InvalidDataException damage)
+        catch (InvalidDataException corruption)
         {
-            _notices.Add($"{damage.Message} All dot epochs are raised");
+            _notices.Add($"{corruption.Message} All dot epochs were advanced");
             _files.Delete(Path.Combine(_path, EpochTable.Name));
             _files.SyncDirectory(_path);
             NextEpoch();
@@ -362,10 +369,10 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Opens the purge numbers. Without them deleted records could come back, so a directory whose file is damaged is as bad as a lost one: if
-    /// other nodes have its rows, it must be moved aside.
+    /// Opens the purge numbers. Without them, deleted records could be resurrected, so a corrupt file is as bad as a lost disk: if other
+    /// nodes replicate the rows, the directory must be moved aside.
     /// </summary>
-    /// <returns>Why the directory must be moved aside, as a clause; null if it is good.</returns>
+    /// <returns>The reason to move the directory aside, as a clause; null if the file is intact.</returns>
     private string? TryOpenPurges()
     {
         try
@@ -373,23 +380,24 @@ internal sealed class DataDirectory : IDisposable
             Purges = PurgeTable.Open(_files, _path);
             return null;
         }
-        catch (InvalidDataException damage)
+        catch (InvalidDataException corruption)
         {
-            var why = $"its purge numbers are damaged, so records that were deleted for good could come back ({damage.Message})";
+            var why = $"its purge numbers are corrupt, so purged records could reappear ({corruption.Message})";
             return ReadRing() is { } ring && RingCopies.AreSeveral(ring)
                 ? why
                 : throw new NodeStartException(
-                    $"The data directory {_path} cannot be opened: {why}. No other node has its rows, so it stays as it is. Restore the file " +
-                    $"'{PurgeTable.FileName}' from a backup; or remove it once every other node has been stopped, so that no older message is on its way.");
+                    $"The data directory {_path} cannot be opened: {why}. No other node has its rows, so it was left unchanged. " +
+                    $"Restore the file '{PurgeTable.FileName}' from a backup, or stop every other node " +
+                    "(so that no older message is still in flight) and then delete the file.");
         }
     }
 
-    /// <summary>Renames a damaged file, so that it is kept but not read again.</summary>
-    private void SetAside(string name, Exception damage, string whatNext)
+    /// <summary>Renames a corrupt file, so that it is kept but not read again.</summary>
+    private void SetAside(string name, Exception corruption, string consequence)
     {
         _files.Rename(Path.Combine(_path, name), Path.Combine(_path, name + DamagedSuffix));
         _files.SyncDirectory(_path);
-        _notices.Add($"{damage.Message} {whatNext}");
+        _notices.Add($"{corruption.Message} {consequence}");
     }
 
     private void Save(Wire.NodeIdentity identity)

@@ -6,8 +6,8 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Verifies the files that a node keeps besides its stores: identity, ring, vote, dot epochs, purge numbers and the memory of its peers, each by itself
-/// and against each other. In the stores it verifies the copies of the identity, the lost ranges and the leaves of the hash trees. Never writes.
+/// Verifies a node's metadata files, individually and against each other: identity, ring, vote, dot epochs, purge numbers and peer history.
+/// In each store it verifies the identity copy, the lost ranges and the Merkle tree leaves. Never writes.
 /// </summary>
 public static class DataDirectoryVerifier
 {
@@ -18,11 +18,11 @@ public static class DataDirectoryVerifier
         return files.FileExists(Path.Combine(path, "identity")) || files.ListFiles(Path.Combine(path, "store-0")).Count > 0;
     }
 
-    /// <summary>Verifies a data directory except for the rows in its stores; returns the stores' directories.</summary>
+    /// <summary>Verifies everything in a data directory except the stores' rows, and returns the store directories.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="path">The node's data directory.</param>
-    /// <param name="fault">Called with each damaged file and what is wrong with it.</param>
-    /// <exception cref="IOException">A running node has locked the directory, or it cannot be read.</exception>
+    /// <param name="fault">Called with the path of each invalid file and a description of the problem.</param>
+    /// <exception cref="IOException">The directory is locked by a running node or cannot be read.</exception>
     public static IReadOnlyList<string> Verify(IFileSystem files, string path, Action<string, string> fault)
     {
         ArgumentNullException.ThrowIfNull(files);
@@ -39,18 +39,25 @@ public static class DataDirectoryVerifier
         Read("epochs", isNeeded: false, bytes => EpochTable.Validate(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
         Read(PeerMemories.FileName, isNeeded: false, Wire.PeerMemories.Parser.ParseFrom);
         if (identity is { ClusterId.IsEmpty: false } && ring is not null && new Guid(identity.ClusterId.Span) != ring.ClusterId)
-            fault(Path.Combine(path, "ring"), "the ring is of another cluster than the identity");
+            fault(Path.Combine(path, "ring"), "the ring and the identity file belong to different clusters");
         var found = Stores(identity);
         for (var index = 0; index < found.Count; index++)
         {
             Read(Path.Combine($"store-{index}", LostRanges.FileName), isNeeded: false, Wire.LostRanges.Parser.ParseFrom);
-            var copy = Read(Path.Combine($"store-{index}", IdentityFiles.Name), isNeeded: identity?.StoreIds.Count > 0, Wire.NodeIdentity.Parser.ParseFrom);
+            var copy = Read(
+                Path.Combine($"store-{index}", IdentityFiles.Name),
+                isNeeded: identity?.StoreIds.Count > 0,
+                Wire.NodeIdentity.Parser.ParseFrom);
             if (copy is not null && identity is not null && (copy.Replica != identity.Replica || copy.Store != index + 1))
-                fault(Path.Combine(found[index], IdentityFiles.Name), $"it is store {copy.Store - 1L} of {copy.Name} ({new Protocol.ReplicaId(copy.Replica)})");
+            {
+                fault(
+                    Path.Combine(found[index], IdentityFiles.Name),
+                    $"it is store {copy.Store - 1L} of {copy.Name} ({new Protocol.ReplicaId(copy.Replica)})");
+            }
         }
 
         foreach (var store in found.Where(store => LeafFile.IsDamaged(files, store)))
-            fault(Path.Combine(store, LeafFile.Name), "the leaves of the hash tree are damaged; the node will build them anew");
+            fault(Path.Combine(store, LeafFile.Name), "the Merkle tree leaves are corrupt; the node will rebuild them");
         return found;
 
         T? Read<T>(string name, bool isNeeded, Func<byte[], T> parse)
@@ -78,7 +85,7 @@ public static class DataDirectoryVerifier
             for (var index = 0; index < (int?)owner?.Stores || files.ListFiles(StorePath(index)).Count > 0; index++)
                 stores.Add(StorePath(index));
             if (owner is not null && stores.Count > owner.Stores)
-                fault(Path.Combine(path, "identity"), $"the identity names {owner.Stores} stores, there are {stores.Count}");
+                fault(Path.Combine(path, "identity"), $"the identity file lists {owner.Stores} stores, but there are {stores.Count}");
             return stores;
         }
 

@@ -6,15 +6,17 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The dot epochs of a replica: in each store, every range of tokens has one in which dots are counted. The node has one counter that hands
-/// epochs out (<see cref="DataDirectory"/>), so no two ranges raised at different times share one.
+/// A replica's current dot epochs (see <see cref="IEpochs"/>), one per token range in each store. A single counter in
+/// <see cref="DataDirectory"/> allocates them, so ranges that advance at different times never share an epoch.
 /// </summary>
 /// <remarks>
-/// <para>File <c>epochs</c>, a <see cref="CheckedFile"/> around <c>PartitionEpochs</c>. It exists only while ranges differ. Without it everything
-/// is in the counter's epoch. That is right even if the file was lost, because no dots were given in that epoch, or it is the newest.</para>
-/// <para>The counter is durable before the file, and the file before the new epoch is used. A crash in between is an unclean stop, after which all
-/// epochs are raised anyway. The file contains the counter it belongs to, because a release that does not know the file does not update it.</para>
-/// <para>Any thread: readers use one reference, raises take a lock.</para>
+/// <para>Stored in the file <c>epochs</c>, a <see cref="CheckedFile"/> that wraps <c>PartitionEpochs</c>. The file exists only while ranges
+/// differ. Without it, every range uses the counter's epoch. That is safe even if the file was lost, because for any range that epoch is
+/// either unused or already the current one.</para>
+/// <para>The counter is made durable first, then the file, and only then is the new epoch used. A crash in between is an unclean shutdown,
+/// which advances all epochs anyway. The file records the counter value that it belongs to, because a release that predates the file does
+/// not update it.</para>
+/// <para>Thread-safe: readers load an immutable snapshot, and writers take a lock.</para>
 /// </remarks>
 internal sealed class EpochTable
 {
@@ -39,10 +41,10 @@ internal sealed class EpochTable
     /// <param name="files">The file system.</param>
     /// <param name="directory">The data directory.</param>
     /// <param name="stores">The number of stores.</param>
-    /// <param name="counter">The highest epoch that was handed out.</param>
-    /// <param name="isRaised">True if the counter was raised so that everything is in its epoch from now on.</param>
+    /// <param name="counter">The highest epoch allocated so far.</param>
+    /// <param name="isRaised">True if the counter was just advanced, so that every range moves to its epoch.</param>
     /// <param name="next">Makes the next epoch durable and returns it.</param>
-    /// <exception cref="InvalidDataException">The file is damaged.</exception>
+    /// <exception cref="InvalidDataException">The file is corrupt.</exception>
     public static EpochTable Open(IFileSystem files, string directory, int stores, uint counter, bool isRaised, Func<uint> next)
     {
         var path = Path.Combine(directory, Name);
@@ -54,7 +56,7 @@ internal sealed class EpochTable
         return table;
     }
 
-    /// <summary>What is wrong with the content of the file; null for nothing.</summary>
+    /// <summary>Describes what is wrong with the file's content; null if it is valid.</summary>
     public static string? Validate(byte[] content)
     {
         try
@@ -71,7 +73,7 @@ internal sealed class EpochTable
     /// <summary>The dot epoch of a token in a store.</summary>
     public uint Of(int store, Token token) => _stores[store].ValueOf(token);
 
-    /// <summary>Closes the dot epochs of all stores, after the process or actor system that wrote to them has ended uncleanly.</summary>
+    /// <summary>Closes the dot epochs of all stores after an unclean shutdown of the process or the actor system.</summary>
     public void RaiseAll()
     {
         lock (_gate)
@@ -99,7 +101,7 @@ internal sealed class EpochTable
 
     /// <summary>The dot epochs of one store.</summary>
     /// <param name="store">The store's index.</param>
-    /// <param name="partitionOf">The partition around a token.</param>
+    /// <param name="partitionOf">Returns the partition that contains a token.</param>
     public IEpochs OfStore(int store, Func<Token, TokenRange> partitionOf) => new StoreEpochs(this, store, partitionOf);
 
     private void Forget()
@@ -135,7 +137,7 @@ internal sealed class EpochTable
 
     private static TokenMap<uint> FromWire(Wire.StoreEpochs wire) => wire.From.Count == wire.Epochs.Count
         ? TokenMap<uint>.Of([.. wire.From.Zip(wire.Epochs)])
-        : throw new InvalidDataException("the numbers of ranges and epochs differ");
+        : throw new InvalidDataException("the number of ranges does not match the number of epochs");
 
     private sealed class StoreEpochs(EpochTable table, int store, Func<Token, TokenRange> partitionOf) : IEpochs
     {

@@ -4,12 +4,12 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Drops the values of expired versions during compactions. The rest of a version, its shell with the dot, stays until a purge, so that what it
-/// superseded stays superseded.
+/// Drops the values of expired versions during compaction. The version's metadata, including its dot, remains until a purge, so that the
+/// versions it superseded stay superseded.
 /// </summary>
 /// <remarks>
-/// A value is dropped an hour after its expiry, and only by a clock that was checked (<see cref="ClockWatch.DropsBefore"/>): a node that starts
-/// with its clock a year ahead drops nothing.
+/// A value is dropped one hour after it expires, and only if the clock has been verified (<see cref="ClockWatch.DropsBefore"/>). A node
+/// that starts with its clock a year ahead drops nothing.
 /// </remarks>
 internal sealed class ExpiryFilter : ICompactionFilter
 {
@@ -30,20 +30,20 @@ internal sealed class ExpiryFilter : ICompactionFilter
         try
         {
             var bytes = value.ToArray();
-            // The owners of a strong key agree that a value has expired. A purge then removes the record.
+            // A strong key expires only through consensus among its replicas. A purge then removes the record.
             if (RegisterCodec.IsRegister(bytes)) return value;
             var record = RecordCodec.Decode(bytes);
             var shell = record.WithoutValuesExpiredBy(before);
             if (ReferenceEquals(shell, record)) return value;
             var encoded = RecordCodec.Encode(shell);
-            // The hash that replaces a value is longer than the shortest values.
+            // A dropped value is replaced by its hash, which is longer than a very short value.
             if (encoded.Length >= value.Length) return value;
             _meters.ValuesDropped.Add(1);
             return encoded;
         }
         catch (InvalidDataException)
         {
-            // Whoever reads a row that is no record reports it; a compaction must not change it.
+            // Compaction must leave an invalid row untouched. The next read of the row reports it.
             return value;
         }
     }

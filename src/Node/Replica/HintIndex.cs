@@ -3,10 +3,10 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>A range of tokens whose hints for one target were replaced by a single entry.</summary>
+/// <summary>A token range whose hints for one target were collapsed into a single entry.</summary>
 /// <param name="First">The first token.</param>
-/// <param name="Last">The last token, included.</param>
-/// <param name="At">When the entry was made, milliseconds since 1970 (UTC).</param>
+/// <param name="Last">The last token, inclusive.</param>
+/// <param name="At">When the entry was created, as Unix time in milliseconds.</param>
 internal readonly record struct HintedRange(Token First, Token Last, long At)
 {
     public bool Contains(Token token) => token >= First && token <= Last;
@@ -15,15 +15,15 @@ internal readonly record struct HintedRange(Token First, Token Last, long At)
     public bool Overlaps(HintedRange other) => First <= other.Last && other.First <= Last;
 }
 
-/// <summary>Totals of the hints that a node has for one target.</summary>
-/// <param name="Target">The owner that lacks the records.</param>
-/// <param name="Hints">Single hints, one for each key.</param>
-/// <param name="Bytes">Bytes of the hints' rows and of the stray copies stored with them.</param>
-/// <param name="Ranges">Ranges of hints, whose keys are not counted.</param>
-/// <param name="OldestAt">When the oldest hint or range was made, milliseconds since 1970 (UTC); 0 if there is none.</param>
+/// <summary>Statistics for the hints that a node holds for one target.</summary>
+/// <param name="Target">The replica that is missing the records.</param>
+/// <param name="Hints">The number of per-key hints.</param>
+/// <param name="Bytes">The size of the hint rows plus the fallback copies stored with them.</param>
+/// <param name="Ranges">The number of range hints, whose keys are not counted.</param>
+/// <param name="OldestAt">When the oldest hint or range was created, as Unix time in milliseconds; 0 if there is none.</param>
 internal sealed record HintTotals(ReplicaId Target, int Hints, long Bytes, int Ranges, long OldestAt)
 {
-    /// <summary>How many of the hints are withheld, because their records could not be delivered.</summary>
+    /// <summary>The number of hints that are withheld because their records could not be delivered.</summary>
     public int Withheld { get; init; }
 
     /// <summary>Why one of the withheld records could not be delivered; empty if there is none.</summary>
@@ -35,35 +35,37 @@ internal sealed record HintTotals(ReplicaId Target, int Hints, long Bytes, int R
         : TimeSpan.FromMilliseconds(Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - OldestAt));
 }
 
-/// <summary>What to remove once a hint's target has a record.</summary>
+/// <summary>What to remove after a hint's target has acknowledged a record.</summary>
 /// <param name="RemovesHint">True to remove the hint.</param>
-/// <param name="RemovesCopy">True to remove the record too.</param>
+/// <param name="RemovesCopy">True to remove the local copy of the record.</param>
 internal readonly record struct HintOutcome(bool RemovesHint, bool RemovesCopy);
 
 /// <summary>
-/// The hints of a node, in memory: for each target the tokens of the keys, with the hash of the record when the hint was made. The rows are in
-/// the stores (<see cref="HintRow"/>). The index is rebuilt from them at start, and decides which of them are written and removed.
+/// The in-memory index of a node's hints, for hinted handoff. For each target replica it maps a key's token to the hash that the record had
+/// when the hint was created. The hints themselves are rows in the stores (<see cref="HintRow"/>). The index is rebuilt from those rows at
+/// startup and decides which of them to write and remove.
 /// </summary>
 /// <remarks>
-/// <para>A hint means that its target may lack the record that this node held when the hint was made. If the record changes later and the change
-/// does not reach the target, the hint is made again, with another hash. So a hint can go in two cases: the target has acknowledged a record that
-/// was read after the hint, and the hint has not changed since; or the target has acknowledged exactly the record that is held now.</para>
-/// <para>A hint whose record cannot be delivered is <em>withheld</em>. It does not hold up other hints, and its target does not count as behind
-/// because of it. It is tried again after a while, longer each time, or when it is made again.</para>
-/// <para>All writes of one key share one hint for a target, of about 40 bytes of memory. Any thread.</para>
+/// <para>A hint means that its target may be missing the record that this node held when the hint was created. If the target also misses a
+/// later change, the hint is rewritten with the new hash. A hint can therefore be removed in two cases: the target has acknowledged a
+/// record that was read after the hint, and the hint has not changed since; or the target has acknowledged exactly the current
+/// record.</para>
+/// <para>A hint whose record cannot be delivered is <em>withheld</em>. It does not block other hints or mark its target as lagging. It is
+/// retried with exponential backoff, or as soon as it is rewritten.</para>
+/// <para>All writes to a key share one hint per target, which takes about 40 bytes of memory. Thread-safe.</para>
 /// </remarks>
 internal sealed class HintIndex
 {
-    /// <summary>Hints are counted by this many leading bits of their tokens, enough for the highest number of partitions.</summary>
+    /// <summary>Hints are bucketed by this many leading token bits, enough for the maximum partition count.</summary>
     private const int SliceBits = 16;
 
-    /// <summary>About the bytes of a hint's row, with its key.</summary>
+    /// <summary>The approximate size of a hint row, including its key.</summary>
     private const int RowBytes = 96;
 
-    /// <summary>The pause before a withheld hint is tried again; it doubles each time.</summary>
+    /// <summary>The initial backoff of a withheld hint. It doubles with each failure.</summary>
     private const long WithheldMilliseconds = 60_000;
 
-    private const int MostDoublings = 6;
+    private const int MaximumDoublings = 6;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<ReplicaId, TargetHints> _targets = [];
@@ -76,7 +78,7 @@ internal sealed class HintIndex
     /// <summary>The number of hints for all targets.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>The bytes of all hints and of the stray copies stored with them.</summary>
+    /// <summary>The size of all hints plus the fallback copies stored with them.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>Changes whenever a hint or range is added or removed.</summary>
@@ -91,7 +93,7 @@ internal sealed class HintIndex
         }
     }
 
-    /// <summary>True if there are hints for a replica, so that it lacks writes.</summary>
+    /// <summary>True if this node holds hints for the replica, which means that the replica has missed writes.</summary>
     public bool HoldsFor(ReplicaId replica) => Array.IndexOf(_targetIds, replica) >= 0;
 
     /// <summary>The totals for each target.</summary>
@@ -103,18 +105,19 @@ internal sealed class HintIndex
         }
     }
 
-    /// <summary>Adds the hints of a store. Reads their rows on the calling thread.</summary>
+    /// <summary>Loads a store's hints, reading the rows on the calling thread.</summary>
     public void Load(IStorageEngine store)
     {
         foreach (var row in store.Scan(RowKey.End, default))
         {
             if (!HintRow.TryRead(row.Key, out var target, out var token, out var key)) continue;
             if (!key.IsEmpty && HintRow.TryReadValue(row.Value.Span, out var hint)) Put(target, token, hint);
-            else if (key.IsEmpty && HintRow.TryReadRange(row.Value.Span, out var last, out var at)) AddRange(target, new HintedRange(token, last, at));
+            else if (key.IsEmpty && HintRow.TryReadRange(row.Value.Span, out var last, out var at))
+                AddRange(target, new HintedRange(token, last, at));
         }
     }
 
-    /// <summary>Adds a hint. False if a range of the target covers it, so that no row needs to be written.</summary>
+    /// <summary>Adds a hint. Returns false if a range hint already covers it, so no row needs to be written.</summary>
     public bool Put(ReplicaId target, Token token, HintValue hint)
     {
         lock (_gate)
@@ -135,7 +138,7 @@ internal sealed class HintIndex
     /// <summary>Withholds a hint whose record could not be delivered although others could.</summary>
     /// <param name="target">The hint's target.</param>
     /// <param name="token">The key's token.</param>
-    /// <param name="because">Why, for people.</param>
+    /// <param name="because">A human-readable reason.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public void Withhold(ReplicaId target, Token token, string because, long now)
     {
@@ -143,25 +146,31 @@ internal sealed class HintIndex
         {
             if (!_targets.TryGetValue(target, out var hints) || !hints.Tokens.ContainsKey(token.Value)) return;
             var times = hints.Withheld.TryGetValue(token.Value, out var before) ? before.Times + 1 : 0;
-            hints.Withheld[token.Value] = new WithheldHint(now + (WithheldMilliseconds << Math.Min(times, MostDoublings)), times, because);
+            var backoff = WithheldMilliseconds << Math.Min(times, MaximumDoublings);
+            hints.Withheld[token.Value] = new WithheldHint(now + backoff, times, because);
             Version++;
             NoteTargets();
         }
     }
 
-    /// <summary>True if a hint is withheld and not to be tried yet.</summary>
+    /// <summary>True if a hint is withheld and its backoff has not elapsed.</summary>
     public bool IsWithheld(ReplicaId target, Token token, long now)
     {
-        lock (_gate) return _targets.TryGetValue(target, out var hints) && hints.Withheld.TryGetValue(token.Value, out var withheld) && now < withheld.Until;
+        lock (_gate)
+        {
+            return _targets.TryGetValue(target, out var hints)
+                && hints.Withheld.TryGetValue(token.Value, out var withheld) && now < withheld.Until;
+        }
     }
 
-    /// <summary>The record's hash when the hint was made; null if there is no hint.</summary>
+    /// <summary>The record's hash when the hint was created; null if there is no hint.</summary>
     public ulong? HashOf(ReplicaId target, Token token)
     {
-        lock (_gate) return _targets.TryGetValue(target, out var hints) && hints.Tokens.TryGetValue(token.Value, out var hint) ? hint.Hash : null;
+        lock (_gate)
+            return _targets.TryGetValue(target, out var hints) && hints.Tokens.TryGetValue(token.Value, out var hint) ? hint.Hash : null;
     }
 
-    /// <summary>True if there is a hint for a token, whatever its target.</summary>
+    /// <summary>True if any target has a hint for the token.</summary>
     public bool IsHinted(Token token)
     {
         lock (_gate)
@@ -192,10 +201,10 @@ internal sealed class HintIndex
         }
     }
 
-    /// <summary>A target has acknowledged a record. Decides what to remove, and removes the hint here.</summary>
+    /// <summary>Handles a target's acknowledgment: decides which rows to remove, and updates the index.</summary>
     /// <param name="settle">The record that the target has acknowledged.</param>
-    /// <param name="held">The hash of the record that is held now; 0 for none.</param>
-    /// <param name="isOwned">True if this node owns the key or is about to, so that the record stays.</param>
+    /// <param name="held">The hash of the current local record; 0 if there is none.</param>
+    /// <param name="isOwned">True if this node is or is becoming a replica of the key, so the record must be kept.</param>
     public HintOutcome Settle(SettleHint settle, ulong held, bool isOwned)
     {
         var token = Token.Of(settle.Key.Span);
@@ -213,8 +222,8 @@ internal sealed class HintIndex
                 removes = true;
             }
 
-            // A later change of the stray copy would have come with a hint of its own, and no hint is left. A copy that had no hint goes only if
-            // it is still the one that was handed over.
+            // Any later change to the fallback copy would have created a hint, and no hint is left. A copy that never had a hint is removed
+            // only if it is still the one that was handed off.
             return new HintOutcome(removes, !isOwned && held != 0 && (removes || held == settle.RecordHash) && !IsHinted(token));
         }
     }
@@ -222,7 +231,7 @@ internal sealed class HintIndex
     /// <summary>The partitions in which a target has hints, ascending.</summary>
     /// <param name="target">The target.</param>
     /// <param name="partitions">The ring's number of partitions.</param>
-    /// <param name="isWithheldCounted">False to leave out partitions in which all hints are withheld.</param>
+    /// <param name="isWithheldCounted">False to omit partitions in which all hints are withheld.</param>
     public IReadOnlyList<int> PartitionsOf(ReplicaId target, int partitions, bool isWithheldCounted = true)
     {
         lock (_gate)
@@ -245,7 +254,7 @@ internal sealed class HintIndex
         }
     }
 
-    /// <summary>The target and partition whose hints take most bytes, leaving out claimed ranges; null if there are none.</summary>
+    /// <summary>The target and partition with the most hint bytes, ignoring claimed ranges; null if there is none.</summary>
     /// <param name="partitions">The ring's number of partitions.</param>
     public (ReplicaId Target, int Partition)? Largest(int partitions)
     {
@@ -258,7 +267,8 @@ internal sealed class HintIndex
                 foreach (var group in hints.Slices.GroupBy(slice => PartitionOf(slice.Key, partitions), slice => slice.Value.Bytes))
                 {
                     var isClaimed = hints.Claimed.Exists(range =>
-                        PartitionOf(SliceOf(range.First), partitions) <= group.Key && group.Key <= PartitionOf(SliceOf(range.Last), partitions));
+                        PartitionOf(SliceOf(range.First), partitions) <= group.Key
+                        && group.Key <= PartitionOf(SliceOf(range.Last), partitions));
                     if (!isClaimed && group.Sum() is var bytes && bytes > most) (largest, most) = ((target, group.Key), bytes);
                 }
             }
@@ -273,8 +283,8 @@ internal sealed class HintIndex
     }
 
     /// <summary>
-    /// Claims a range of a target until <see cref="Release"/>. Whoever makes or settles a range of hints must be alone there, because both change
-    /// the same row on disk. False if the range overlaps a claimed one.
+    /// Claims exclusive access to a target's range until <see cref="Release"/>. Creating and replaying a range hint both need it, because
+    /// they change the same row on disk. Returns false if the range overlaps an existing claim.
     /// </summary>
     public bool TryClaim(ReplicaId target, HintedRange range)
     {
@@ -298,7 +308,8 @@ internal sealed class HintIndex
     }
 
     /// <summary>
-    /// Replaces all hints of a target in a range, and any range with the same first token, by one range. Afterwards no single hints are made there.
+    /// Replaces a target's hints in a range, and any range hint with the same first token, with one range hint. From then on, no per-key
+    /// hints are created in the range.
     /// </summary>
     public void Collapse(ReplicaId target, HintedRange range)
     {
@@ -312,7 +323,7 @@ internal sealed class HintIndex
                 Add(hints, new Token(token), -1, -hint.Bytes);
             }
 
-            // As on disk, where a range's row is found by its target and first token.
+            // This mirrors the disk, where a range hint's row is keyed by its target and first token.
             hints.Ranges.RemoveAll(held => held.First == range.First);
             hints.Ranges.Add(range);
             Version++;
@@ -320,19 +331,19 @@ internal sealed class HintIndex
         }
     }
 
-    /// <summary>The exchange for a range is about to begin: from now on writes that the target misses get single hints again.</summary>
+    /// <summary>Starts replaying a range hint. From now on, writes that the target misses get per-key hints again.</summary>
     public void BeginSettling(ReplicaId target, HintedRange range)
     {
         lock (_gate) OfTarget(target).Settling.Add(range);
     }
 
-    /// <summary>The target has all records of a range that is being settled, so stray copies that no other hint needs may go.</summary>
+    /// <summary>The target has received every record in the range, so fallback copies that no other hint needs can be removed.</summary>
     public void Given(ReplicaId target, HintedRange range)
     {
         lock (_gate) OfTarget(target).Ranges.Remove(range);
     }
 
-    /// <summary>The range was settled, or stays because it could not be.</summary>
+    /// <summary>Ends the replay of a range hint. The hint is removed if the replay succeeded, and kept otherwise.</summary>
     public void EndSettling(ReplicaId target, HintedRange range, bool isSettled)
     {
         lock (_gate)
@@ -406,10 +417,10 @@ internal sealed class HintIndex
 
         public List<HintedRange> Ranges { get; } = [];
 
-        /// <summary>Ranges that are being made or settled.</summary>
+        /// <summary>Ranges that are being collapsed or replayed.</summary>
         public List<HintedRange> Claimed { get; } = [];
 
-        /// <summary>Ranges whose records are being sent to the target: writes that it misses get single hints again.</summary>
+        /// <summary>Ranges that are being replayed. Writes that the target misses in them get per-key hints again.</summary>
         public List<HintedRange> Settling { get; } = [];
 
         public long Bytes { get; set; }

@@ -3,20 +3,22 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The content of a hint's row.</summary>
-/// <param name="RecordHash">The record's hash when the hint was made.</param>
-/// <param name="At">When the hint was made, milliseconds since 1970 (UTC).</param>
-/// <param name="CopyBytes">The record's size if it is a stray copy; 0 if this node owns the key.</param>
+/// <summary>The value of a hint row.</summary>
+/// <param name="RecordHash">The record's hash when the hint was created.</param>
+/// <param name="At">When the hint was created, as Unix time in milliseconds.</param>
+/// <param name="CopyBytes">The record's size if it is a fallback copy; 0 if this node is a replica of the key.</param>
 internal readonly record struct HintValue(ulong RecordHash, long At, int CopyBytes);
 
 /// <summary>
-/// The rows of hints. They are in the store of their key, after all records: <see cref="RowKey.End"/>, the target (8 bytes), the token, the key;
-/// numbers big endian. So the hints of a target in a partition are one range of rows, whatever the number of partitions.
+/// Encodes hint rows. A hint lives in the same store as its key and sorts after all records. Its row key is <see cref="RowKey.End"/>, the
+/// target (8 bytes), the token and the key, with big-endian integers. A target's hints for a partition are therefore contiguous, whatever
+/// the partition count.
 /// </summary>
 /// <remarks>
-/// <para>A hint's value, little endian: the byte 1, the record's hash (8 bytes), when the hint was made (8 bytes), the size of the copy (4 bytes).</para>
-/// <para>A row without a key stands for all hints in a range that begins at its token. Its value: the byte 2, the last token of the range (8
-/// bytes), when it was made (8 bytes). It sorts before the hints of the range.</para>
+/// <para>The value is little-endian: the byte 1, the record's hash (8 bytes), the creation time (8 bytes) and the copy's size (4
+/// bytes).</para>
+/// <para>A row with an empty key is a range hint that starts at its token. Its value is the byte 2, the last token of the range (8 bytes)
+/// and the creation time (8 bytes). It sorts before the per-key hints in the range.</para>
 /// </remarks>
 internal static class HintRow
 {
@@ -49,7 +51,7 @@ internal static class HintRow
         : target.Value != ulong.MaxValue ? First(new ReplicaId(target.Value + 1), default)
         : [.. RowKey.End, .. RowKey.End, 0xFF];
 
-    /// <summary>Reads a row key: the target, the token, and the key, which is empty for a range. False if the row is no hint.</summary>
+    /// <summary>Parses a row key into target, token and key (empty for a range hint). Returns false if the row is not a hint.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> row, out ReplicaId target, out Token token, out ReadOnlyMemory<byte> key)
     {
         (target, token, key) = (default, default, default);

@@ -3,30 +3,33 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The dot epochs in which one store of a replica counts the dots of its keys. Dots of a closed epoch are compared for ever, but no new ones are
-/// counted in it. Each method that closes epochs returns when that is durable. If it cannot be made durable, it throws <see cref="IOException"/>,
-/// and the caller must not do what it closed the epochs for.
+/// One store's dot epochs. A dot epoch is a generation of the replica's per-key write counters. When the replica may have lost a counter,
+/// it closes the epoch and starts a new one, so that it never assigns the same dot twice. Dots from a closed epoch remain comparable.
 /// </summary>
+/// <remarks>
+/// Each method that closes epochs returns once the change is durable. If that fails, it throws <see cref="IOException"/>, and the caller
+/// must abort the operation that required the new epoch.
+/// </remarks>
 internal interface IEpochs
 {
-    /// <summary>The epoch in which keys with this token get their dots now.</summary>
+    /// <summary>The current epoch for keys with this token.</summary>
     uint Of(Token token);
 
-    /// <summary>Closes the epochs of the whole store, because dots may be lost here that other nodes hold.</summary>
+    /// <summary>Closes all of the store's epochs, because it may have lost dots that other nodes hold.</summary>
     void RaiseStore();
 
     /// <summary>
-    /// Closes the epoch of the partition around a token, before a record with a dot of that epoch is removed: a purged record, or a stray copy
-    /// that was handed over.
+    /// Closes the epoch of the token's partition. Call this before removing a record with a dot from that epoch: a purged record, or a
+    /// fallback copy that was handed off.
     /// </summary>
     void RaisePartition(Token token);
 
-    /// <summary>Closes the epochs of a range that is dropped as a whole. The range need not be a partition any more.</summary>
+    /// <summary>Closes the epochs of a range that is about to be dropped. The range need not match a current partition.</summary>
     void RaiseRange(TokenRange range);
 }
 
 /// <summary>One epoch for all keys of a replica that has no partitions, as in tests.</summary>
-/// <param name="epoch">The present epoch.</param>
+/// <param name="epoch">The current epoch.</param>
 /// <param name="raise">Makes the next epoch durable and returns it.</param>
 internal sealed class WholeEpoch(uint epoch, Func<uint> raise) : IEpochs
 {

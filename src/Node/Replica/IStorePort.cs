@@ -3,20 +3,20 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>What a <see cref="StoreReplica"/> needs from outside: an actor and a disk in a node, simulated ones in tests.</summary>
-/// <remarks>No method here calls the replica back before it returns.</remarks>
+/// <summary>The I/O that a <see cref="StoreReplica"/> depends on: an actor and a disk in production, simulated ones in tests.</summary>
+/// <remarks>No method calls back into the replica before it returns.</remarks>
 internal interface IStorePort
 {
-    /// <summary>Sends an answer. Answers arrive in the order of the calls; those of one step may go as one message.</summary>
+    /// <summary>Sends a response. Responses arrive in call order, and those from one step may be batched into one message.</summary>
     void Answer(object caller, Answer answer);
 
     /// <summary>
-    /// Asks for a call of <see cref="StoreReplica.Drain"/> after the messages that have already been sent to the replica, so that their writes
-    /// join the batch.
+    /// Schedules a call to <see cref="StoreReplica.Drain"/> after the messages already in the replica's mailbox, so that their writes join
+    /// the batch.
     /// </summary>
     void DrainSoon();
 
-    /// <summary>Makes a batch durable, then calls <see cref="StoreReplica.Committed"/>. Answers that were given before are sent first.</summary>
+    /// <summary>Sends any earlier responses, makes the batch durable, then calls <see cref="StoreReplica.Committed"/>.</summary>
     void Commit(WriteBatch batch);
 
     /// <summary>Drops a range of rows, then calls <see cref="StoreReplica.Committed"/>.</summary>
@@ -25,7 +25,7 @@ internal interface IStorePort
     /// <summary>Reads a row that a write needs from disk, then calls <see cref="StoreReplica.Fetched"/>.</summary>
     void Fetch(byte[] rowKey);
 
-    /// <summary>Reads a row from disk and answers with <see cref="StoreReplica.ReplyOf"/>. False if too many reads wait.</summary>
+    /// <summary>Reads a row from disk and responds with <see cref="StoreReplica.ReplyOf"/>. False if the read queue is full.</summary>
     bool TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
 
     void Scan(object caller, ulong number, ReplicaScan scan);
@@ -34,12 +34,12 @@ internal interface IStorePort
     void Report(string what, Exception failure);
 }
 
-/// <summary>Watches what writes do to records, for a checker; a node has none.</summary>
+/// <summary>A test hook that lets a checker observe how writes change records.</summary>
 internal interface IStoreObserver
 {
-    /// <summary>A write was applied; it is neither answered nor durable yet.</summary>
+    /// <summary>A write was applied. It is neither acknowledged nor durable yet.</summary>
     /// <param name="write">The write.</param>
-    /// <param name="held">The record before; null for none.</param>
-    /// <param name="became">The record after; null for none.</param>
+    /// <param name="held">The record before the write, if any.</param>
+    /// <param name="became">The record after the write, if any.</param>
     void Applied(in PendingWrite write, Record? held, Record? became);
 }

@@ -3,10 +3,12 @@ using System.Collections.Concurrent;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The partitions in which this node has written keys whose version vectors have become long, because their owners crashed often. A purge
-/// shortens them without waiting for a repair job.
+/// Tracks the partitions in which this node has written keys with long version vectors, which result from frequent replica crashes. These
+/// partitions are purged early, without waiting for a repair job, to shorten the vectors.
 /// </summary>
-/// <remarks>Any thread calls <see cref="Note"/>, one thread at a time the rest. Bound: one entry for each partition.</remarks>
+/// <remarks>
+/// <see cref="Note"/> is thread-safe; the other methods allow one caller at a time. Holds at most one entry per partition.
+/// </remarks>
 internal sealed class LongVectors
 {
     private const long FirstPauseMilliseconds = 10_000;
@@ -14,10 +16,10 @@ internal sealed class LongVectors
 
     private readonly ConcurrentDictionary<TokenRange, (long NotBefore, int Failures)> _partitions = new();
 
-    /// <summary>A key of the partition has a long vector.</summary>
+    /// <summary>Records that a key in the partition has a long vector.</summary>
     public void Note(TokenRange partition) => _partitions.TryAdd(partition, default);
 
-    /// <summary>A partition that is due to be purged; null for none.</summary>
+    /// <summary>Returns a partition that is due to be purged, or null.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
     public TokenRange? Next(long now)
     {
@@ -29,10 +31,12 @@ internal sealed class LongVectors
         return null;
     }
 
-    /// <summary>The partition was purged. It is noted again when its vectors grow again.</summary>
+    /// <summary>Removes a partition after a successful purge.</summary>
     public void Done(TokenRange partition) => _partitions.TryRemove(partition, out _);
 
-    /// <summary>The partition could not be purged, for example because a member is away. It is tried again, after a longer pause each time.</summary>
+    /// <summary>Schedules a retry with exponential backoff after a failed purge, for example because a member is down.</summary>
     public void Failed(TokenRange partition, long now) => _partitions.AddOrUpdate(
-        partition, _ => default, (_, state) => (now + (FirstPauseMilliseconds << Math.Min(state.Failures, MaximumDoublings)), state.Failures + 1));
+        partition,
+        _ => default,
+        (_, state) => (now + (FirstPauseMilliseconds << Math.Min(state.Failures, MaximumDoublings)), state.Failures + 1));
 }

@@ -2,13 +2,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A write that was requested and is not applied yet.</summary>
+/// <summary>A write that is queued but not yet applied.</summary>
 /// <param name="Work">
 /// A <see cref="MintRequest"/>, <see cref="ReplicaStore"/>, <see cref="RemoveRequest"/> or <see cref="StoreBarrier"/>, for example.
 /// </param>
-/// <param name="Caller">Gets the answer.</param>
+/// <param name="Caller">The recipient of the response.</param>
 /// <param name="RowKey">The row to change.</param>
-/// <param name="Fetched">The row as it was read from disk; null if it was not needed.</param>
+/// <param name="Fetched">The row as read from disk; null if no disk read was needed.</param>
 internal readonly record struct PendingWrite(ReplicaWork Work, object Caller, byte[] RowKey, FetchedRow? Fetched = null);
 
 /// <summary>A row that was read from disk.</summary>
@@ -17,67 +17,68 @@ internal readonly record struct PendingWrite(ReplicaWork Work, object Caller, by
 /// <param name="Failure">Why the row could not be read.</param>
 internal sealed record FetchedRow(byte[] RowKey, ReadOnlyMemory<byte>? Value, Exception? Failure = null);
 
-/// <summary>The writes of a store that wait to be applied, in the order in which they came.</summary>
+/// <summary>A store's FIFO queue of writes that have not been applied yet.</summary>
 /// <remarks>
-/// A write whose row must be read from disk is set aside, with all later writes of its key behind it. Once the row is there, they go first. So
-/// the writes of one key are always applied in order. Bound: <see cref="Limit"/>.
+/// A write whose row must be read from disk is parked, and later writes to the same key queue behind it. When the row arrives, they go
+/// ahead of all other writes. Writes to one key are therefore always applied in order. Holds at most <see cref="Limit"/> writes.
 /// </remarks>
 internal sealed class PendingWrites
 {
-    /// <summary>The most writes that may wait.</summary>
+    /// <summary>The maximum number of queued writes.</summary>
     public const int Limit = 20_000;
 
     private readonly Queue<PendingWrite> _waiting = new();
 
-    /// <summary>Writes whose row has been read from disk, with the later writes of the same keys. They go before <see cref="_waiting"/>.</summary>
+    /// <summary>Writes whose row has arrived from disk, and later writes to the same keys. They precede <see cref="_waiting"/>.</summary>
     private readonly Queue<PendingWrite> _ready = new();
-    private readonly Dictionary<byte[], Queue<PendingWrite>> _setAside = new(RowKeyComparer.Instance);
-    private int _setAsideCount;
+    private readonly Dictionary<byte[], Queue<PendingWrite>> _parked = new(RowKeyComparer.Instance);
+    private int _parkedCount;
 
     /// <summary>True if no more writes may be added.</summary>
-    public bool IsFull => _waiting.Count + _ready.Count + _setAsideCount >= Limit;
+    public bool IsFull => _waiting.Count + _ready.Count + _parkedCount >= Limit;
 
-    /// <summary>True if no write can be taken now.</summary>
+    /// <summary>True if no write is ready to apply. Parked writes do not count.</summary>
     public bool IsEmpty => _waiting.Count + _ready.Count == 0;
 
     public void Add(PendingWrite write) => _waiting.Enqueue(write);
 
-    /// <summary>Takes the next write that can be applied; false if there is none.</summary>
+    /// <summary>Dequeues the next write that is ready to apply; false if there is none.</summary>
     public bool TryTake(out PendingWrite write) => _ready.TryDequeue(out write) || _waiting.TryDequeue(out write);
 
-    /// <summary>Puts a write behind an earlier one of its key that waits for its row; false if there is none.</summary>
-    public bool TrySetBehind(in PendingWrite write)
+    /// <summary>Queues a write behind a parked write to the same key; false if there is none.</summary>
+    public bool TryParkBehind(in PendingWrite write)
     {
-        if (_setAside.Count == 0 || !_setAside.TryGetValue(write.RowKey, out var behind)) return false;
+        if (_parked.Count == 0 || !_parked.TryGetValue(write.RowKey, out var behind)) return false;
         behind.Enqueue(write);
-        _setAsideCount++;
+        _parkedCount++;
         return true;
     }
 
-    /// <summary>Sets a write aside until its row has been read. REQUIRES: no other write of its key is set aside.</summary>
-    public void SetAside(in PendingWrite write)
+    /// <summary>Parks the first write to a key until its row has been read from disk.</summary>
+    public void Park(in PendingWrite write)
     {
-        _setAside.Add(write.RowKey, new Queue<PendingWrite>([write]));
-        _setAsideCount++;
+        Invariant.Assert(!_parked.ContainsKey(write.RowKey));
+        _parked.Add(write.RowKey, new Queue<PendingWrite>([write]));
+        _parkedCount++;
     }
 
-    /// <summary>The row has been read: the writes that waited for it can be taken, before all others.</summary>
+    /// <summary>Releases the writes that were waiting for a row, ahead of all other writes.</summary>
     public void Resume(FetchedRow row)
     {
         if (!TryRemove(row.RowKey, out var writes)) return;
 
-        // The row is right for the first write only; the next ones start from its result.
+        // The fetched row is valid only for the first write. Each later write starts from the previous one's result.
         _ready.Enqueue(writes.Dequeue() with { Fetched = row });
         while (writes.TryDequeue(out var write)) _ready.Enqueue(write);
     }
 
-    /// <summary>The row could not be read: removes and returns the writes that waited for it.</summary>
+    /// <summary>Removes and returns the writes that were waiting for a row that could not be read.</summary>
     public IReadOnlyCollection<PendingWrite> Abandon(byte[] rowKey) => TryRemove(rowKey, out var writes) ? writes : [];
 
     private bool TryRemove(byte[] rowKey, out Queue<PendingWrite> writes)
     {
-        if (!_setAside.Remove(rowKey, out writes!)) return false;
-        _setAsideCount -= writes.Count;
+        if (!_parked.Remove(rowKey, out writes!)) return false;
+        _parkedCount -= writes.Count;
         return true;
     }
 }

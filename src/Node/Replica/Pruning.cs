@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>Decides which entries of a record's version vector can be removed.</summary>
 internal static class Pruning
 {
-    /// <summary>Vectors with fewer entries are not pruned: they cost less than a purge.</summary>
+    /// <summary>Shorter vectors are not pruned, because keeping them is cheaper than a purge.</summary>
     public const int PruneFrom = 16;
 
     /// <summary>True if a purge can prune anything in the record.</summary>
@@ -14,8 +14,8 @@ internal static class Pruning
         !record.SupersededCopies.IsEmpty && !ReferenceEquals(record.WithoutForgettableCopies(), record) || !PrunableOf(record).IsEmpty;
 
     /// <summary>
-    /// The actors whose entries can be removed: their dot epoch is closed, and no version has one of their dots. A key's dot epochs only ever
-    /// rise, so all epochs of a replica but the latest in the vector are closed.
+    /// Returns the vector entries that can be removed: those whose dot epoch is closed and that no live sibling's dot refers to. A key's
+    /// dot epochs only increase, so all of a replica's epochs except the latest one in the vector are closed.
     /// </summary>
     public static ImmutableArray<VersionActor> PrunableOf(Record record)
     {
@@ -28,7 +28,7 @@ internal static class Pruning
         return
         [
             .. entries.Select(entry => entry.Actor)
-                .Where((actor, place) => place + 1 < entries.Length && entries[place + 1].Actor.Replica == actor.Replica)
+                .Where((actor, index) => index + 1 < entries.Length && entries[index + 1].Actor.Replica == actor.Replica)
                 .Where(actor => record.Siblings.All(sibling => sibling.Dot.Actor != actor)),
         ];
     }

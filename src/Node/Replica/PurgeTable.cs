@@ -6,20 +6,20 @@ using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
 
-/// <summary>The state of the latest purge of a partition, as a member knows it.</summary>
-/// <param name="Number">The purge number. A record that was read from a store under an older one is refused.</param>
+/// <summary>A member's view of a partition's latest purge.</summary>
+/// <param name="Number">The purge number. A record that was read under a lower number is rejected.</param>
 /// <param name="Id">Identifies the purge that raised the number; 0 if the number was adopted from another node.</param>
-/// <param name="IsOpen">True until the purge has announced that all owners have removed their records.</param>
+/// <param name="IsOpen">True until the purge announces that all replicas have removed their records.</param>
 internal sealed record PurgeState(ulong Number, ulong Id, bool IsOpen)
 {
     /// <summary>
-    /// The actors that this purge has pruned from version vectors, by the keys' tokens; null for none. They are removed from every record and
-    /// context that arrives until the next purge, because a record read under this purge number may still have them. If a client brings one back
-    /// after that, a vector is longer than it need be, and no more.
+    /// The version vector entries that this purge pruned, by token; null if there are none. Until the next purge they are stripped from
+    /// every incoming record and context, because a record read under this purge number may still contain them. If a client reintroduces an
+    /// entry after that, the only effect is a longer vector.
     /// </summary>
     public ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>>? Pruned { get; init; }
 
-    /// <summary>What stands for the strong keys that were purged. It outlives later purges.</summary>
+    /// <summary>The ballot and revision bounds that stand in for purged strong keys. They carry over to later purges.</summary>
     public RegisterFloor Floor { get; init; }
 
     /// <summary>The state of a partition that was never purged.</summary>
@@ -27,31 +27,34 @@ internal sealed record PurgeState(ulong Number, ulong Id, bool IsOpen)
 }
 
 /// <summary>
-/// The purge numbers of the partitions at this node. Each is durable before it is used or announced, and never lowered. File <c>purges</c>, a
-/// <see cref="CheckedFile"/> around <c>PurgeNumbers</c>, which the first purge creates.
+/// This node's purge numbers. A purge permanently removes tombstones and expired records from a partition, and first increments the
+/// partition's purge number. Records travel with the number that they were read under, and replicas reject a stale one, so a delayed
+/// message cannot resurrect a deleted key.
 /// </summary>
 /// <remarks>
-/// <para>Kept by ranges of tokens: the halves of a split partition have the number of the whole, and a joined partition has the higher of the two.</para>
-/// <para>A number and not a time, because a message that waited in a stopped process is as old as the state under which it was read, whatever the
-/// clock says.</para>
-/// <para>Any thread: readers use one reference, changes take a lock.</para>
+/// <para>A number is durable before it is used or announced, and never decreases. The first purge creates the file <c>purges</c>, a
+/// <see cref="CheckedFile"/> that wraps <c>PurgeNumbers</c>.</para>
+/// <para>Numbers are kept per token range: both halves of a split partition inherit its number, and a merged partition takes the higher of
+/// the two.</para>
+/// <para>A counter is used instead of a grace period because a paused process can delay a message for any length of time.</para>
+/// <para>Thread-safe: readers load an immutable snapshot, and writers take a lock.</para>
 /// </remarks>
 internal sealed class PurgeTable
 {
     /// <summary>The name of the file in the data directory.</summary>
     public const string FileName = "purges";
 
-    private readonly Action<byte[]> _keep;
+    private readonly Action<byte[]> _persist;
     private readonly Lock _gate = new();
     private volatile TokenMap<PurgeState> _ranges = TokenMap<PurgeState>.Of(PurgeState.None);
 
-    /// <summary>Starts without purges.</summary>
-    /// <param name="keep">Makes the encoded table durable; throws <see cref="IOException"/> if it cannot.</param>
-    public PurgeTable(Action<byte[]> keep) => _keep = keep;
+    /// <summary>Creates an empty table.</summary>
+    /// <param name="persist">Makes the encoded table durable; throws <see cref="IOException"/> if it cannot.</param>
+    public PurgeTable(Action<byte[]> persist) => _persist = persist;
 
     public Func<Token, TokenRange> PartitionAround { get; set; } = _ => TokenRange.All;
 
-    /// <summary>Partitions to be purged ahead of schedule. Not durable: the next write of such a key notes it again.</summary>
+    /// <summary>Partitions to purge ahead of schedule. Not durable: the next write to an affected key adds its partition again.</summary>
     public LongVectors LongVectors { get; } = new();
 
     /// <summary>A snapshot of all states.</summary>
@@ -60,7 +63,7 @@ internal sealed class PurgeTable
     /// <summary>The encoded table, for a new member.</summary>
     public byte[] Encoded => Encode(_ranges);
 
-    /// <summary>Reads the table of a data directory; throws <see cref="InvalidDataException"/> if it is damaged.</summary>
+    /// <summary>Reads a data directory's table. Throws <see cref="InvalidDataException"/> if it is corrupt.</summary>
     public static PurgeTable Open(IFileSystem files, string directory)
     {
         var path = Path.Combine(directory, FileName);
@@ -69,7 +72,7 @@ internal sealed class PurgeTable
         return table;
     }
 
-    /// <summary>What is wrong with the content of the file; null for nothing.</summary>
+    /// <summary>Describes what is wrong with the file's content; null if it is valid.</summary>
     public static string? Validate(byte[] content)
     {
         try
@@ -83,16 +86,17 @@ internal sealed class PurgeTable
         }
     }
 
-    /// <summary>The purge number of the partition around a token.</summary>
+    /// <summary>The purge number of the token's partition.</summary>
     public ulong NumberOf(Token token) => _ranges.ValueOf(token).Number;
 
-    /// <summary>What the purges of a token's partition have left of its strong keys.</summary>
+    /// <summary>The bounds that stand in for the purged strong keys in the token's partition.</summary>
     public RegisterFloor FloorOf(Token token) => _ranges.ValueOf(token).Floor;
 
-    /// <summary>What the purges of a partition have left of its strong keys.</summary>
-    public RegisterFloor FloorOf(TokenRange range) => _ranges.ValuesOf(range).Aggregate(default(RegisterFloor), (floor, state) => floor.Merge(state.Floor));
+    /// <summary>The bounds that stand in for the purged strong keys in a partition.</summary>
+    public RegisterFloor FloorOf(TokenRange range) =>
+        _ranges.ValuesOf(range).Aggregate(default(RegisterFloor), (floor, state) => floor.Merge(state.Floor));
 
-    /// <summary>The actors that are removed from records and contexts of keys with a token; empty for none.</summary>
+    /// <summary>The vector entries to strip from the records and contexts of keys with this token; may be empty.</summary>
     public ImmutableArray<VersionActor> PrunedOf(Token token) =>
         _ranges.ValueOf(token).Pruned is { } pruned && pruned.TryGetValue(token.Value, out var actors) ? actors : [];
 
@@ -109,7 +113,7 @@ internal sealed class PurgeTable
         return highest.IsOpen == isOpen ? highest : highest with { IsOpen = isOpen };
     }
 
-    /// <summary>Raises a partition's number for a purge; durable when it returns. Does nothing if this purge has raised it already.</summary>
+    /// <summary>Raises a partition's number for a purge. Durable on return, and idempotent for the same purge.</summary>
     /// <returns>False if another purge has raised the partition to this number or a higher one.</returns>
     public bool TryRaise(TokenRange range, ulong number, ulong id)
     {
@@ -117,31 +121,34 @@ internal sealed class PurgeTable
         {
             foreach (var state in _ranges.ValuesOf(range))
             {
-                // An adopted number (id 0) is that of a purge under way, which still has to ask this member.
+                // An adopted number (ID 0) belongs to a running purge that has yet to contact this member.
                 if (state.Number > number || (state.Number == number && state.Id != id && state.Id != 0)) return false;
             }
 
-            Change(range, state => state.Number == number && state.Id == id ? state : new PurgeState(number, id, IsOpen: true) { Floor = state.Floor });
+            Change(range, state => state.Number == number && state.Id == id
+                ? state
+                : new PurgeState(number, id, IsOpen: true) { Floor = state.Floor });
             return true;
         }
     }
 
     /// <summary>
-    /// Raises the floor of the partition around a token, because a strong key is about to be purged; durable when it returns. In a purge of many keys few of
-    /// them raise it.
+    /// Raises the floor of the token's partition before a strong key is purged. Durable on return. When many keys are purged, only a few of
+    /// them actually raise it.
     /// </summary>
     public void RaiseFloor(Token token, RegisterFloor floor) => RaiseFloor(PartitionAround(token), floor);
 
-    /// <summary>Raises the floor of a partition, for a new owner that takes over the one of an old owner; durable when it returns.</summary>
+    /// <summary>Raises a partition's floor, as when a new replica inherits it from an old one. Durable on return.</summary>
     public void RaiseFloor(TokenRange range, RegisterFloor floor)
     {
         lock (_gate) Change(range, state => state with { Floor = state.Floor.Merge(floor) });
     }
 
     /// <summary>True if this purge has raised the partition to this number, and no later one has raised it since.</summary>
-    public bool IsOf(TokenRange range, ulong number, ulong id) => _ranges.ValuesOf(range).All(state => state.Number == number && state.Id == id);
+    public bool IsOf(TokenRange range, ulong number, ulong id) =>
+        _ranges.ValuesOf(range).All(state => state.Number == number && state.Id == id);
 
-    /// <summary>Notes that a purge has ended; false if a later one has begun.</summary>
+    /// <summary>Records that a purge has ended. Returns false if a later one has started.</summary>
     public bool Close(TokenRange range, ulong number, ulong id)
     {
         lock (_gate)
@@ -154,32 +161,41 @@ internal sealed class PurgeTable
         }
     }
 
-    /// <summary>Notes the actors that a purge is about to prune. REQUIRES: the partition has this purge's number (<see cref="IsOf"/>).</summary>
+    /// <summary>
+    /// Records the vector entries that a purge is about to prune. The caller checks <see cref="IsOf"/> first. That is not asserted here,
+    /// because another thread can adopt a higher number at any time.
+    /// </summary>
     public void NotePruned(TokenRange range, IEnumerable<PrunedKey> keys)
     {
         lock (_gate)
         {
             var noted = ImmutableSortedDictionary.CreateBuilder<ulong, ImmutableArray<VersionActor>>();
-            foreach (var key in keys.Where(key => !key.Actors.IsEmpty && range.Contains(new Token(key.Token)))) noted[key.Token] = key.Actors;
-            if (noted.Count > 0) Change(range, state => state with { Pruned = noted.ToImmutable().AddRange((state.Pruned ?? ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>>.Empty).Where(known => !noted.ContainsKey(known.Key))) });
+            foreach (var key in keys.Where(key => !key.Actors.IsEmpty && range.Contains(new Token(key.Token))))
+                noted[key.Token] = key.Actors;
+            if (noted.Count == 0) return;
+            Change(range, state => state with
+            {
+                Pruned = noted.ToImmutable().AddRange(PrunedIn(state).Where(known => !noted.ContainsKey(known.Key))),
+            });
         }
     }
 
     /// <summary>
-    /// Adopts a number from another node that refused an older one; durable when it returns. The purge must still ask this member to raise it.
+    /// Adopts a number from a node that rejected an older one. Durable on return. The purge must still ask this member to raise it.
     /// </summary>
     public void Adopt(TokenRange range, ulong number)
     {
-        lock (_gate) Change(range, state => state.Number >= number ? state : new PurgeState(number, 0, IsOpen: true) { Floor = state.Floor });
+        lock (_gate)
+            Change(range, state => state.Number >= number ? state : new PurgeState(number, 0, IsOpen: true) { Floor = state.Floor });
     }
 
-    /// <summary>Adopts a number for the partition around a token, if it is higher.</summary>
+    /// <summary>Adopts a number for the token's partition if it is higher than the current one.</summary>
     public void Adopt(Token token, ulong number)
     {
         if (number > NumberOf(token)) Adopt(PartitionAround(token), number);
     }
 
-    /// <summary>Adopts the numbers of another member where they are higher: done before this node accepts its first record.</summary>
+    /// <summary>Adopts another member's numbers where they are higher. A new member does this before accepting any record.</summary>
     public void TakeAll(ReadOnlyMemory<byte> encoded)
     {
         lock (_gate)
@@ -187,24 +203,28 @@ internal sealed class PurgeTable
             var taken = _ranges;
             foreach (var (range, theirs) in Decode(encoded).Parts)
             {
-                taken = taken.With(range, state => (state.Number >= theirs.Number ? state : theirs with { Id = theirs.IsOpen ? 0 : theirs.Id }) with
+                taken = taken.With(range, state =>
                 {
-                    Floor = state.Floor.Merge(theirs.Floor),
+                    var latest = state.Number >= theirs.Number ? state : theirs with { Id = theirs.IsOpen ? 0 : theirs.Id };
+                    return latest with { Floor = state.Floor.Merge(theirs.Floor) };
                 });
             }
 
-            Keep(taken);
+            Persist(taken);
         }
     }
 
-    private void Change(TokenRange range, Func<PurgeState, PurgeState> change) => Keep(_ranges.With(range, change));
+    private void Change(TokenRange range, Func<PurgeState, PurgeState> change) => Persist(_ranges.With(range, change));
 
-    private void Keep(TokenMap<PurgeState> changed)
+    private void Persist(TokenMap<PurgeState> changed)
     {
         if (changed.Parts.SequenceEqual(_ranges.Parts)) return;
-        _keep(Encode(changed));
+        _persist(Encode(changed));
         _ranges = changed;
     }
+
+    private static ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>> PrunedIn(PurgeState state) =>
+        state.Pruned ?? ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>>.Empty;
 
     private static byte[] Encode(TokenMap<PurgeState> ranges)
     {
@@ -216,7 +236,7 @@ internal sealed class PurgeTable
             Id = part.Value.Id,
             IsOpen = part.Value.IsOpen,
             Floor = PurgeCodec.ToWire(part.Value.Floor),
-            Pruned = { (part.Value.Pruned ?? ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>>.Empty).Select(key => PurgeCodec.ToWire(new PrunedKey(key.Key, 0, key.Value))) },
+            Pruned = { PrunedIn(part.Value).Select(key => PurgeCodec.ToWire(new PrunedKey(key.Key, 0, key.Value))) },
         }));
         return wire.ToByteArray();
     }

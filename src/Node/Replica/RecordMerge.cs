@@ -2,28 +2,30 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The result of a write to a record.</summary>
-/// <param name="Record">The record to hold from now on; null if the write was refused.</param>
-/// <param name="IsChanged">True if that differs from the record held before.</param>
-/// <param name="Refusal">Why the write was refused.</param>
-/// <param name="Superseded">How many concurrent values the write has superseded.</param>
+/// <summary>The result of applying a write to a record.</summary>
+/// <param name="Record">The resulting record; null if the write was rejected.</param>
+/// <param name="IsChanged">True if the result differs from the stored record.</param>
+/// <param name="Refusal">Why the write was rejected.</param>
+/// <param name="Superseded">The number of concurrent values that the write superseded.</param>
 internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, ReplicaRefusal? Refusal = null, int Superseded = 0);
 
 /// <summary>
-/// The read-modify-write of one replica, without disk or actor: which dot a write gets, what it supersedes, and how a record from another replica
-/// is merged.
+/// A replica's read-modify-write logic, free of I/O and actors: it assigns a dot to a write, decides which versions the write supersedes,
+/// and merges records from other replicas.
 /// </summary>
 /// <remarks>
-/// <para>Invariant: the store holds every dot that it has given in the current dot epoch of the key's partition. If a context or a record names a
-/// dot that the store does not hold, dots were lost, and perhaps others with it. Then the dot epochs of the whole store are raised, durably,
-/// before anything else is done, and the old epochs are never counted on again.</para>
-/// <para>One thread at a time.</para>
+/// <para>A record is a dotted version vector set: a version vector plus the concurrent versions (siblings) that nothing has superseded.
+/// Each version is identified by a dot, which consists of a replica ID, a dot epoch (<see cref="IEpochs"/>) and a counter.</para>
+/// <para>Invariant: the store holds every dot that it has assigned in the current dot epoch of the key's partition. If a context or a
+/// record mentions such a dot and the store does not hold it, the store has lost data, possibly for other keys too. It then durably
+/// advances all of its dot epochs before doing anything else, and never assigns a dot in the old epochs again.</para>
+/// <para>Not thread-safe.</para>
 /// </remarks>
 internal sealed class RecordMerge
 {
     /// <summary>
-    /// A vector with this many entries gets no further one: the write goes to an owner that is in the vector already. Purges shorten vectors from
-    /// <see cref="Pruning.PruneFrom"/> entries on.
+    /// The maximum length of a version vector. A write that would exceed it must go to a replica that already has an entry. Purges shorten
+    /// vectors with at least <see cref="Pruning.PruneFrom"/> entries.
     /// </summary>
     public const int MaximumEntries = 200;
 
@@ -31,10 +33,10 @@ internal sealed class RecordMerge
     private readonly HybridLogicalClock _clock;
     private readonly IEpochs _epochs;
 
-    /// <summary>Serves one store of a replica.</summary>
-    /// <param name="self">The replica.</param>
+    /// <summary>Creates the merge logic for one store.</summary>
+    /// <param name="self">This replica's ID.</param>
     /// <param name="epochs">The store's dot epochs.</param>
-    /// <param name="clock">Gives writes their timestamps.</param>
+    /// <param name="clock">The source of write timestamps.</param>
     public RecordMerge(ReplicaId self, IEpochs epochs, HybridLogicalClock clock)
     {
         _self = self;
@@ -42,18 +44,28 @@ internal sealed class RecordMerge
         _clock = clock;
     }
 
-    /// <summary>From how many siblings on a write is refused.</summary>
+    /// <summary>The sibling limits beyond which a write is rejected.</summary>
     public SiblingLimits Limits { get; init; } = SiblingLimits.Default;
 
-    /// <summary>The purge numbers of the partitions; empty for a replica that purges nothing.</summary>
+    /// <summary>The purge numbers (see <see cref="PurgeTable"/>); empty for a replica that never purges.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
 
-    /// <summary>Why a record read under a purge number is refused: a later purge may have removed what it contains. Null if it is accepted.</summary>
-    public ReplicaRefusal? RefusalOf(Token token, ulong purgeNumber) => Purges.NumberOf(token) is var number && purgeNumber >= number
-        ? null
-        : new ReplicaRefusal(RefusalReason.StalePurge, $"it was read under purge number {purgeNumber}, and the present one is {number}") { PurgeNumber = number };
+    /// <summary>
+    /// Rejects a record that was read under a stale purge number, because a later purge may have removed its versions. Returns null if the
+    /// record is acceptable.
+    /// </summary>
+    public ReplicaRefusal? RefusalOf(Token token, ulong purgeNumber)
+    {
+        var current = Purges.NumberOf(token);
+        if (purgeNumber >= current) return null;
+        return new ReplicaRefusal(
+            RefusalReason.StalePurge, $"the record was read under purge number {purgeNumber}, but the current number is {current}")
+        {
+            PurgeNumber = current,
+        };
+    }
 
-    /// <summary>Gives a write its dot and adds it to the record. A retry of a write that took effect here changes nothing.</summary>
+    /// <summary>Assigns a dot to a write and adds it to the record. Retrying a write that already took effect changes nothing.</summary>
     public WriteOutcome Mint(Record? held, MintRequest request)
     {
         var before = held;
@@ -61,30 +73,38 @@ internal sealed class RecordMerge
         if (request.Seen is not null && RefusalOf(token, request.SeenPurgeNumber) is { } old) return new WriteOutcome(null, false, old);
         if (request.Seen is { } seen) held = Store(token, held, seen).Record;
         var actor = ActorOf(token);
-        var written = request.Version(new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(held?.LatestTimestamp ?? default));
-        var isAgain = held is not null && (held.Knows(written) || (request.First != default && held.Vector.Covers(request.First)));
-        if (isAgain && !(request.ReplacesAll && StandsBesideOthers(held!, written))) return new WriteOutcome(held, IsChanged: !held!.Equals(before));
+        var written = request.Version(
+            new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(held?.LatestTimestamp ?? default));
+
+        // A retry is a no-op, unless it must replace all versions and its first attempt ended up as one sibling among others.
+        var isRetry = held is not null && (held.Knows(written) || (request.First != default && held.Vector.Covers(request.First)));
+        if (isRetry && !(request.ReplacesAll && HasConcurrentSiblings(held!, written)))
+            return new WriteOutcome(held, IsChanged: !held!.Equals(before));
         if (request.IsChecked && before is not null && !(request.Seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
+
         var seenPast = request.Past;
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) seenPast = seenPast.Without(pruned.ToHashSet());
         if (RaiseEpochsIfLost(token, held, request.Past)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
         var isBlind = request.IsBlind || (request.KeepsOthers && held?.IsGone(request.ExpiredBy) == true);
         var past = isBlind && held is not null ? seenPast.Merge(held.Vector) : seenPast;
-        var record = isAgain
+        var record = isRetry
             ? Record.WriteAgain(held!, past, written with { WriteId = written.WriteId.AsRetry() })
             : Record.Write(held, past, written);
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (held?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
-                RefusalReason.VectorFull, $"the key's vector has {record.Vector.Entries.Length - 1} entries and takes no other replica until a purge shortens it"));
+                RefusalReason.VectorFull,
+                $"the key's version vector has {record.Vector.Entries.Length - 1} entries " +
+                "and cannot take another replica until a purge shortens it"));
         }
 
         if (!Pruning.PrunableOf(record).IsEmpty) Purges.LongVectors.Note(Purges.PartitionAround(token));
-        return Limits.Refuses(held, record)
-            ? new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{held?.Siblings.Length ?? 0}"))
-            : new WriteOutcome(record, IsChanged: true, Superseded: held is { Siblings.Length: > 1 } ? ValuesEnded(held, record, request.ExpiredBy) : 0);
+        if (Limits.Refuses(held, record))
+            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{held?.Siblings.Length ?? 0}"));
+        var superseded = held is { Siblings.Length: > 1 } ? CountSuperseded(held, record, request.ExpiredBy) : 0;
+        return new WriteOutcome(record, IsChanged: true, Superseded: superseded);
     }
 
     /// <summary>Merges a record from another replica.</summary>
@@ -99,74 +119,78 @@ internal sealed class RecordMerge
     }
 
     /// <summary>
-    /// A fast path for the usual overwrite that reads only the encoded records. True if the incoming record replaces the held one completely;
-    /// false if <see cref="Store"/> must decide.
+    /// The fast path for a plain overwrite, which avoids decoding either record. Returns true if the incoming record completely replaces
+    /// the stored one, and false if <see cref="Store"/> must decide.
     /// </summary>
     /// <param name="token">The key's token.</param>
-    /// <param name="held">The encoded record that is held; null for none.</param>
-    /// <param name="incoming">The encoded record that came.</param>
+    /// <param name="held">The encoded stored record, if any.</param>
+    /// <param name="incoming">The encoded incoming record.</param>
     public bool IsOverwrite(Token token, ReadOnlyMemory<byte>? held, ReadOnlyMemory<byte> incoming)
     {
-        if (!Purges.PrunedOf(token).IsEmpty || !PlainRecord.TryRead(incoming, stackalloc VectorEntry[PlainRecord.EntryLimit], out var next)) return false;
-        var told = next.CounterOf(ActorOf(token));
-        if (held is not { } bytes) return told == 0;
+        if (!Purges.PrunedOf(token).IsEmpty) return false;
+        if (!PlainRecord.TryRead(incoming, stackalloc VectorEntry[PlainRecord.EntryLimit], out var next)) return false;
+        var incomingCounter = next.CounterOf(ActorOf(token));
+        if (held is not { } bytes) return incomingCounter == 0;
         return PlainRecord.TryRead(bytes, stackalloc VectorEntry[PlainRecord.EntryLimit], out var before)
-            && told <= before.CounterOf(ActorOf(token)) && next.Supersedes(before);
+            && incomingCounter <= before.CounterOf(ActorOf(token)) && next.Supersedes(before);
     }
 
     /// <summary>
-    /// True if a purge may remove a record: it is the one that all owners were found to hold, all of its versions are deleted or expired, and no
-    /// later purge has begun.
+    /// True if a purge may remove a record: it matches the record that all replicas reported, all of its versions are deleted or expired,
+    /// and no later purge has started.
     /// </summary>
-    /// <param name="rowKey">The row.</param>
-    /// <param name="held">The record in it.</param>
-    /// <param name="remove">What the purge asks.</param>
-    /// <param name="proposer">Of a strong key the second half of the accepted ballot (<see cref="RegisterCodec.PurgeHashOf"/>).</param>
+    /// <param name="rowKey">The row key.</param>
+    /// <param name="held">The stored record, if any.</param>
+    /// <param name="remove">The purge request.</param>
+    /// <param name="proposer">For a strong key, the proposer of the accepted ballot (<see cref="RegisterCodec.PurgeHashOf"/>).</param>
     public bool MayRemove(ReadOnlySpan<byte> rowKey, Record? held, RemoveRequest remove, ulong proposer = 0) =>
         held is not null
         && Purges.NumberOf(RowKey.TokenOf(rowKey)) == remove.PurgeNumber
         && held.IsGone(remove.ExpiredBy)
         && (held.Hash(rowKey[RowKey.TokenBytes..]) ^ proposer) == remove.Hash;
 
-    /// <summary>The record after a purge has pruned it; null if nothing is pruned.</summary>
+    /// <summary>Returns the record with its version vector pruned, or null if nothing changes.</summary>
     public Record? Pruned(ReadOnlySpan<byte> rowKey, Record? held, PruneRequest prune)
     {
         if (held is null || Purges.NumberOf(RowKey.TokenOf(rowKey)) != prune.PurgeNumber) return null;
-        var isAlike = held.Hash(rowKey[RowKey.TokenBytes..]) == prune.Hash;
-        var pruned = (isAlike ? held.WithoutForgettableCopies() : held).Without(prune.Actors);
+        var isUnchanged = held.Hash(rowKey[RowKey.TokenBytes..]) == prune.Hash;
+        var pruned = (isUnchanged ? held.WithoutForgettableCopies() : held).Without(prune.Actors);
         return ReferenceEquals(pruned, held) ? null : pruned;
     }
 
     /// <summary>
-    /// Call before a record is removed. If it has dots of the partition's current dot epoch, that epoch is closed first, so that no dot is given twice.
+    /// Call before removing a record. If it has dots from the partition's current dot epoch, this closes the epoch, so that no dot is
+    /// assigned twice.
     /// </summary>
     public void BeforeRemoving(Token token, Record held)
     {
         if (held.Vector.CounterOf(ActorOf(token)) > 0) _epochs.RaisePartition(token);
     }
 
-    /// <summary>Call before all records of a range are removed. Closes the range's dot epochs, whatever dots the records have.</summary>
+    /// <summary>Call before removing all records in a range. Closes the range's dot epochs unconditionally.</summary>
     public void BeforeRemovingRange(TokenRange range) => _epochs.RaiseRange(range);
 
     /// <summary>
-    /// The held record after a merge, if the incoming version stands in it beside versions that its writer has not seen; else null. Copies of the
-    /// same write do not count.
+    /// Returns the merged record if the incoming version survives in it next to siblings that its writer has not seen; otherwise null.
+    /// Duplicates of the same write do not count as unseen.
     /// </summary>
     public static Record? UnseenBy(Record incoming, Record held)
     {
         if (held.Siblings.Length == 1) return null;
-        var (stands, isUnseen) = (false, false);
+        var (survives, isUnseen) = (false, false);
         foreach (var sibling in held.Siblings)
         {
-            if (incoming.Vector.Covers(sibling.Dot)) stands = true;
+            if (incoming.Vector.Covers(sibling.Dot)) survives = true;
             else isUnseen |= !incoming.Siblings.Any(sibling.IsSameWriteAs);
         }
 
-        return stands && isUnseen ? held : null;
+        return survives && isUnseen ? held : null;
     }
 
-    /// <summary>True if a copy of the write is a sibling of other versions, and no later write is known to have superseded another copy of it.</summary>
-    private static bool StandsBesideOthers(Record held, Sibling written)
+    /// <summary>
+    /// True if an attempt of this write is a sibling of other versions, and no later write is known to have superseded another attempt.
+    /// </summary>
+    private static bool HasConcurrentSiblings(Record held, Sibling written)
     {
         if (held.Siblings.Length == 1) return false;
         var copies = held.Siblings.Where(written.IsSameWriteAs).ToList();
@@ -175,8 +199,8 @@ internal sealed class RecordMerge
     }
 
     /// <summary>
-    /// True if merging would leave only the incoming record: the usual overwrite. It covers everything in the held record's vector, its versions
-    /// are new to the held record, and the held record remembers no retried writes.
+    /// True if a merge would yield just the incoming record, as in a plain overwrite: its vector descends from the stored one, all of its
+    /// versions are new, and the stored record tracks no retried writes.
     /// </summary>
     private static bool Supersedes(Record incoming, Record held)
     {
@@ -194,17 +218,18 @@ internal sealed class RecordMerge
         return true;
     }
 
-    /// <summary>How many concurrent values a write has superseded.</summary>
-    private static int ValuesEnded(Record held, Record written, long? expiredBy) => held.Versions.Count(version =>
+    /// <summary>Counts the live values that a write superseded.</summary>
+    private static int CountSuperseded(Record held, Record written, long? expiredBy) => held.Versions.Count(version =>
         !version.IsTombstone && version.DroppedValueHash is null && !(version.ExpiresAtUnixMilliseconds <= expiredBy)
         && written.Siblings.All(sibling => sibling.Dot != version.Dot));
 
     private VersionActor ActorOf(Token token) => new(_self, _epochs.Of(token));
 
-    private bool RaiseEpochsIfLost(Token token, Record? held, VersionVector told)
+    /// <summary>Advances the store's dot epochs if the vector proves that this replica has lost one of its own dots.</summary>
+    private bool RaiseEpochsIfLost(Token token, Record? held, VersionVector incoming)
     {
         var actor = ActorOf(token);
-        if (told.CounterOf(actor) <= (held?.Vector.CounterOf(actor) ?? 0)) return false;
+        if (incoming.CounterOf(actor) <= (held?.Vector.CounterOf(actor) ?? 0)) return false;
         _epochs.RaiseStore();
         return true;
     }

@@ -3,18 +3,18 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>The rows of this node at the time of each call. Reads the disk on the calling thread.</summary>
+/// <summary>A live view of this node's rows. Reads from disk on the calling thread.</summary>
 internal interface IReplicaRows
 {
     /// <summary>The rows in [from, until), in order. If <paramref name="until"/> is empty there is no upper bound.</summary>
     IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
-    /// <summary>The value under a row key; null for none.</summary>
+    /// <summary>The row's value; null if the row does not exist.</summary>
     ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey);
 }
 
 /// <summary>The rows of a node's stores.</summary>
-/// <param name="stores">The node's stores; the low bits of a token choose one.</param>
+/// <param name="stores">The node's stores. A token's low bits select one.</param>
 internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores) : IReplicaRows
 {
     /// <inheritdoc/>

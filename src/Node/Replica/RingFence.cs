@@ -3,35 +3,36 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Refuses requests made under a ring that is older than the last change of their partition's owners: their coordinator does not know which other
-/// nodes it must ask.
+/// Rejects requests that were routed by a ring older than the last change to their partition's replica set, because their coordinator does
+/// not know which replicas it must contact.
 /// </summary>
 /// <remarks>
-/// Requests are checked when they take effect, not when they arrive. So nothing that waited while a new ring came is applied if it has become
-/// outdated. And once a store has taken the ring with a <em>pending</em> move (<see cref="RingTaken"/>), whatever is read from it afterwards
-/// contains every write whose coordinator did not know of the new owners.
+/// Requests are checked when they take effect, not when they arrive, so a request that became stale while queued is not applied. Once a
+/// store has adopted a ring with a <em>pending</em> move (<see cref="RingTaken"/>), any later read from it includes every write whose
+/// coordinator was unaware of the new replicas.
 /// </remarks>
 internal sealed class RingFence
 {
-    /// <summary>The store's ring; null before there is one.</summary>
+    /// <summary>The store's ring; null until the node has one.</summary>
     public Ring? Ring { get; set; }
 
-    /// <summary>The refusal of an outdated request; null if it may go on.</summary>
+    /// <summary>Returns the rejection for a stale request, or null if the request may proceed.</summary>
     public ReplicaRefusal? Refusal(ReplicaRequest request, long ringEpoch)
     {
         if (Ring is not { } ring || ringEpoch >= ring.Epoch || TokensOf(request) is not { } tokens) return null;
         var changed = ChangedIn(ring, tokens);
         return ringEpoch >= changed ? null : new ReplicaRefusal(
-            RefusalReason.StaleRing, $"the request was made under ring {ringEpoch}, and the partition's owners changed in ring {changed}");
+            RefusalReason.StaleRing, $"the request used ring {ringEpoch}, but the partition's replicas changed in ring {changed}");
     }
 
-    /// <summary>True if the owners of a token are not changing, and have not changed since a ring.</summary>
+    /// <summary>True if the token's replica set is not changing and has not changed since the given ring.</summary>
     public bool IsAtRest(Token token, long ringEpoch) =>
-        Ring is not { } ring || (ring.PartitionAt(ring.PartitionOf(token)) is { Phase: MovePhase.None } partition && partition.ChangedInEpoch <= ringEpoch);
+        Ring is not { } ring
+        || (ring.PartitionAt(ring.PartitionOf(token)) is { Phase: MovePhase.None } partition && partition.ChangedInEpoch <= ringEpoch);
 
     /// <summary>
-    /// The epoch of the ring that last changed the owners of any of these tokens. The tokens may belong to several partitions that were one when
-    /// the request was made.
+    /// The ring epoch in which the replica set of any of these tokens last changed. The tokens can span several partitions if a partition
+    /// was split after the request was sent.
     /// </summary>
     public static long ChangedIn(Ring ring, TokenRange tokens)
     {
@@ -57,7 +58,7 @@ internal sealed class RingFence
         return new TokenRange(token, token);
     }
 
-    /// <summary>The last token of a scan. A scan ends where a partition began, or with the token space.</summary>
+    /// <summary>The last token of a scan. A scan ends at a partition boundary or at the end of the token space.</summary>
     private static Token LastOf(ReplicaScan scan)
     {
         if (scan.Until.Length < RowKey.TokenBytes) return new Token(ulong.MaxValue);
@@ -66,13 +67,16 @@ internal sealed class RingFence
     }
 }
 
-/// <summary>The ring that every store of a node has taken, so that nothing made under an outdated ring takes effect any more. Any thread.</summary>
+/// <summary>
+/// Tracks the latest ring that all of a node's stores have adopted. No write routed by an older ring can still bypass the fence.
+/// Thread-safe.
+/// </summary>
 /// <param name="stores">The number of stores.</param>
 internal sealed class RingTaken(int stores)
 {
     private readonly long[] _epochs = new long[stores];
 
-    /// <summary>The ring's epoch; 0 until every store has taken a ring.</summary>
+    /// <summary>The ring's epoch; 0 until every store has adopted a ring.</summary>
     public long Epoch
     {
         get
@@ -83,6 +87,6 @@ internal sealed class RingTaken(int stores)
         }
     }
 
-    /// <summary>A store has taken a ring, and everything that it was writing at that moment is durable.</summary>
+    /// <summary>Records that a store has adopted a ring and that its writes from before that point are durable.</summary>
     public void Note(int store, long epoch) => Volatile.Write(ref _epochs[store], epoch);
 }

@@ -5,23 +5,23 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Fills a commit round: takes the writes that wait, looks up their rows in groups, and applies the writes in the order in which they came.
+/// Fills a <see cref="CommitRound"/>: dequeues pending writes, looks up their rows in groups, and applies the writes in arrival order.
 /// </summary>
 /// <remarks>
-/// A group's look-ups wait for main memory at the same time, which is faster than one after the other. Never reads the disk: a write whose row
-/// may be there is set aside, and the row is requested. One thread at a time.
+/// Grouping the lookups overlaps their CPU cache misses. This class never reads from disk: if a row may be on disk, it parks the write and
+/// requests the row. Not thread-safe.
 /// </remarks>
-/// <param name="engine">The store. Rows of batches that are not committed yet are in their rounds instead.</param>
+/// <param name="engine">The store. Uncommitted rows are not visible in it; they are in their rounds.</param>
 /// <param name="merge">Applies a write to a record.</param>
-/// <param name="pending">The writes that wait.</param>
-/// <param name="port">Takes answers that need no commit, and requests for rows on disk.</param>
+/// <param name="pending">The write queue.</param>
+/// <param name="port">Sends responses that need no commit, and fetches rows from disk.</param>
 /// <param name="time">The clock, for deadlines.</param>
-/// <param name="fence">Refuses writes made under an outdated ring.</param>
-/// <param name="watch">Notes writes to a range that is about to be dropped.</param>
+/// <param name="fence">Rejects writes that were routed by a stale ring.</param>
+/// <param name="watch">Tracks writes to a range that is about to be dropped.</param>
 internal sealed class RoundWriter(
     IStorageEngine engine, RecordMerge merge, PendingWrites pending, IStorePort port, TimeProvider time, RingFence fence, RangeWatch watch)
 {
-    /// <summary>Writes whose rows are looked up together: few, because the rows may be large.</summary>
+    /// <summary>The number of rows looked up together. It is small because rows can be large.</summary>
     private const int GroupLimit = 16;
 
     private static readonly ReplicaStored Stored = new();
@@ -31,15 +31,15 @@ internal sealed class RoundWriter(
     private CommitRound? _committing;
     private long _now;
 
-    /// <summary>Stores hints; null if there are none.</summary>
+    /// <summary>Stores hints; null if this replica keeps none.</summary>
     public HintKeeper? Hints { get; set; }
 
-    /// <summary>Watches what writes do, for checkers; null in a node.</summary>
+    /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer { get; set; }
 
-    /// <summary>Applies writes until none waits or the round is full.</summary>
+    /// <summary>Applies writes until the queue is empty or the round is full.</summary>
     /// <param name="round">The round.</param>
-    /// <param name="before">The round that is being committed, whose rows the store does not show yet; null for none.</param>
+    /// <param name="before">The round that is being committed, if any. Its rows are not visible in the store yet.</param>
     public void Fill(CommitRound round, CommitRound? before)
     {
         _now = Monotonic.Milliseconds(time);
@@ -53,21 +53,21 @@ internal sealed class RoundWriter(
         _group.Clear();
         _toLookUp.Clear();
         _committing = null;
-        // Rows that only refused writes have looked up are not kept.
+        // Discard rows that only rejected writes looked up.
         if (round.IsEmpty) round.Clear();
     }
 
-    /// <summary>Takes the next group of writes, with their rows; false if no write waits.</summary>
+    /// <summary>Dequeues the next group of writes and pairs them with their rows; false if the queue is empty.</summary>
     private bool TakeGroup(CommitRound round)
     {
         _group.Clear();
         _toLookUp.Clear();
         while (_group.Count < GroupLimit && pending.TryTake(out var write))
         {
-            // A write whose row has been read from disk is the first of its key; the others of that key are behind it.
-            if (write.Fetched is null && pending.TrySetBehind(write)) continue;
-            var row = round.Meet(write.RowKey, _committing, out var isNew);
-            if (write.Fetched is { } fetched) row.Is(fetched);
+            // A write with a fetched row is the oldest for its key. Any other write must queue behind a parked write to its key.
+            if (write.Fetched is null && pending.TryParkBehind(write)) continue;
+            var row = round.GetOrAddRow(write.RowKey, _committing, out var isNew);
+            if (write.Fetched is { } fetched) row.Set(fetched);
             else if (isNew) _toLookUp.Add(row);
             _group.Add((write, row));
         }
@@ -87,11 +87,11 @@ internal sealed class RoundWriter(
         }
         catch (Exception)
         {
-            // The exception does not say which row failed, so each write looks up its own.
+            // The exception does not identify the failing row, so each write looks up its own row in EnsureLoaded.
             return;
         }
 
-        for (var i = 0; i < _toLookUp.Count; i++) round.Met(_toLookUp[i], rows[i]);
+        for (var i = 0; i < _toLookUp.Count; i++) round.Load(_toLookUp[i], rows[i]);
     }
 
     private void Apply(CommitRound round, in PendingWrite write, RoundRow row)
@@ -100,22 +100,22 @@ internal sealed class RoundWriter(
         {
             if (write.Work.Request is StoreBarrier or RangeWatchRequest)
             {
-                // All writes applied before this one are in this round or in a batch that is synced.
-                round.AnswerLater(write, Stored);
+                // Every earlier write is either in this round or in a batch that becomes durable before it.
+                round.ReplyAfterCommit(write, Stored);
                 return;
             }
 
             if (fence.Refusal(write.Work.Request, write.Work.RingEpoch) is { } refusal)
             {
-                AnswerNow(write, refusal);
+                ReplyNow(write, refusal);
                 return;
             }
 
             watch.Note(row.Key);
-            if (!IsInMemory(round, write, row)) return;
-            // Only a MintRequest expires here. A copy for an owner is stored even if it is late, or a hint would have to bring the same record again.
+            if (!EnsureLoaded(round, write, row)) return;
+            // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is MintRequest)
-                AnswerNow(write, new ReplicaRefusal(RefusalReason.Expired, "its deadline has passed"));
+                ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
             else if (write.Work.Request is MintRequest mint) Mint(round, write, row, mint);
             else if (write.Work.Request is RewriteRequest) Rewrite(round, write, row);
             else if (write.Work.Request is RemoveRequest remove) Remove(round, write, row, remove);
@@ -125,40 +125,40 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is KeepHints keep) Keep(round, write, row, keep);
             else if (write.Work.Request is KeepRegisterHint hint) Keep(round, write, row, hint);
             else if (write.Work.Request is SettleHint settle) Settle(round, write, row, settle);
-            else if (write.Work.Request is HintSettled settled) Settle(round, write, row, new SettleHint(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
+            else if (write.Work.Request is HintSettled settled)
+                Settle(round, write, row, new SettleHint(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
         }
         catch (Exception e)
         {
-            // The failure concerns this write alone. Passing it on would restart the actor, which would lose the batch under way and all writes that wait.
-            AnswerNow(write, new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+            // Fail only this write. Rethrowing would restart the actor and lose the in-flight batch and all queued writes.
+            ReplyNow(write, new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
         }
     }
 
-    /// <summary>True if the row is in memory. Else the write is set aside until the row has been read from disk.</summary>
-    private bool IsInMemory(CommitRound round, in PendingWrite write, RoundRow row)
+    /// <summary>Returns true if the row is loaded. Otherwise parks the write until the row has been read from disk.</summary>
+    private bool EnsureLoaded(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.Place is null) round.Met(row, new MemoryRow(engine.TryGetFromMemory(row.Key, out var value), value));
+        if (row.Place is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key, out var value), value));
         if (row.Place != MemoryLookup.OnDisk) return true;
-        if (pending.TrySetBehind(write)) return false;
-        pending.SetAside(write);
+        if (pending.TryParkBehind(write)) return false;
+        pending.Park(write);
         port.Fetch(row.Key);
         return false;
     }
 
     private void Mint(CommitRound round, in PendingWrite write, RoundRow row, MintRequest mint)
     {
-        // Read before the record is: with a purge number that is too low the record is refused and read again, with one that is too high it would
-        // be accepted wrongly.
+        // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
         var purgeNumber = merge.Purges.NumberOf(RowKey.TokenOf(row.Key));
         var outcome = merge.Mint(row.Record, mint);
-        if (outcome.Refusal is { Reason: RefusalReason.Changed } changedMeanwhile)
+        if (outcome.Refusal is { Reason: RefusalReason.Changed } conflict)
         {
-            // Answered with the commit: the write that changed the key may be in this round, and the coordinator must see it when it reads again.
-            round.AnswerLater(write, changedMeanwhile);
+            // Respond after the commit: the conflicting write may be in this round, and the coordinator must see it when it rereads.
+            round.ReplyAfterCommit(write, conflict);
         }
         else if (outcome.Refusal is { } refusal)
         {
-            AnswerNow(write, refusal);
+            ReplyNow(write, refusal);
         }
         else
         {
@@ -166,8 +166,8 @@ internal sealed class RoundWriter(
             var encoded = RecordCodec.Encode(outcome.Record!);
             if (outcome.IsChanged) round.Replace(row, outcome.Record!, encoded);
             foreach (var target in mint.HintsFor) Hints?.Keep(round, mint.Key, target, outcome.Record!, encoded.Length);
-            AnswerNow(write, new Minted(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
-            round.AnswerLater(write, Stored);
+            ReplyNow(write, new Minted(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
+            round.ReplyAfterCommit(write, Stored);
         }
     }
 
@@ -175,7 +175,7 @@ internal sealed class RoundWriter(
     {
         if (merge.RefusalOf(RowKey.TokenOf(row.Key), store.PurgeNumber) is { } refusal)
         {
-            AnswerNow(write, refusal);
+            ReplyNow(write, refusal);
             return;
         }
 
@@ -185,7 +185,7 @@ internal sealed class RoundWriter(
         {
             Observer?.Applied(write, before is { } bytes ? RecordCodec.Decode(bytes) : null, RecordCodec.Decode(store.Record));
             round.Replace(row, store.Record);
-            round.AnswerLater(write, Stored);
+            round.ReplyAfterCommit(write, Stored);
             return;
         }
 
@@ -193,22 +193,22 @@ internal sealed class RoundWriter(
         if (!TryMerge(round, write, row, store, incoming)) return;
         if (store.HintFor != default) Hints?.Keep(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
 
-        // A record that the store holds already is acknowledged with the round, but not written again.
-        round.AnswerLater(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
+        // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
+        round.ReplyAfterCommit(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
             ? new ReplicaStored { Unseen = RecordCodec.Encode(held), PurgeNumber = merge.Purges.NumberOf(RowKey.TokenOf(row.Key)) }
             : Stored);
     }
 
-    /// <summary>Merges a record into the row; false if the result was refused.</summary>
+    /// <summary>Merges a record into the row; false if the result was rejected.</summary>
     private bool TryMerge(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store, Record incoming)
     {
         var outcome = merge.Store(RowKey.TokenOf(row.Key), row.Record, incoming);
-        // If the incoming record replaces the old one completely, its bytes are stored as they are.
+        // If the incoming record completely replaces the old one, store its bytes as they are.
         var isMerged = outcome.IsChanged && !ReferenceEquals(outcome.Record, incoming);
         var encoded = isMerged ? RecordCodec.Encode(outcome.Record!) : store.Record;
         if (isMerged && SiblingLimits.CannotBeSent(row.Record, outcome.Record!, encoded.Length))
         {
-            AnswerNow(write, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{outcome.Record!.Siblings.Length}"));
+            ReplyNow(write, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{outcome.Record!.Siblings.Length}"));
             return false;
         }
 
@@ -217,18 +217,22 @@ internal sealed class RoundWriter(
         return true;
     }
 
-    /// <summary>Votes on a strong key. A consent is told when it is durable. A refusal promises nothing, so it need not wait.</summary>
+    /// <summary>
+    /// Votes on a Paxos request for a strong key. A grant is sent once it is durable. A rejection promises nothing, so it is sent
+    /// immediately.
+    /// </summary>
     private void Vote(CommitRound round, in PendingWrite write, RoundRow row, RegisterRequest request)
     {
         var (vote, next) = RegisterAcceptor.Vote(request, row.Encoded, merge.Purges.FloorOf(RowKey.TokenOf(row.Key)));
         if (next is { } record) round.Replace(row, record);
-        if (vote.IsGranted) round.AnswerLater(write, vote);
-        else AnswerNow(write, vote);
+        if (vote.IsGranted) round.ReplyAfterCommit(write, vote);
+        else ReplyNow(write, vote);
     }
 
     /// <summary>
-    /// Takes the record of a strong key from another node. Where a promise forbids that, it is refused with <see cref="RefusalReason.Changed"/>, and the
-    /// owners must settle the key (<see cref="IRegisterSettler"/>). False if the key is still as it was before it became strong, here and there.
+    /// Applies a strong key's record from another node. If a Paxos promise forbids that, the write is rejected with
+    /// <see cref="RefusalReason.Changed"/>, and the replicas must run consensus on the key (<see cref="IRegisterSettler"/>). Returns false
+    /// if both records predate the key becoming strong, so the ordinary merge applies.
     /// </summary>
     private bool TryRepair(CommitRound round, in PendingWrite write, RoundRow row, ReadOnlyMemory<byte> record)
     {
@@ -239,15 +243,15 @@ internal sealed class RoundWriter(
             ? RegisterAcceptor.Repair(record, held, merge.Purges.FloorOf(RowKey.TokenOf(row.Key)))
             : (RegisterAcceptor.Inherit(RecordCodec.Decode(record), held!.Value), false);
         if (next is { } changed) round.Replace(row, changed);
-        if (isForbidden) AnswerNow(write, new ReplicaRefusal(RefusalReason.Changed, "the owner has promised to accept nothing so old"));
-        else round.AnswerLater(write, Stored);
+        if (isForbidden) ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the replica has promised a higher ballot"));
+        else round.ReplyAfterCommit(write, Stored);
         return true;
     }
 
     private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepRegisterHint hint)
     {
         if (row.Record is { } record) Hints?.Keep(round, hint.Key, hint.Target, record, recordBytes: 0);
-        round.AnswerLater(write, Stored);
+        round.ReplyAfterCommit(write, Stored);
     }
 
     private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepHints keep)
@@ -256,19 +260,19 @@ internal sealed class RoundWriter(
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
         if (!isHeld && merge.RefusalOf(token, keep.Store.PurgeNumber) is not null)
         {
-            AnswerNow(write, new ReplicaRefusal(RefusalReason.Changed, "the copy is gone, and a purge has begun since"));
+            ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the local copy was removed, and a purge has started since"));
             return;
         }
 
         if (!isHeld && !TryMerge(round, write, row, keep.Store, incoming)) return;
         foreach (var target in keep.Targets) Hints?.Keep(round, keep.Store.Key, target, row.Record!, isHeld ? 0 : keep.Store.Record.Length);
-        round.AnswerLater(write, Stored);
+        round.ReplyAfterCommit(write, Stored);
     }
 
     private void Settle(CommitRound round, in PendingWrite write, RoundRow row, SettleHint settle)
     {
         Hints?.Settle(round, row, settle, merge);
-        round.AnswerLater(write, Stored);
+        round.ReplyAfterCommit(write, Stored);
     }
 
     private void Remove(CommitRound round, in PendingWrite write, RoundRow row, RemoveRequest remove)
@@ -276,10 +280,10 @@ internal sealed class RoundWriter(
         var token = RowKey.TokenOf(row.Key);
         var register = row.IsRegister ? RegisterCodec.Decode(row.Encoded!.Value) : null;
         var floor = register?.Floor;
-        // A key that was strong once may become strong again.
+        // A key that used to be strong may become strong again, so its ballots and revisions must not restart.
         if (register is not { HasAccepted: true } && row.Record is { } record && RegisterCodec.RoundOf(record) > 0)
             floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
-        // A new owner must find the record of a strong key or the floor that stands for it, whichever old owner it pulls from.
+        // Whichever old replica a new one streams from, it must get either the strong key's record or the floor that replaces it.
         var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0)
             && (floor is null || fence.IsAtRest(token, remove.RingEpoch));
         if (isRemoved)
@@ -289,25 +293,25 @@ internal sealed class RoundWriter(
             round.Remove(row);
         }
 
-        round.AnswerLater(write, new PurgeApplied(isRemoved));
+        round.ReplyAfterCommit(write, new PurgeApplied(isRemoved));
     }
 
     private void Prune(CommitRound round, in PendingWrite write, RoundRow row, PruneRequest prune)
     {
         var pruned = row.IsRegister ? null : merge.Pruned(row.Key, row.Record, prune);
         if (pruned is not null) round.Replace(row, pruned, RecordCodec.Encode(pruned));
-        round.AnswerLater(write, new PurgeApplied(pruned is not null));
+        round.ReplyAfterCommit(write, new PurgeApplied(pruned is not null));
     }
 
     private static void Rewrite(CommitRound round, in PendingWrite write, RoundRow row)
     {
         if (row.IsEncoded(out var bytes) && bytes is { } encoded) round.Replace(row, encoded);
         else if (row.Record is { } record) round.Replace(row, record, RecordCodec.Encode(record));
-        round.AnswerLater(write, Stored);
+        round.ReplyAfterCommit(write, Stored);
     }
 
-    /// <summary>Answers without waiting for the commit.</summary>
-    private void AnswerNow(in PendingWrite write, ReplicaReply reply) => port.Answer(write.Caller, new Answer(write.Work.Number, reply));
+    /// <summary>Responds without waiting for the commit.</summary>
+    private void ReplyNow(in PendingWrite write, ReplicaReply reply) => port.Answer(write.Caller, new Answer(write.Work.Number, reply));
 
     [InlineArray(GroupLimit)]
     private struct KeyBuffer

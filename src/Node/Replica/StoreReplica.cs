@@ -4,30 +4,32 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Serves one store of a replica and is its only writer. In order: take a request, apply the writes that wait, commit them as one batch, answer
-/// when the batch is synced. Plain code without thread, actor or disk of its own.
+/// Serves the requests for one store and is its only writer. It queues each write, applies the queued writes, commits them as one batch,
+/// and acknowledges them after the fsync. It is a pure state machine: threads, actors and disk I/O are behind <see cref="IStorePort"/>.
 /// </summary>
 /// <remarks>
-/// <para>One batch is committed at a time (<see cref="CommitRound"/>). Writes that arrive meanwhile are applied at once and form the next batch, so
-/// a busy store syncs large groups and an idle one syncs each write at once. A write is acknowledged with the batch of its own round, even if it
-/// changed nothing: the row that it found may be in a batch that is not synced yet. How a write changes its row is in <see cref="RoundWriter"/>. A
-/// write whose row must be read from disk does not hold up the others: it is set aside meanwhile (<see cref="PendingWrites"/>).</para>
+/// <para>This is group commit with one batch in flight (<see cref="CommitRound"/>). Writes that arrive during a commit are applied
+/// immediately and form the next batch, so a busy store syncs large groups and an idle one syncs each write without delay. Even a write
+/// that changes nothing is acknowledged only with its round, because the row that it saw may not be durable yet.</para>
+/// <para><see cref="RoundWriter"/> applies each write to its row. A write that needs a disk read is parked and does not block the others
+/// (<see cref="PendingWrites"/>).</para>
 /// <code>
-/// ReplicaRead                  -> ReplicaRecord, from memory at once or through a reader
-/// MintRequest                  -> Minted when it is applied, ReplicaStored when synced
-/// ReplicaStore                 -> ReplicaStored when synced
-/// RegisterRequest              -> RegisterVote when synced
-/// KeepHints, KeepRegisterHint, SettleHint, HintSettled  -> ReplicaStored when synced
-/// ReplicaScan                  -> ReplicaRows
-/// RemoveRequest, PruneRequest   -> PurgeApplied when synced
-/// StoreBarrier                 -> ReplicaStored when all before it is synced
-/// RewriteRequest               -> ReplicaStored; sent by the node itself after its disk has lost rows
+/// ReplicaRead                          -> ReplicaRecord, immediately from memory or after a disk read
+/// MintRequest                          -> Minted when applied, then ReplicaStored when durable
+/// ReplicaStore                         -> ReplicaStored when durable
+/// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
+/// KeepHints, KeepRegisterHint          -> ReplicaStored when durable
+/// SettleHint, HintSettled              -> ReplicaStored when durable
+/// ReplicaScan                          -> ReplicaRows
+/// RemoveRequest, PruneRequest          -> PurgeApplied when durable
+/// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
+/// RewriteRequest                       -> ReplicaStored; the node sends this to itself after losing rows
 /// RangeWatchRequest, RangeDropRequest  -> ReplicaStored
 /// </code>
-/// <para>After a failed commit the store takes no more writes. The batch may be on disk or not, other nodes know its dots already, and the next write
-/// of a key would get one of these dots again.</para>
-/// <para>With one batch at a time the store never meets <see cref="CommitQueueFullException"/>. Bound: <see cref="PendingWrites.Limit"/> writes,
-/// beyond which they are refused at once. One thread at a time.</para>
+/// <para>After a failed commit, the store rejects all writes. The batch may or may not be on disk, and other nodes have already seen its
+/// dots (version IDs), so the next write to one of its keys could reuse a dot.</para>
+/// <para>With one batch in flight, <see cref="CommitQueueFullException"/> cannot occur. Writes beyond <see cref="PendingWrites.Limit"/> are
+/// rejected immediately. Not thread-safe.</para>
 /// </remarks>
 internal sealed class StoreReplica
 {
@@ -43,14 +45,14 @@ internal sealed class StoreReplica
     private readonly RingFence _fence = new();
     private readonly RangeWatch _watch = new();
     private readonly Queue<(object Caller, ulong Number, RangeDropRequest Drop)> _drops = new();
-    private readonly Action<ulong, ReplicaRead, byte[], MemoryRow, Exception?> _isLookedUp;
+    private readonly Action<ulong, ReplicaRead, byte[], MemoryRow, Exception?> _onLookedUp;
 
-    /// <summary>Sent the reads in <see cref="_reads"/>, which came in one message.</summary>
+    /// <summary>The sender of the reads in <see cref="_reads"/>, which all arrived in one message.</summary>
     private object _readsCaller = Stored;
     private TokenMap<PurgeState> _purgesAtReads;
     private Exception? _failure;
 
-    /// <summary>The round that takes writes.</summary>
+    /// <summary>The round that is accepting writes.</summary>
     private CommitRound _next;
 
     /// <summary>The round that is being committed, if <see cref="_isCommitting"/>.</summary>
@@ -59,12 +61,12 @@ internal sealed class StoreReplica
     private bool _isDropping;
     private bool _isDrainScheduled;
 
-    /// <summary>Serves a store.</summary>
-    /// <param name="port">Takes answers and commits, and reads from disk.</param>
-    /// <param name="engine">The store. Only its rows in memory are read here.</param>
+    /// <summary>Creates the replica for one store.</summary>
+    /// <param name="port">Sends responses, commits batches and reads from disk.</param>
+    /// <param name="engine">The store. This class reads only the rows that are in memory.</param>
     /// <param name="merge">Applies a write to a record.</param>
     /// <param name="time">The clock, for deadlines.</param>
-    /// <param name="keepsLeaves">True if each batch also carries its changes of the store's hash tree.</param>
+    /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
     public StoreReplica(IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false)
     {
         _port = port;
@@ -76,45 +78,47 @@ internal sealed class StoreReplica
         _reads = new ReadGroup(engine);
         _purgesAtReads = merge.Purges.Current;
         _writer = new RoundWriter(engine, merge, _pending, port, time, _fence, _watch);
-        _isLookedUp = IsLookedUp;
+        _onLookedUp = OnLookedUp;
     }
 
-    /// <summary>Stores hints; null if there are none.</summary>
+    /// <summary>Stores hints; null if this replica keeps none.</summary>
     public HintKeeper? Hints
     {
         get => _writer.Hints;
         init => _writer.Hints = value;
     }
 
-    /// <summary>Refuses requests that the disk's condition does not allow; null for none.</summary>
+    /// <summary>Rejects requests that the disk's state does not allow; null to allow all.</summary>
     public ReplicaGate? Gate { get; init; }
 
-    /// <summary>Called with a ring epoch once no write made under an older ring can take effect any more, and all earlier ones are durable.</summary>
+    /// <summary>
+    /// Called with a ring epoch once every write that was checked against an older ring is durable, and no more can be applied.
+    /// </summary>
     public Action<long>? HasTaken { get; init; }
 
-    /// <summary>Watches what writes do, for checkers; null in a node.</summary>
+    /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer
     {
         init => _writer.Observer = value;
     }
 
-    /// <summary>Why the store takes no writes; null while it does.</summary>
+    /// <summary>Why the store rejects writes; null while it accepts them.</summary>
     private string? WhyReadOnly =>
-        !_engine.State.AcceptsCommits ? $"its store takes no writes: {_engine.State}"
-        : _failure is not null ? $"its store takes no writes: {_failure.Message}"
+        !_engine.State.AcceptsCommits ? $"its store is not accepting writes: {_engine.State}"
+        : _failure is not null ? $"its store is not accepting writes: {_failure.Message}"
         : null;
 
     /// <summary>
-    /// Uses a new ring: from now on requests are refused that an outdated ring sent here. The batch under way may contain such writes, so
-    /// <see cref="HasTaken"/> waits for it.
+    /// Adopts a new ring and rejects requests routed by a stale one from now on. The in-flight batch may still contain such writes, so
+    /// <see cref="HasTaken"/> is not called until it commits.
     /// </summary>
     public void Use(Ring ring)
     {
         _fence.Ring = ring;
-        NoteRing();
+        ReportRing();
     }
 
-    /// <summary>Takes a request.</summary>
+    /// <summary>Handles a request.</summary>
     public void Take(object caller, ReplicaWork work)
     {
         _readsCaller = caller;
@@ -122,19 +126,19 @@ internal sealed class StoreReplica
         LookUp();
     }
 
-    /// <summary>Takes several requests that came in one message.</summary>
-    public void Take(object caller, IReadOnlyList<ReplicaWork> works)
+    /// <summary>Handles several requests that arrived in one message.</summary>
+    public void Take(object caller, IReadOnlyList<ReplicaWork> requests)
     {
         _readsCaller = caller;
-        foreach (var work in works) Begin(caller, work);
+        foreach (var work in requests) Begin(caller, work);
         LookUp();
     }
 
-    /// <summary>Applies the writes that wait, and commits them unless another batch is under way.</summary>
+    /// <summary>Applies the queued writes, and commits them unless another batch is in flight.</summary>
     public void Drain()
     {
         _isDrainScheduled = false;
-        // The end of the drop drains again.
+        // Committed schedules another drain when the drop finishes.
         if (_isDropping) return;
         if (WhyReadOnly is { } why)
         {
@@ -150,35 +154,37 @@ internal sealed class StoreReplica
         if (!_isCommitting) Commit();
     }
 
-    /// <summary>The batch under way is durable, or the range is dropped, or that has failed.</summary>
+    /// <summary>Called when the in-flight commit or range drop has completed or failed.</summary>
     public void Committed(Exception? failure)
     {
         _isCommitting = _isDropping = false;
         if (failure is not null)
         {
             _failure = failure;
-            _port.Report($"A commit failed; {_current.Writers + _next.Writers} writes are not acknowledged, and the store takes no more", failure);
+            _port.Report(
+                $"A commit failed; {_current.Writers + _next.Writers} writes were not acknowledged, and the store is now read-only",
+                failure);
         }
 
         var refusal = failure is null ? null : new ReplicaRefusal(RefusalReason.ReadOnly, failure.Message);
         _current.End(_port, refusal);
-        // The next round is built on rows of the failed batch, which the log may lack.
+        // The next round builds on rows from the failed batch, which may be missing from the commit log.
         if (refusal is not null) _next.End(_port, refusal);
-        NoteRing();
+        ReportRing();
         while (!_isCommitting && _next.IsEmpty && _drops.TryDequeue(out var drop)) Drop(drop.Caller, drop.Number, drop.Drop);
         ScheduleDrain();
     }
 
     /// <summary>
-    /// The node stops; nothing is called after this. Writes that were applied go to the log, behind the batch under way: other nodes know their
-    /// dots already, and after an orderly stop the next start continues counting from what is on disk.
+    /// Shuts down; this must be the last call. Writes that were already applied are committed after the in-flight batch, because other
+    /// nodes have seen their dots, and after a clean shutdown the next start resumes the dot counters from disk.
     /// </summary>
     public void Close()
     {
         if (_next.Batch.Count > 0) _port.Commit(_next.Batch);
     }
 
-    /// <summary>Rows that writes wait for have been read from disk.</summary>
+    /// <summary>Called when the rows that parked writes are waiting for have been read from disk.</summary>
     public void Fetched(IReadOnlyList<FetchedRow> rows)
     {
         foreach (var row in rows)
@@ -190,13 +196,13 @@ internal sealed class StoreReplica
             }
 
             foreach (var write in _pending.Abandon(row.RowKey))
-                Refuse(write.Caller, write.Work.Number, RefusalReason.Unreadable, row.Failure.Message);
+                Reject(write.Caller, write.Work.Number, RefusalReason.Unreadable, row.Failure.Message);
         }
 
         ScheduleDrain();
     }
 
-    /// <summary>The answer to a read, from the row's value or null. Any thread; never throws.</summary>
+    /// <summary>Builds the response to a read from the row's value, if any. Thread-safe, and never throws.</summary>
     public static ReplicaReply ReplyOf(ReplicaRead read, ReadOnlyMemory<byte>? value, ulong purgeNumber)
     {
         if (value is not { } bytes) return new ReplicaRecord(0, ReadOnlyMemory<byte>.Empty) { PurgeNumber = purgeNumber };
@@ -207,7 +213,7 @@ internal sealed class StoreReplica
         }
         catch (Exception e)
         {
-            // On a reader's thread no other code would catch an exception.
+            // Nothing else would catch an exception on a reader thread.
             return new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
         }
     }
@@ -216,7 +222,7 @@ internal sealed class StoreReplica
     {
         if (Monotonic.Milliseconds(_time) >= work.Deadline)
         {
-            Refuse(caller, work.Number, RefusalReason.Expired, "its deadline has passed");
+            Reject(caller, work.Number, RefusalReason.Expired, "the request's deadline has passed");
             return;
         }
 
@@ -265,18 +271,18 @@ internal sealed class StoreReplica
                 Enqueue(caller, work, RowKey.Of(settled.Key.Span));
                 break;
             case RangeWatchRequest watch:
-                // Watches every write applied from now on. The caller compares the earlier ones on disk, so it is answered when they are durable.
+                // Watch every write from now on. The caller checks earlier writes on disk, so respond only once they are durable.
                 _watch.Begin(watch);
                 Enqueue(caller, work, StoreBarrier.RowKey);
                 break;
             case RangeDropRequest drop:
                 Drop(caller, work.Number, drop);
                 break;
-            case RemoveRequest forget:
-                Enqueue(caller, work, forget.RowKey.ToArray());
+            case RemoveRequest remove:
+                Enqueue(caller, work, remove.RowKey.ToArray());
                 break;
-            case PruneRequest trim:
-                Enqueue(caller, work, trim.RowKey.ToArray());
+            case PruneRequest prune:
+                Enqueue(caller, work, prune.RowKey.ToArray());
                 break;
             case StoreBarrier:
                 Enqueue(caller, work, StoreBarrier.RowKey);
@@ -285,13 +291,13 @@ internal sealed class StoreReplica
                 Enqueue(caller, work, rewrite.RowKey.ToArray());
                 break;
             default:
-                Refuse(caller, work.Number, RefusalReason.Unreadable, $"no store answers {work.Request.GetType().Name}");
+                Reject(caller, work.Number, RefusalReason.Unreadable, $"a store cannot handle {work.Request.GetType().Name}");
                 break;
         }
     }
 
     /// <summary>
-    /// Adopts the purge number of a coordinator that knows a later purge: a record read under an older number would be refused everywhere.
+    /// Adopts the coordinator's purge number if it is newer, because every replica would reject a record read under the older one.
     /// </summary>
     private void Adopt(ReplicaRead read)
     {
@@ -301,41 +307,48 @@ internal sealed class StoreReplica
         }
         catch (IOException e)
         {
-            _port.Report($"The purge number {read.PurgeNumber} cannot be kept", e);
+            _port.Report($"Failed to persist purge number {read.PurgeNumber}", e);
         }
     }
 
-    /// <summary>Answers the reads whose rows are in memory, and passes the others to the readers.</summary>
+    /// <summary>Serves the reads whose rows are in memory, and passes the rest to the disk readers.</summary>
     private void LookUp()
     {
         if (_reads.Count == 0) return;
-        // Taken before the rows are read: a record must not be sent with a higher purge number than the one under which it was read.
+        // Snapshot the purge numbers first: a record must never be sent with a higher number than it was read under.
         _purgesAtReads = _merge.Purges.Current;
-        _reads.LookUp(_isLookedUp);
+        _reads.LookUp(_onLookedUp);
     }
 
-    private void IsLookedUp(ulong number, ReplicaRead read, byte[] rowKey, MemoryRow row, Exception? failure)
+    private void OnLookedUp(ulong number, ReplicaRead read, byte[] rowKey, MemoryRow row, Exception? failure)
     {
         var purge = _purgesAtReads.ValueOf(RowKey.TokenOf(rowKey)).Number;
         if (failure is not null)
-            Refuse(_readsCaller, number, RefusalReason.Unreadable, failure.Message);
+        {
+            Reject(_readsCaller, number, RefusalReason.Unreadable, failure.Message);
+        }
         else if (row.Lookup != MemoryLookup.OnDisk)
-            _port.Answer(_readsCaller, new Answer(number, ReplyOf(read, row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?), purge)));
+        {
+            var value = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
+            _port.Answer(_readsCaller, new Answer(number, ReplyOf(read, value, purge)));
+        }
         else if (!_port.TryRead(_readsCaller, number, read, rowKey, purge))
-            Refuse(_readsCaller, number, RefusalReason.Overloaded, "too many reads wait for the disk");
+        {
+            Reject(_readsCaller, number, RefusalReason.Overloaded, "too many reads are waiting for the disk");
+        }
     }
 
     private void Enqueue(object caller, ReplicaWork work, byte[] rowKey)
     {
         if (WhyReadOnly is { } why)
         {
-            Refuse(caller, work.Number, RefusalReason.ReadOnly, why);
+            Reject(caller, work.Number, RefusalReason.ReadOnly, why);
             return;
         }
 
         if (_pending.IsFull)
         {
-            Refuse(caller, work.Number, RefusalReason.Overloaded, "too many writes wait for the disk");
+            Reject(caller, work.Number, RefusalReason.Overloaded, "too many writes are waiting for the disk");
             return;
         }
 
@@ -345,18 +358,21 @@ internal sealed class StoreReplica
 
     private void ScheduleDrain()
     {
-        if (_isDropping || _isDrainScheduled || (_isCommitting ? _pending.IsEmpty || _next.IsFull : _pending.IsEmpty && _next.IsEmpty)) return;
+        if (_isDropping || _isDrainScheduled) return;
+        if (_isCommitting ? _pending.IsEmpty || _next.IsFull : _pending.IsEmpty && _next.IsEmpty) return;
         _isDrainScheduled = true;
         _port.DrainSoon();
     }
 
     private void Commit()
     {
+        // Only one batch is in flight, and the previous round has sent all of its responses.
+        Invariant.Assert(!_isCommitting && _current.IsEmpty);
         if (_next.IsEmpty) return;
         (_current, _next) = (_next, _current);
         if (_current.Batch.Count == 0)
         {
-            // The round changed nothing and no batch is under way, so everything that its writes found is durable.
+            // The round changed nothing and no batch is in flight, so every row that its writes saw is already durable.
             Committed(null);
             return;
         }
@@ -365,14 +381,15 @@ internal sealed class StoreReplica
         _port.Commit(_current.Batch);
     }
 
-    /// <summary>Reports the ring under which everything was made that is not durable yet or comes from now on.</summary>
-    private void NoteRing()
+    /// <summary>Reports the oldest ring that any write which is not yet durable, or any future write, is checked against.</summary>
+    private void ReportRing()
     {
         if (!_isCommitting && _fence.Ring is { } ring) HasTaken?.Invoke(_next.IsEmpty ? ring.Epoch : _next.RingEpoch);
     }
 
     /// <summary>
-    /// Drops a range of rows, while nothing else is committed. So a write to the range comes either before, and prevents the drop, or after, and stays.
+    /// Drops a range of rows while no commit is in flight. A write to the range therefore either comes first and prevents the drop, or
+    /// comes afterward and survives.
     /// </summary>
     private void Drop(object caller, ulong number, RangeDropRequest drop)
     {
@@ -384,41 +401,43 @@ internal sealed class StoreReplica
 
         if (WhyReadOnly is { } why)
         {
-            Refuse(caller, number, RefusalReason.ReadOnly, why);
+            Reject(caller, number, RefusalReason.ReadOnly, why);
         }
         else if (!_watch.IsUnchanged(drop))
         {
-            Refuse(caller, number, RefusalReason.Changed, "the range was written to meanwhile");
+            Reject(caller, number, RefusalReason.Changed, "the range was written to in the meantime");
         }
         else if (Hints is not null && Hints.HoldsAny(RowKey.TokenOf(drop.From.Span), EndOf(drop)))
         {
-            // Copies that this node holds for owners are in the range. They are handed over first, and the drop is tried again.
-            Refuse(caller, number, RefusalReason.Changed, "others have hints in the range");
+            // The range contains fallback copies for other replicas. The drop is retried after they have been handed off.
+            Reject(caller, number, RefusalReason.Changed, "the range contains hints for other replicas");
         }
         else
         {
             try
             {
-                // Durable before the drop, so that no dot of the dropped records is given again.
+                // Close the dot epochs durably before the drop, so that no dot of a dropped record is assigned again.
                 _merge.BeforeRemovingRange(new TokenRange(RowKey.TokenOf(drop.From.Span), EndOf(drop)));
             }
             catch (IOException e)
             {
-                Refuse(caller, number, RefusalReason.ReadOnly, e.Message);
+                Reject(caller, number, RefusalReason.ReadOnly, e.Message);
                 return;
             }
 
+            Invariant.Assert(_current.IsEmpty);
             _isCommitting = _isDropping = true;
-            _current.AnswerLater(caller, number, Stored);
+            _current.ReplyAfterCommit(caller, number, Stored);
             _port.Drop(drop);
         }
     }
 
-    /// <summary>The last token in a range of rows. The range ends at the beginning of a leaf or with the token space.</summary>
-    private static Token EndOf(RangeDropRequest drop) => drop.Until.Length is RowKey.TokenBytes && RowKey.TokenOf(drop.Until.Span) is { Value: > 0 } until
-        ? new Token(until.Value - 1)
-        : new Token(ulong.MaxValue);
+    /// <summary>The last token of a dropped range, which ends at a Merkle leaf boundary or at the end of the token space.</summary>
+    private static Token EndOf(RangeDropRequest drop) =>
+        drop.Until.Length is RowKey.TokenBytes && RowKey.TokenOf(drop.Until.Span) is { Value: > 0 } until
+            ? new Token(until.Value - 1)
+            : new Token(ulong.MaxValue);
 
-    private void Refuse(object caller, ulong number, RefusalReason reason, string detail) =>
+    private void Reject(object caller, ulong number, RefusalReason reason, string detail) =>
         _port.Answer(caller, new Answer(number, new ReplicaRefusal(reason, detail)));
 }

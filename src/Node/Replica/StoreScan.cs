@@ -4,18 +4,18 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Scans rows of a token range in all stores of a node: each store has some tokens of every range.</summary>
+/// <summary>Scans a token range across all of a node's stores, each of which holds part of every range.</summary>
 internal static class StoreScan
 {
     /// <summary>
-    /// Rows that one answer may pass over, because they are not wanted. It bounds the work for an answer that may turn out to be empty.
+    /// The maximum number of non-matching rows that one page may skip. It bounds the work for a page that may turn out empty.
     /// </summary>
     private const int PassedRowsLimit = 10_000;
 
-    /// <summary>Bytes of rows that one answer may read and not send. It bounds the same work where rows are large.</summary>
+    /// <summary>The maximum number of bytes that one page may read without sending. It bounds the same work when rows are large.</summary>
     private const int UnsentBytesLimit = 4 * 1024 * 1024;
 
-    /// <summary>The answer to a scan: rows up to its limits. Reads the disk on the calling thread.</summary>
+    /// <summary>Reads one page of a scan, up to its limits. Reads from disk on the calling thread.</summary>
     public static ReplicaRows Page(ImmutableArray<IStorageEngine> stores, ReplicaScan scan)
     {
         var rows = new List<ReplicaRow>();
@@ -54,10 +54,12 @@ internal static class StoreScan
     {
         if (!RegisterCodec.IsRegister(record)) return RecordCodec.Encode(RecordCodec.Decode(record).WithoutValues());
         var held = RegisterCodec.Decode(record);
-        return RegisterCodec.Encode(held with { Register = held.Register with { Value = default, Before = held.Register.Before?.WithoutValues() } });
+        var register = held.Register with { Value = default, Before = held.Register.Before?.WithoutValues() };
+        return RegisterCodec.Encode(held with { Register = register });
     }
 
-    private static IEnumerable<StorageRow> Merge(ImmutableArray<IStorageEngine> stores, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    private static IEnumerable<StorageRow> Merge(
+        ImmutableArray<IStorageEngine> stores, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
         var byKey = Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
         var heads = new PriorityQueue<IEnumerator<StorageRow>, ReadOnlyMemory<byte>>(byKey);

@@ -2,15 +2,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Has the owners of strong keys agree on them, so that nothing of an older ring can change them any more.</summary>
+/// <summary>
+/// Settles strong keys: runs consensus on each one under the current ring, so that no proposal from an older ring can still change it.
+/// </summary>
 internal interface IRegisterSettler
 {
-    /// <summary>Completes when all keys are settled under the node's present ring.</summary>
-    /// <param name="keys">The keys: a page of them at most.</param>
-    /// <param name="cancellation">Ends the wait.</param>
+    /// <summary>Completes when all keys are settled under the node's current ring.</summary>
+    /// <param name="keys">At most one page of keys.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="RegisterNotSettledException">Some keys cannot be settled now.</exception>
     Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation);
 }
 
-/// <summary>A strong key cannot be settled now, because too few of its owners can be reached. Try again later.</summary>
+/// <summary>A strong key cannot be settled because too few of its replicas are reachable. Retry later.</summary>
 internal sealed class RegisterNotSettledException(RequestFailure failure) : Exception(failure.Message);

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>What a coordinator knows about a lease beyond its register, for one request.</summary>
 /// <param name="RemainingMilliseconds">How long the current holder may still hold the lease; 0 if it is free or has expired.</param>
-/// <param name="IsAgeUnknown">True if this process did not see the last renewal, and so counts from when it first read the lease.</param>
+/// <param name="IsAgeUnknown">True if this process did not see the last renewal, and so counts from its first read of the lease.</param>
 /// <param name="WaitersAhead">The number of waiters that get the lease before the caller.</param>
 /// <param name="MinimumToken">The lowest fencing token for a new holder.</param>
 internal readonly record struct LeaseTerms(long RemainingMilliseconds, bool IsAgeUnknown, int WaitersAhead, ulong MinimumToken);
@@ -17,10 +17,10 @@ internal sealed class LeaseArbiter(ulong minimumToken)
     private readonly LeaseQueues _queues = new();
 
     /// <summary>Applies a request to a register that is about to be proposed.</summary>
-    /// <param name="rowKey">The key's row.</param>
+    /// <param name="rowKey">The row key.</param>
     /// <param name="call">The request.</param>
     /// <param name="held">The register before the request.</param>
-    /// <param name="wallTime">Milliseconds since 1970 (UTC).</param>
+    /// <param name="wallTime">Unix time in milliseconds.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public (Register Next, ClientReply Reply) Apply(byte[] rowKey, RegisterCall call, Register held, long wallTime, long now)
     {
@@ -33,7 +33,7 @@ internal sealed class LeaseArbiter(ulong minimumToken)
         return (next, reply);
     }
 
-    /// <summary>Updates the key's queue once the owners have agreed on a reply, so that a failed round costs no waiter its place.</summary>
+    /// <summary>Updates the key's queue only after consensus, so that no waiter loses its place to a failed round.</summary>
     public void Decided(byte[] rowKey, ClientRequest request, ClientReply reply, long now)
     {
         switch (request, reply)

@@ -2,26 +2,26 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The callers that wait for each lease, in order of arrival. A free lease is reserved for the first of them.</summary>
+/// <summary>A FIFO queue of waiters for each lease. A free lease is reserved for the first waiter.</summary>
 /// <remarks>
-/// <para>The queues are in the memory of the key's coordinator. They only ever refuse a request, so mutual exclusion does not depend on
+/// <para>The queues live in the memory of the key's coordinator. They can only reject requests, so mutual exclusion does not depend on
 /// them, and after a failover the waiters simply queue again. A waiter keeps its place by polling.</para>
-/// <para>A single attempt must not reserve the lease, because its caller is gone. So a caller counts as waiting only if it says so
-/// (<see cref="Acquire.IsWaiting"/>) or retries with the same holder id. Callers that retry with a new id each time cannot be told apart.
-/// They share one place, which delays waiters but never another single attempt.</para>
+/// <para>A one-off attempt must not reserve the lease, because its caller is gone. A caller therefore counts as waiting only if it says so
+/// (<see cref="Acquire.IsWaiting"/>) or retries with the same holder ID. Callers that retry with a new ID each time are indistinguishable.
+/// They share one place, which delays waiters but never another one-off attempt.</para>
 /// </remarks>
 internal sealed class LeaseQueues
 {
     /// <summary>A waiter that has not polled for this long loses its place.</summary>
     public const long SilenceMilliseconds = 3_000;
 
-    /// <summary>The most places in one queue. Further callers join when a place becomes free.</summary>
+    /// <summary>The maximum length of one queue. Further callers join when a place becomes free.</summary>
     public const int PlacesPerKey = 1_024;
 
-    /// <summary>The most places in all queues together.</summary>
+    /// <summary>The maximum total length of all queues.</summary>
     public const int PlacesLimit = 65_536;
 
-    /// <summary>This many recent single attempts are treated as polling.</summary>
+    /// <summary>This many recent one-off attempts are treated as polling.</summary>
     private const int AnonymousPolls = 3;
 
     private readonly Dictionary<byte[], List<Place>> _queues = new(RowKeyComparer.Instance);
@@ -66,7 +66,7 @@ internal sealed class LeaseQueues
 
     private Place? Append(byte[] rowKey, Guid? holder, bool isDeclared)
     {
-        // A flood of single attempts must not keep waiters out.
+        // A flood of one-off attempts must not keep waiters out.
         if (_queues.GetValueOrDefault(rowKey) is { Count: PlacesPerKey } full) Remove(full.Find(place => !place.IsWaiting));
         if (_byLastPoll.Count == PlacesLimit) return null;
         if (!_queues.TryGetValue(rowKey, out var queue)) _queues.Add(rowKey, queue = []);
@@ -104,7 +104,7 @@ internal sealed class LeaseQueues
         /// <summary>Null for the place that anonymous callers share.</summary>
         public Guid? Holder { get; } = holder;
 
-        /// <summary>True if the caller has said that it waits.</summary>
+        /// <summary>True if the caller has declared that it is waiting.</summary>
         public bool IsDeclared { get; } = isDeclared;
 
         public long Polls { get; set; }

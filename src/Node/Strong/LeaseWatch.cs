@@ -4,14 +4,15 @@ namespace AkkaKv.Node;
 
 /// <summary>Decides when leases expire, by how long this process has seen each one unchanged on its own monotonic clock.</summary>
 /// <remarks>
-/// <para>A lease that has not changed for its duration was not renewed. Its holder started counting before this process saw it, so for the
-/// holder it expired earlier. Wall clocks play no part. Clock rates are assumed to be accurate to 1 %, which a margin of 3 % covers.</para>
+/// <para>A lease that has not changed for its whole duration was not renewed. Its holder started counting before this process saw it, so
+/// the holder considers it expired first. Wall clocks are not used. Clock rates are assumed to be accurate to 1%, which a 3% margin
+/// covers.</para>
 /// <para>A process that reads a lease for the first time waits for the full duration. Beyond <see cref="Limit"/> leases, the oldest
-/// observations are dropped, and their count restarts.</para>
+/// observations are evicted, and their countdowns restart.</para>
 /// </remarks>
 internal sealed class LeaseWatch
 {
-    /// <summary>The most leases that are watched.</summary>
+    /// <summary>The maximum number of tracked leases.</summary>
     public const int Limit = 65_536;
 
     private readonly Dictionary<byte[], LinkedListNode<Observation>> _byKey = new(RowKeyComparer.Instance);
@@ -21,7 +22,7 @@ internal sealed class LeaseWatch
     private readonly record struct Observation(byte[] RowKey, WriteId WrittenBy, ulong Revision, long Since, bool IsProposedHere);
 
     /// <summary>How many milliseconds a lease may still be held; 0 if it has expired, or if the register is not a lease.</summary>
-    /// <param name="rowKey">The key's row.</param>
+    /// <param name="rowKey">The row key.</param>
     /// <param name="register">The key's current register.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public long LeftOf(byte[] rowKey, Register register, long now)
@@ -31,13 +32,13 @@ internal sealed class LeaseWatch
         return Math.Max(0, since + duration + (duration * 3 / 100) + 1 - now);
     }
 
-    /// <summary>Starts the count for a lease that this process grants or renews.</summary>
+    /// <summary>Starts the countdown for a lease that this process grants or renews.</summary>
     public void Proposed(byte[] rowKey, Register register, long now) => Observe(rowKey, register, now, isProposedHere: true);
 
     /// <summary>True if the lease was last renewed through another process, or before this one started.</summary>
     public bool IsAgeUnknown(byte[] rowKey) => _byKey.TryGetValue(rowKey, out var entry) && !entry.Value.IsProposedHere;
 
-    /// <summary>Returns since when the lease has been unchanged; null if the register is not a lease.</summary>
+    /// <summary>Returns when the lease's current state was first seen; null if the register is not a lease.</summary>
     private long? Observe(byte[] rowKey, Register register, long now, bool isProposedHere)
     {
         if (register.Lease is null && _byKey.Count == 0) return null;

@@ -4,42 +4,44 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>What became of a write to a strong key.</summary>
-/// <param name="IsMade">True if the write changed the key; false if it was refused.</param>
-/// <param name="Revision">The key's revision after the write; 0 if the write was refused and the key has no value.</param>
+/// <summary>The result of a write to a strong key.</summary>
+/// <param name="IsMade">True if the write was applied; false if it was rejected.</param>
+/// <param name="Revision">The key's revision after the write; 0 if the write was rejected and the key has no value.</param>
 internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 {
-    /// <summary>The sum that an <see cref="Add"/> has made, or the fencing token of a lease.</summary>
+    /// <summary>The sum that an <see cref="Add"/> produced, or a lease's fencing token.</summary>
     public long Number { get; init; }
 
-    /// <summary>Why the value did not fit the write; null if that was not the reason for the refusal.</summary>
+    /// <summary>Why the stored value is incompatible with the write; null if that was not the reason for the rejection.</summary>
     public UnfitValueReason? Unfit { get; init; }
 
-    /// <summary>True if somebody else had the lease.</summary>
+    /// <summary>True if another holder had the lease.</summary>
     public bool IsHeld { get; init; }
 }
 
-/// <summary>One holder has the key for a time. The value is the holder's name.</summary>
+/// <summary>Exclusive, time-limited ownership of a key. The key's value is the holder's name.</summary>
 /// <param name="Holder">The holder (<see cref="Acquire.Holder"/>).</param>
-/// <param name="DurationMilliseconds">How long the lease lasts after its last change. <see cref="LeaseWatch"/> says when that is over.</param>
-/// <param name="FencingToken">The revision with which the holder got it.</param>
+/// <param name="DurationMilliseconds">How long the lease lasts after its last change, as measured by <see cref="LeaseWatch"/>.</param>
+/// <param name="FencingToken">The revision at which the holder acquired the lease.</param>
 internal readonly record struct RegisterLease(Guid Holder, long DurationMilliseconds, ulong FencingToken);
 
-/// <summary>A write that a register remembers, so that it takes effect once however often it is sent.</summary>
+/// <summary>A write that a register remembers in order to deduplicate retries.</summary>
 /// <param name="Writer">The sender (<see cref="WriteId.Source"/>).</param>
-/// <param name="Stamp">The sender's number of the write (<see cref="WriteId.Number"/>).</param>
-/// <param name="Answer">What the sender is told.</param>
+/// <param name="Stamp">The sender's time-based sequence number for the write (<see cref="WriteId.Number"/>).</param>
+/// <param name="Answer">The result to return to the sender.</param>
 internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, RegisterResponse Answer);
 
-/// <summary>What the owners of a strong key agree on: its value, its revision, and the latest writes. Immutable.</summary>
+/// <summary>The state that a strong key's replicas agree on: its value, its revision and its recent writes. Immutable.</summary>
 /// <remarks>
-/// <para>A write is a function of the register, <see cref="Apply"/>, as in CASPaxos (Rystsov, 2018). The owners agree on the result.</para>
-/// <para>A write is known by its writer and stamp. REQUIRES: a writer has one write of a key under way, and its stamps only rise, by a clock. So the
-/// last write of each writer is all that must be remembered. The register remembers those of a bounded number of writers, and the highest
-/// stamp that it has dropped (<see cref="ForgottenUpTo"/>). A write of an unknown writer that is not later may have taken effect already, and is not
-/// applied. Wrong clocks therefore cost refusals, and never a write that takes effect twice.</para>
-/// <para>An expiry is a change like a delete: it takes effect when the owners have agreed on it, and not when a reader's clock says so. Otherwise a
-/// value could be gone for one reader and there again for the next.</para>
+/// <para>A write is a function of the register (<see cref="Apply"/>), as in CASPaxos (Rystsov, 2018). The replicas agree on the
+/// result.</para>
+/// <para>A write is identified by its writer and stamp. Clients guarantee that a writer has at most one write per key in flight and that
+/// its clock-based stamps only increase, so only each writer's last write must be remembered. The register remembers a bounded number of
+/// writers, plus the highest stamp that it has evicted (<see cref="ForgottenUpTo"/>). A write from an unknown writer that does not exceed
+/// that stamp may already have taken effect, and is not applied. Clock skew can therefore cause rejections, but never a duplicate
+/// write.</para>
+/// <para>Expiration is a change like a delete: it takes effect when the replicas agree on it, not when a reader's clock says so. Otherwise
+/// a value could be gone for one reader and reappear for the next.</para>
 /// </remarks>
 internal sealed record Register
 {
@@ -54,7 +56,9 @@ internal sealed record Register
 
     private static readonly HashSet<VersionActor> _agreement = [VersionActor.Agreement];
 
-    /// <summary>Rises with every change of the key, and never falls, not even after a purge. It serves as <c>ETag</c> and as fencing token.</summary>
+    /// <summary>
+    /// Increases with every change and never decreases, even after a purge. Serves as the <c>ETag</c> and as the fencing token.
+    /// </summary>
     public ulong Revision { get; init; }
 
     /// <summary>True if the key has no value.</summary>
@@ -66,50 +70,55 @@ internal sealed record Register
     /// <summary>The media type that the writer set; empty for none.</summary>
     public string ContentType { get; init; } = "";
 
-    /// <summary>Milliseconds since 1970 (UTC) at which the value expires; null if never.</summary>
+    /// <summary>The expiration as Unix time in milliseconds; null if the value never expires.</summary>
     public long? ExpiresAtUnixMilliseconds { get; init; }
 
     /// <summary>
-    /// The versions that the key had before it became strong, until a write replaces them; else null. They may be several, which readers see as siblings.
+    /// The record that the key had before it became strong; null once a write has replaced it. It can have several versions, which readers
+    /// see as siblings.
     /// </summary>
     public Record? Before { get; init; }
 
     /// <summary>
-    /// The ordinary writes that the key had seen before it became strong. If it becomes ordinary again, old copies of them stay superseded.
+    /// The ordinary (eventually consistent) writes that the key saw before it became strong. If it becomes ordinary again, old copies of
+    /// those writes stay superseded.
     /// </summary>
     public VersionVector Past { get => Before?.Vector ?? field; init; } = VersionVector.Empty;
 
-    /// <summary>The lease that the value stands for; null for an ordinary value.</summary>
+    /// <summary>The lease that this key represents; null for a plain value.</summary>
     public RegisterLease? Lease { get; init; }
 
-    /// <summary>The write that made the present value or deleted it; the default for none.</summary>
+    /// <summary>The write that set or deleted the current value; the default if there is none.</summary>
     public WriteId WrittenBy { get; init; }
 
     /// <summary>The last write of each remembered writer.</summary>
     public ImmutableArray<RememberedWrite> Remembered { get; init; } = [];
 
-    /// <summary>The highest stamp of a write that is not remembered any more.</summary>
+    /// <summary>The highest stamp that has been evicted from <see cref="Remembered"/>.</summary>
     public ulong ForgottenUpTo { get; init; }
 
     /// <summary>
     /// The revision as an <c>ETag</c>, 16 hex digits; empty without a value, because a purge forgets the revision of a deleted key.
     /// </summary>
-    public string ETag => IsDeleted ? "" : Before is null ? ETagOf(Revision) : Before.VersionsHash().ToString("x16", CultureInfo.InvariantCulture);
+    public string ETag =>
+        IsDeleted ? "" : Before is null ? ETagOf(Revision) : Before.VersionsHash().ToString("x16", CultureInfo.InvariantCulture);
 
-    /// <summary>The revision as a version, a decimal number; empty without a value.</summary>
+    /// <summary>The revision as a decimal version string; empty if the key has no value.</summary>
     public string Version => IsDeleted ? "" : VersionOf(Revision);
 
     public static string ETagOf(ulong revision) => revision.ToString("x16", CultureInfo.InvariantCulture);
 
     public static string VersionOf(ulong revision) => revision.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The revision that a version shows; 0 for the version of a key without a value.</summary>
+    /// <summary>Parses a version string into a revision; 0 for the empty version of a key without a value.</summary>
     public static ulong RevisionOf(string version) => version.Length == 0 ? 0 : ulong.Parse(version, CultureInfo.InvariantCulture);
 
-    /// <summary>The register of a key that has no record: only what purges have left behind.</summary>
+    /// <summary>The register of a key that has no record. It starts from the bounds that purges have left behind.</summary>
     public static Register After(RegisterFloor floor) => new() { Revision = floor.Revision, ForgottenUpTo = floor.Stamp };
 
-    /// <summary>The register of a key that was not strong before: it has the same versions and the same <c>ETag</c>, until a write replaces them.</summary>
+    /// <summary>
+    /// The register of a key that has just become strong. It keeps its versions and <c>ETag</c> until a write replaces them.
+    /// </summary>
     public Register Inheriting(Record before) => this with
     {
         Before = before,
@@ -119,7 +128,7 @@ internal sealed record Register
             : null,
     };
 
-    /// <summary>The register with the value of a version that the owners once agreed on.</summary>
+    /// <summary>Returns the register with its value taken from a version that the replicas agreed on earlier.</summary>
     public Register Holding(Sibling version) => this with
     {
         Past = version.Past.Without(_agreement),
@@ -131,7 +140,7 @@ internal sealed record Register
     };
 
     /// <summary>True if a write must not be applied, because it has been applied already or may have been.</summary>
-    /// <param name="id">The write's id. During a rule change, attempts of one write can arrive under both its id and its alias.</param>
+    /// <param name="id">The write ID. During a rule change, attempts of one write can arrive under both its ID and its alias.</param>
     /// <param name="result">The original result; null if it is no longer known.</param>
     public bool IsDuplicate(WriteId id, out RegisterResponse? result)
     {
@@ -148,36 +157,37 @@ internal sealed record Register
     public ulong StampToExceed() =>
         Math.Max(ForgottenUpTo, Remembered.Select(write => write.Stamp).Order().ElementAtOrDefault(Remembered.Length / 2));
 
-    /// <summary>The register at a time: without its value if that has expired, and the same instance if not.</summary>
-    /// <param name="now">Milliseconds since 1970 (UTC).</param>
+    /// <summary>Applies expiration: returns a deleted register if the value has expired, and otherwise the same instance.</summary>
+    /// <param name="now">Unix time in milliseconds.</param>
     public Register At(long now) => ExpiresAtUnixMilliseconds <= now ? Deleted(WrittenBy) : this;
 
-    /// <summary>What a write makes of the register, and its answer.</summary>
-    /// <param name="write">The write. REQUIRES: it has a write id.</param>
-    /// <param name="isRepeated">True if the same write may have been applied before, or may be applied later by a copy of the request.</param>
-    /// <param name="now">Milliseconds since 1970 (UTC).</param>
-    /// <param name="isLeaseOver">True if the register is a lease, and its holder does not have it any more for sure.</param>
+    /// <summary>Applies a write.</summary>
+    /// <param name="write">The write, with the write ID that the client or the router assigned.</param>
+    /// <param name="isRepeated">True if another attempt of this write may have been applied already, or may be applied later.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
+    /// <param name="isLeaseOver">True if the register is a lease that has definitely expired for its holder.</param>
     /// <param name="terms">For an <see cref="Acquire"/>: whether it is the caller's turn, and the lowest fencing token.</param>
     /// <returns>
-    /// The next register, which is the same instance if nothing changes. No answer if the write comes too late: it may have taken effect or not, and
-    /// is not applied.
+    /// The next register (the same instance if nothing changes) and the result. The result is null if the write is too old to deduplicate:
+    /// it may or may not have taken effect earlier, and is not applied.
     /// </returns>
     public (Register Next, RegisterResponse? Answer) Apply(
         WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false, LeaseTerms terms = default)
     {
+        Invariant.Assert(write.WriteId is not null);
         var held = At(now);
-        var id = write.WriteId ?? throw new InvalidOperationException("The router gives every write an id.");
+        var id = write.WriteId.Value;
         if (held.IsDuplicate(id, out var original)) return (held, original);
 
-        var (made, answer) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver, terms) : default;
+        var (made, result) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver, terms) : default;
         if (made is not null)
         {
-            var done = answer with { IsMade = true, Revision = made.Revision };
+            var done = result with { IsMade = true, Revision = made.Revision };
             return (made.Remembering(id, done, now), done);
         }
 
-        // A refused write leaves no trace, unless another copy of the request may be about: that one must not take effect later.
-        var refused = answer with { Revision = held.IsDeleted ? 0 : held.Revision };
+        // A rejected write leaves no trace, unless another attempt may still be in flight: that attempt must not succeed later.
+        var refused = result with { Revision = held.IsDeleted ? 0 : held.Revision };
         return (isRepeated ? held.Remembering(id, refused, now) : held, refused);
     }
 
@@ -188,10 +198,10 @@ internal sealed record Register
         WriteConditionKind.Exists => !IsDeleted,
         WriteConditionKind.ETagIs => !IsDeleted && condition.Text == ETag,
         WriteConditionKind.VersionIs => !IsDeleted && condition.Text == Version,
-        _ => throw new NotSupportedException($"A strong key has no condition {condition.Kind}."),
+        _ => throw new NotSupportedException($"Strong keys do not support the condition {condition.Kind}."),
     };
 
-    /// <summary>The register after a write whose condition is met; null if the value does not fit the write.</summary>
+    /// <summary>Applies a write whose condition is met. The register is null if the current value or lease rules the write out.</summary>
     private (Register? Made, RegisterResponse Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)
     {
         switch (write)
@@ -207,16 +217,17 @@ internal sealed record Register
             case Acquire acquire:
                 return Leased(acquire, id, isLeaseOver, terms);
             case Release release:
-                // What nobody has is released already.
+                // Releasing a lease that is not held is a no-op.
                 if (IsDeleted) return (this, default);
                 return Lease?.Holder == release.Holder ? (Deleted(id), default) : (null, default);
             default:
-                throw new NotSupportedException($"A strong key takes no {write.GetType().Name}.");
+                throw new NotSupportedException($"Strong keys do not support {write.GetType().Name}.");
         }
     }
 
     /// <summary>
-    /// The register with its value in the place of the versions that it had before it became strong; null if these are several.
+    /// Turns the one live version inherited from before the key became strong into the register's value. Returns null unless there is
+    /// exactly one.
     /// </summary>
     private Register? Single(long now)
     {
@@ -237,7 +248,8 @@ internal sealed record Register
         var isOwn = Lease?.Holder == acquire.Holder;
         if (acquire.FencingToken != 0 && (!isOwn || (ulong)acquire.FencingToken != Lease!.Value.FencingToken)) return (null, default);
         if (!IsDeleted && Lease is null) return (null, new RegisterResponse { Unfit = UnfitValueReason.NoLease });
-        if (!isOwn && ((Lease is not null && !isLeaseOver) || terms.WaitersAhead > 0)) return (null, new RegisterResponse { IsHeld = true });
+        if (!isOwn && ((Lease is not null && !isLeaseOver) || terms.WaitersAhead > 0))
+            return (null, new RegisterResponse { IsHeld = true });
         var revision = Math.Max(Revision + 1, terms.MinimumToken);
         var token = isOwn ? Lease!.Value.FencingToken : revision;
         var made = this with
@@ -282,7 +294,9 @@ internal sealed record Register
         IsDeleted = false,
         Value = put.Value,
         ContentType = put.ContentType,
-        ExpiresAtUnixMilliseconds = put.TimeToLive is { } time ? put.ExpiresAtUnixMilliseconds ?? now + (long)Math.Ceiling(time.TotalMilliseconds) : null,
+        ExpiresAtUnixMilliseconds = put.TimeToLive is { } time
+            ? put.ExpiresAtUnixMilliseconds ?? now + (long)Math.Ceiling(time.TotalMilliseconds)
+            : null,
         Lease = null,
         WrittenBy = id.AsFirst(),
     };
@@ -310,9 +324,9 @@ internal sealed record Register
         return null;
     }
 
-    private Register Remembering(WriteId id, RegisterResponse answer, long now)
+    private Register Remembering(WriteId id, RegisterResponse result, long now)
     {
-        var all = Remembered.RemoveAll(write => write.Writer == id.Source).Add(new RememberedWrite(id.Source, id.Number, answer));
+        var all = Remembered.RemoveAll(write => write.Writer == id.Source).Add(new RememberedWrite(id.Source, id.Number, result));
         var forgotten = ForgottenUpTo;
         while (all.Length > RememberedLimit)
         {

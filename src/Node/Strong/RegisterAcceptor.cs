@@ -1,26 +1,29 @@
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>How an owner of a strong key answers a coordinator. Pure.</summary>
+/// <summary>The Paxos acceptor for strong keys, as pure functions over a replica's stored row.</summary>
 internal static class RegisterAcceptor
 {
-    /// <summary>An owner's vote, and the row that it holds from then on.</summary>
+    /// <summary>Computes a replica's vote and its new row.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="row">The key's row in the owner's store; null for none.</param>
-    /// <param name="floor">The floor of the key's partition.</param>
+    /// <param name="row">The key's stored row, if any.</param>
+    /// <param name="floor">The bounds that stand in for the partition's purged strong keys.</param>
     /// <returns>
-    /// The vote, and the new row; no row if nothing changes. The owner tells a consent only when everything that it has seen here is durable.
+    /// The vote, and the new row (null if nothing changes). A granted vote may be sent only once both the old and the new row are durable.
     /// </returns>
-    /// <exception cref="InvalidDataException">The row or the request is no record of a strong key.</exception>
-    public static (RegisterVote Vote, ReadOnlyMemory<byte>? Row) Vote(RegisterRequest request, ReadOnlyMemory<byte>? row, RegisterFloor floor)
+    /// <exception cref="InvalidDataException">The row or the request does not contain a valid record.</exception>
+    public static (RegisterVote Vote, ReadOnlyMemory<byte>? Row) Vote(
+        RegisterRequest request, ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {
         if (request is RegisterAccept accept)
         {
             var (promised, accepted) = BallotsOf(row, floor);
             var (next, ballot) = RegisterCodec.BallotsOf(accept.Record);
             if (!RegisterRecord.Accepts(promised, accepted, ballot)) return (new RegisterVote(false, promised), null);
-            // A plain null would become an empty row, because a null array converts to one.
+            Debug.Assert(ballot == accepted || next >= promised, "Accepting a ballot must not lower the promise.");
+            // A plain null would become an empty row, through the implicit conversion from an array.
             return (new RegisterVote(true, next), ballot == accepted ? default(ReadOnlyMemory<byte>?) : accept.Record);
         }
 
@@ -28,6 +31,7 @@ internal static class RegisterAcceptor
         switch (request)
         {
             case RegisterPrepare prepare when held.Promise(prepare.Ballot) is { } promising:
+                Debug.Assert(promising.Promised >= held.Promised, "A promise must never decrease.");
                 var record = RegisterCodec.Encode(promising);
                 return (new RegisterVote(true, promising.Promised) { Record = record }, record);
             case RegisterQuery:
@@ -38,21 +42,22 @@ internal static class RegisterAcceptor
     }
 
     /// <summary>
-    /// The row that an owner holds after another node has sent it a record to repair it, or to fill a new owner; no row if nothing changes. This is the
-    /// accept of that record, come late, and obeys the same promises.
+    /// Applies a record that another node sent for repair or for a partition move. This is a delayed accept of that record, so it must obey
+    /// the same promises.
     /// </summary>
-    /// <param name="record">The record.</param>
-    /// <param name="row">The key's row in the owner's store; null for none.</param>
-    /// <param name="floor">The floor of the key's partition.</param>
-    /// <returns>The row; and true if the record is newer than the owner's, but a promise forbids to accept it.</returns>
-    /// <exception cref="InvalidDataException">The row or the record is not that of a strong key.</exception>
-    public static (ReadOnlyMemory<byte>? Row, bool IsForbidden) Repair(ReadOnlyMemory<byte> record, ReadOnlyMemory<byte>? row, RegisterFloor floor)
+    /// <param name="record">The incoming record.</param>
+    /// <param name="row">The key's stored row, if any.</param>
+    /// <param name="floor">The bounds that stand in for the partition's purged strong keys.</param>
+    /// <returns>The new row (null if nothing changes), and whether the record is newer but a promise forbids accepting it.</returns>
+    /// <exception cref="InvalidDataException">The row or the incoming record is invalid.</exception>
+    public static (ReadOnlyMemory<byte>? Row, bool IsForbidden) Repair(
+        ReadOnlyMemory<byte> record, ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {
         var held = HeldOf(row, floor);
         var sent = RegisterCodec.Decode(record);
         if (!sent.HasAccepted)
         {
-            // A mere promise is taken over where there is no row. Otherwise hash trees with and without it would differ for ever.
+            // Copy a promise-only record if there is no local row. Otherwise the Merkle trees would differ forever.
             if (row is not { } present) return (RowOf(RegisterRecord.Of(sent, floor)), false);
             return (sent.Register.Before is { } before ? Inherit(before, present) : null, false);
         }
@@ -61,35 +66,36 @@ internal static class RegisterAcceptor
         var isForbidden = !held.Accepts(sent);
         return (isForbidden ? null : RowOf(RegisterRecord.Proposed(sent.Accepted, sent.Register)), isForbidden);
 
-        // Not an array: a null one would become an empty row.
+        // Do not return an array: a null array would become an empty row.
         static ReadOnlyMemory<byte>? RowOf(RegisterRecord next) => RegisterCodec.Encode(next);
     }
 
     /// <summary>
-    /// The row that an owner holds after another node has sent it a copy from before the key became strong; null if nothing changes. Once the owner has
-    /// accepted a register, that has taken over all writes that were acknowledged before.
+    /// Merges a copy from before the key became strong into the row. Returns null if nothing changes. Once the replica has accepted a
+    /// register, that register already reflects every write that was acknowledged earlier.
     /// </summary>
-    /// <param name="before">The copy.</param>
-    /// <param name="row">The key's row in the owner's store. REQUIRES: a <see cref="RegisterCodec.IsRegister">register</see>.</param>
+    /// <param name="before">The incoming copy.</param>
+    /// <param name="row">The key's stored row: a register, or an ordinary record, which then becomes one.</param>
     public static ReadOnlyMemory<byte>? Inherit(Record before, ReadOnlyMemory<byte> row)
     {
         var held = RegisterCodec.Decode(row);
         if (held.HasAccepted)
         {
-            // The owner may have missed every write since the key was last strong.
+            // This replica may have missed every write since the key was last strong.
             if (RegisterCodec.RoundOf(before) != held.Accepted.Round || !RegisterInheritance.Supersedes(before, held)) return null;
             held = new RegisterRecord(held.Promised, default, new Register().Inheriting(RegisterCodec.OrdinaryOf(held)));
         }
 
         var all = held.Register.Before is { } earlier ? Record.Merge(earlier, before) : before;
-        return all.Equals(held.Register.Before) ? default(ReadOnlyMemory<byte>?) : RegisterCodec.Encode(held with { Register = held.Register.Inheriting(all) });
+        if (all.Equals(held.Register.Before)) return null;
+        return RegisterCodec.Encode(held with { Register = held.Register.Inheriting(all) });
     }
 
     private static RegisterRecord HeldOf(ReadOnlyMemory<byte>? row, RegisterFloor floor) =>
         RegisterRecord.Of(row is { } bytes ? RegisterCodec.Decode(bytes) : null, floor);
 
     /// <summary>
-    /// What the owner has promised and accepted. A record holds the results of many writes, so it is decoded only where it must be.
+    /// Reads the promised and accepted ballots. A record holds the results of many writes, so it is fully decoded only when necessary.
     /// </summary>
     private static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {

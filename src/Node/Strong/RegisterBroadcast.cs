@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A request in flight to all owners of a strong key. Only the <see cref="RegisterCoordinator"/> changes it.</summary>
+/// <summary>An in-flight request to all replicas of a strong key. Only the <see cref="RegisterCoordinator"/> changes it.</summary>
 internal sealed class RegisterBroadcast
 {
     public required ReplicaRequest Request { get; init; }
@@ -24,6 +24,6 @@ internal sealed class RegisterBroadcast
     /// <summary>When to resend or give up, in monotonic milliseconds.</summary>
     public long DueAt { get; set; }
 
-    /// <summary>The numbers of all copies that were sent. A response to any of them counts.</summary>
+    /// <summary>The correlation IDs of all attempts. A response to any of them counts.</summary>
     public List<ulong> Numbers { get; } = new(4);
 }

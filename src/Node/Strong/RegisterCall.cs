@@ -4,10 +4,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A client's request for a strong key, on its way through a <see cref="RegisterCoordinator"/>.</summary>
+/// <summary>The state of one client request for a strong key inside a <see cref="RegisterCoordinator"/>.</summary>
 /// <param name="request">A <see cref="Get"/> or a <see cref="WriteRequest"/>.</param>
-/// <param name="reply">Takes the answer. There is none if the request is over before.</param>
-/// <param name="contextOf">The context that a client gets with a register; null for none.</param>
+/// <param name="reply">Receives the response. Not called if the request is abandoned first.</param>
+/// <param name="contextOf">Builds the causal context to return with a register; null to return none.</param>
 internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> reply, Func<Register, ReadOnlyMemory<byte>>? contextOf = null)
 {
     /// <summary>A condition that no key meets.</summary>
@@ -16,34 +16,34 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     public ClientRequest Request { get; } = request;
 
     /// <summary>
-    /// The ordinary writes that the writer has seen, if its context is from before the key became strong; else null. The write takes effect only if
-    /// there has been no other since.
+    /// The ordinary writes that the client has seen, if its context predates the key becoming strong; otherwise null. The write takes
+    /// effect only if there has been no other write since.
     /// </summary>
     public VersionVector? Seen { get; init; }
 
-    /// <summary>How long to wait for slow owners, in monotonic milliseconds. If null, the coordinator sets its default.</summary>
+    /// <summary>When to stop waiting for slow replicas, in monotonic milliseconds. If null, the coordinator sets its default.</summary>
     public long? Deadline { get; set; }
 
-    /// <summary>True once it is answered, or its client no longer waits. Whether a write then takes effect is open.</summary>
+    /// <summary>True once the response was sent or the client stopped waiting. In the latter case, a write may still take effect.</summary>
     public bool IsOver { get; set; }
 
-    /// <summary>True once a write may have taken effect: its sender has sent it before, or owners were asked to accept it.</summary>
+    /// <summary>True once a write may have taken effect: it is a client retry, or replicas were asked to accept it.</summary>
     public bool IsRepeated { get; private set; } = request is WriteRequest { WriteId.IsRetry: true };
 
-    /// <summary>Owners are asked to accept what the request makes of the register.</summary>
+    /// <summary>Records that replicas are being asked to accept this request's result.</summary>
     public void MayTakeEffect() => IsRepeated = Request is WriteRequest;
 
-    /// <summary>Answers the client, unless the request is over.</summary>
-    public void Answer(ClientReply answer)
+    /// <summary>Responds to the client, unless the request has already ended.</summary>
+    public void Answer(ClientReply result)
     {
         if (IsOver) return;
         IsOver = true;
-        reply(answer);
+        reply(result);
     }
 
-    /// <summary>What the request makes of the register, and the answer once the owners have agreed on that.</summary>
+    /// <summary>Returns the register after this request, and the response to send once the replicas have accepted it.</summary>
     /// <param name="held">The register.</param>
-    /// <param name="now">Milliseconds since 1970 (UTC).</param>
+    /// <param name="now">Unix time in milliseconds.</param>
     /// <param name="terms">What the coordinator knows about the lease, for an <see cref="Acquire"/>.</param>
     public (Register Next, ClientReply Answer) Apply(Register held, long now, LeaseTerms terms = default)
     {
@@ -61,20 +61,20 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
 
         if (Seen is not null && !(held.At(now).Before is { } before && before.Siblings.All(version => Seen.Covers(version.Dot))))
             write = write with { Condition = _never };
-        var (next, answer) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
-        return (next, answer switch
+        var (next, result) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
+        return (next, result switch
         {
             { IsMade: true } done => Done(write, done),
             { Unfit: { } reason } => new UnfitValue(reason),
             { IsHeld: true } => Held(held, terms),
             { } refused => Refused(write.Condition.Kind, refused.Revision) with { IsRecorded = write.WriteId is { IsRetry: true } },
-            // No other copy of the write is about, so it has not taken effect, and never will under this stamp.
+            // This is the only attempt, so the write has not taken effect, and never will under this stamp.
             null when !IsRepeated => new StaleWrite(next.StampToExceed()),
             null => new RequestTimeout(0, 0),
         });
     }
 
-    /// <summary>What a reader is shown.</summary>
+    /// <summary>Builds the response to a read.</summary>
     public ClientReply Shown(Register register, long now)
     {
         if (register.IsDeleted) return new NotFound(ContextOf(register));

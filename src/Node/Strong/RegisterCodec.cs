@@ -4,13 +4,13 @@ using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
 
-/// <summary>Encodes and decodes what an owner holds of a strong key. The same bytes are on the wire, in the commit log and in tables.</summary>
+/// <summary>Encodes and decodes a replica's state for a strong key. The wire, the commit log and SSTables use the same bytes.</summary>
 /// <remarks>
-/// <para>They are also an ordinary <see cref="Record"/>: the accepted ballot is its entry of <see cref="VersionActor.Agreement"/>, a number that rises
-/// with the ballots. So strong keys lie in tables, hash trees and scans like all others, their hashes change with the accepted ballot and not with
-/// promises, and a key that is not strong any more goes on from there: of two copies the one with the later ballot wins. The rest is in a field that
-/// only this class reads.</para>
-/// <para>A key without any value that has only promised something is a tombstone with the lowest number.</para>
+/// <para>The bytes are also a valid ordinary <see cref="Record"/>, whose <see cref="VersionActor.Agreement"/> counter increases with the
+/// accepted ballot. Strong keys therefore work like all others in SSTables, Merkle trees and scans, and their hashes change with the
+/// accepted ballot but not with promises. If a key stops being strong, ordinary merging takes over, and the copy with the later ballot
+/// wins. The remaining state is in a field that only this class reads.</para>
+/// <para>A key with a promise but no value is encoded as a tombstone with the lowest counter.</para>
 /// </remarks>
 internal static class RegisterCodec
 {
@@ -30,7 +30,7 @@ internal static class RegisterCodec
     }
 
     /// <summary>
-    /// Decodes a record, also that of a key that was not strong when it was written. Its value shares memory with <paramref name="bytes"/>. Throws
+    /// Decodes a record, including one written before the key became strong. The value shares memory with <paramref name="bytes"/>. Throws
     /// <see cref="InvalidDataException"/> if the bytes are not a record.
     /// </summary>
     public static RegisterRecord Decode(ReadOnlyMemory<byte> bytes)
@@ -42,7 +42,8 @@ internal static class RegisterCodec
         }
 
         var (promised, accepted, register) = Read(part);
-        if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement || (accepted == default && version.Dot.Counter > 1))
+        if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement
+            || (accepted == default && version.Dot.Counter > 1))
         {
             var before = accepted == default ? ordinary : ordinary.Without([VersionActor.Agreement]);
             return new RegisterRecord(promised, accepted, register.Inheriting(before));
@@ -52,8 +53,8 @@ internal static class RegisterCodec
     }
 
     /// <summary>
-    /// Orders the records that two owners of a strong key hold: the lower one has nothing that the higher one lacks. 0 for a mere promise, 1 for what the
-    /// key had before it became strong, else the number of the accepted ballot.
+    /// Ranks the replicas' records of a strong key, so that a lower-ranked record has nothing that a higher-ranked one lacks. The rank is 0
+    /// for a bare promise, 1 for data from before the key became strong, and otherwise the accepted ballot's counter.
     /// </summary>
     public static ulong RankOf(Record record) => record.Vector.CounterOf(VersionActor.Agreement) switch
     {
@@ -62,7 +63,7 @@ internal static class RegisterCodec
         var number => number,
     };
 
-    /// <summary>True if a record was written by owners of a strong key, if only to keep a promise; false for bytes that are no record.</summary>
+    /// <summary>True if the record contains Paxos state, even if only a promise. False if the bytes are not a valid record.</summary>
     public static bool IsRegister(ReadOnlyMemory<byte> record)
     {
         try
@@ -71,36 +72,40 @@ internal static class RegisterCodec
         }
         catch (InvalidDataException)
         {
-            // A damaged record. Whoever decodes it says so.
+            // The record is corrupt. Decoding it will report that.
             return false;
         }
     }
 
     /// <summary>
-    /// Reads only the ballots of a record: all that an owner needs for most votes. The default for a record that owners of a strong key have not written.
+    /// Reads only a record's ballots, which is all that most votes need. Returns the default for a record without Paxos state.
     /// </summary>
-    /// <exception cref="InvalidDataException">The bytes are no record.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not a valid record.</exception>
     public static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte> record)
     {
         if (!TryFindRegister(record, out var part)) return default;
         var (promised, accepted) = (default(Ballot), default(Ballot));
         while (part.Next())
         {
-            if ((part.Field, part.Type) is (Wire.Register.PromisedFieldNumber, WireType.Bytes)) promised = RegisterWire.ReadBallot(part.Part());
-            else if ((part.Field, part.Type) is (Wire.Register.AcceptedFieldNumber, WireType.Bytes)) accepted = RegisterWire.ReadBallot(part.Part());
-            else part.Skip();
+            if ((part.Field, part.Type) is (Wire.Register.PromisedFieldNumber, WireType.Bytes))
+                promised = RegisterWire.ReadBallot(part.Part());
+            else if ((part.Field, part.Type) is (Wire.Register.AcceptedFieldNumber, WireType.Bytes))
+                accepted = RegisterWire.ReadBallot(part.Part());
+            else
+                part.Skip();
         }
 
         return (promised, accepted);
     }
 
     /// <summary>
-    /// The hash by which a purge tells that all owners hold the same record. That of a strong key covers the whole ballot. Earlier releases
-    /// could accept two ballots with the same counter.
+    /// The hash that a purge uses to check that all replicas hold the same record. For a strong key it covers the whole ballot, because
+    /// earlier releases could accept two ballots with the same counter.
     /// </summary>
-    public static ulong PurgeHashOf(ReadOnlyMemory<byte> row, Record record, ReadOnlySpan<byte> key) => record.Hash(key) ^ BallotsOf(row).Accepted.Proposer;
+    public static ulong PurgeHashOf(ReadOnlyMemory<byte> row, Record record, ReadOnlySpan<byte> key) =>
+        record.Hash(key) ^ BallotsOf(row).Accepted.Proposer;
 
-    /// <summary>The keys among rows whose owners have agreed on them, or have promised something.</summary>
+    /// <summary>The keys of the rows that contain Paxos state.</summary>
     public static IReadOnlyCollection<ReadOnlyMemory<byte>> KeysIn(IEnumerable<ReplicaRow> rows) =>
         [.. rows.Where(row => IsRegister(row.Record)).Select(row => RowKey.KeyOf(row.RowKey))];
 
@@ -155,7 +160,7 @@ internal static class RegisterCodec
         return false;
     }
 
-    /// <summary>Writes what a record has in addition to an ordinary one, in a field of its own.</summary>
+    /// <summary>Writes the ordinary record, followed by the Paxos state in its own field.</summary>
     private static void Write(ref WireWriter writer, Record ordinary, RegisterRecord record)
     {
         RecordCodec.Write(ref writer, ordinary);
@@ -207,7 +212,10 @@ internal static class RegisterCodec
         writer.Number(Wire.Lease.FencingTokenFieldNumber, lease.FencingToken);
     }
 
-    /// <summary>Reads what <see cref="Write(ref WireWriter, RegisterRecord)"/> has written. The register lacks what an ordinary record has too.</summary>
+    /// <summary>
+    /// Reads the output of <see cref="Write(ref WireWriter, RegisterRecord)"/>. The result lacks the fields that are stored in the ordinary
+    /// record.
+    /// </summary>
     private static (Ballot Promised, Ballot Accepted, Register Register) Read(WireReader reader)
     {
         var (promised, accepted) = (default(Ballot), default(Ballot));
@@ -241,7 +249,13 @@ internal static class RegisterCodec
             }
         }
 
-        return (promised, accepted, new Register { Revision = revision, ForgottenUpTo = forgottenUpTo, Remembered = remembered.DrainToImmutable(), Lease = lease });
+        return (promised, accepted, new Register
+        {
+            Revision = revision,
+            ForgottenUpTo = forgottenUpTo,
+            Remembered = remembered.DrainToImmutable(),
+            Lease = lease,
+        });
     }
 
     private static RememberedWrite ReadRemembered(WireReader reader)
@@ -292,16 +306,20 @@ internal static class RegisterCodec
         var (holder, duration, token) = (Guid.Empty, 0L, 0ul);
         while (reader.Next())
         {
-            if ((reader.Field, reader.Type) is (Wire.Lease.HolderFieldNumber, WireType.Bytes)) holder = GuidOf(reader.Bytes(), "lease holder");
-            else if ((reader.Field, reader.Type) is (Wire.Lease.DurationMillisecondsFieldNumber, WireType.Varint)) duration = (long)reader.Varint();
-            else if ((reader.Field, reader.Type) is (Wire.Lease.FencingTokenFieldNumber, WireType.Varint)) token = reader.Varint();
-            else reader.Skip();
+            if ((reader.Field, reader.Type) is (Wire.Lease.HolderFieldNumber, WireType.Bytes))
+                holder = GuidOf(reader.Bytes(), "lease holder");
+            else if ((reader.Field, reader.Type) is (Wire.Lease.DurationMillisecondsFieldNumber, WireType.Varint))
+                duration = (long)reader.Varint();
+            else if ((reader.Field, reader.Type) is (Wire.Lease.FencingTokenFieldNumber, WireType.Varint))
+                token = reader.Varint();
+            else
+                reader.Skip();
         }
 
         return new RegisterLease(holder, duration, token);
     }
 
-    private static Guid GuidOf(ReadOnlyMemory<byte> bytes, string whose) => bytes.Length == 16
+    private static Guid GuidOf(ReadOnlyMemory<byte> bytes, string role) => bytes.Length == 16
         ? new Guid(bytes.Span)
-        : throw new InvalidDataException($"A {whose} of a strong key has {bytes.Length} bytes, not 16.");
+        : throw new InvalidDataException($"A strong key's {role} ID has {bytes.Length} bytes; expected 16.");
 }

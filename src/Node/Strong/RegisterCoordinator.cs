@@ -2,71 +2,73 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>How a <see cref="RegisterCoordinator"/> reaches replicas. Nothing here blocks or throws.</summary>
+/// <summary>The transport from a <see cref="RegisterCoordinator"/> to the replicas. It never blocks or throws.</summary>
 internal interface IRegisterPort
 {
     /// <summary>
-    /// Sends a request to a replica, this node's own included. The answer, or a <see cref="ReplicaRefusal"/> made by this node, comes back later
-    /// through <see cref="RegisterCoordinator.Answer"/>, or never.
+    /// Sends a request to a replica, which may be the local one. The response, or a locally generated <see cref="ReplicaRefusal"/>, arrives
+    /// later through <see cref="RegisterCoordinator.Answer"/>. It may also never arrive.
     /// </summary>
     void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
 }
 
-/// <summary>What a <see cref="RegisterCoordinator"/> knows of the node around it.</summary>
+/// <summary>The node services and settings that a <see cref="RegisterCoordinator"/> uses.</summary>
 /// <param name="Self">This node's replica.</param>
-/// <param name="Process">The second half of all ballots of this process: random bits, drawn when it starts; not 0.</param>
+/// <param name="Process">The proposer ID in this process's ballots: a nonzero random number generated at startup.</param>
 /// <param name="Time">The clock, for deadlines.</param>
-/// <param name="Clocks">Judges whether this node's clock is good enough for expiries.</param>
-/// <param name="Random">For the waits of coordinators that compete for a key.</param>
+/// <param name="Clocks">Decides whether this node's clock is accurate enough to expire values.</param>
+/// <param name="Random">The source of backoff jitter for coordinators that compete for a key.</param>
 internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimeProvider Time, ClockWatch Clocks, Random Random)
 {
-    /// <summary>When a request is first resent to owners that have not responded. Their responses count until the deadline.</summary>
+    /// <summary>The delay before a request is first resent to silent replicas. Their responses count until the deadline.</summary>
     public long ResendMilliseconds { get; init; } = 500;
 
     /// <summary>The timeout of requests that no client waits for, such as those that settle keys.</summary>
     public long DefaultTimeoutMilliseconds => 20 * ResendMilliseconds;
 
-    /// <summary>How long an owner may lag behind the majority before a hint is stored for it; null to store no hints.</summary>
+    /// <summary>How long a replica may lag behind the majority before a hint is stored for it; null to store no hints.</summary>
     public long? HintAfterMilliseconds { get; init; }
 
-    /// <summary>Whether a replica can be asked now.</summary>
+    /// <summary>Whether a replica is currently reachable.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
 
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 
-    /// <summary>The most bytes of <see cref="RegisterPromises"/>.</summary>
+    /// <summary>The memory limit of <see cref="RegisterPromises"/>.</summary>
     public long PromisedBytesLimit { get; init; } = 64 * 1024 * 1024;
 }
 
 /// <summary>
-/// Runs the requests for strong keys in one process: linearizable reads, writes and conditional writes, without a leader. Each key is a register that
-/// a majority of its owners agrees on, as in CASPaxos (Rystsov, 2018).
+/// Coordinates one process's requests for strong keys: linearizable reads, writes and conditional writes, without a leader. Each key is a
+/// register that a majority of its replicas agrees on, as in CASPaxos (Rystsov, 2018).
 /// </summary>
 /// <remarks>
-/// <para>A <b>read</b> asks all owners for their records. If a majority has accepted the same ballot, its value is the answer, and nothing is
-/// written. If not, nobody knows whether the newest value was agreed on, so the read becomes a change that changes nothing, at
-/// the owner that orders the key's writes (<see cref="ContendedRead"/>).</para>
+/// <para>A <b>read</b> fetches the record from all replicas. If a majority has accepted the same ballot, the read returns that value and
+/// writes nothing. Otherwise it is unknown whether the newest value was chosen, so the read runs as a no-op proposal on the replica that
+/// orders the key's writes (<see cref="ContendedRead"/>).</para>
 /// <para>The key's <see cref="RegisterProposer"/> does everything else.</para>
-/// <para>Invariant: the process uses a ballot once. So its rounds rise over all keys, whichever proposers come and go.</para>
-/// <para>Plain code, one thread at a time. Bounds: the requests under way, which the caller counts, and the size of <see cref="Promises"/>.</para>
+/// <para>Invariant: a process never reuses a ballot. New ballots therefore come from one round counter that all keys share and that
+/// outlives individual proposers.</para>
+/// <para>A pure state machine; not thread-safe. Memory is bounded by the in-flight requests, which the caller limits, and by the size of
+/// <see cref="Promises"/>.</para>
 /// </remarks>
 internal sealed class RegisterCoordinator
 {
     private readonly IRegisterPort _port;
     private readonly RegisterHints _hints;
 
-    /// <summary>The proposers of all keys with requests under way.</summary>
+    /// <summary>The proposers of all keys with in-flight requests.</summary>
     private readonly Dictionary<byte[], RegisterProposer> _proposers = new(RowKeyComparer.Instance);
-    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _asked = [];
+    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _inFlight = [];
 
-    /// <summary>Rounds that begin again after a wait, by their time.</summary>
+    /// <summary>Rounds that are backing off, by restart time.</summary>
     private readonly PriorityQueue<Action, long> _waits = new();
     private Ring _ring;
     private ulong _lastNumber;
     private ulong _lastRound;
 
-    /// <summary>A lower bound of the due times of all open broadcasts.</summary>
+    /// <summary>A lower bound on the due times of all in-flight broadcasts.</summary>
     private long _firstDueAt = long.MaxValue;
 
     public RegisterCoordinator(RegisterEnvironment environment, IRegisterPort port, Ring ring)
@@ -81,7 +83,7 @@ internal sealed class RegisterCoordinator
 
     public RegisterEnvironment Environment { get; }
 
-    /// <summary>The ring for new broadcasts. Those under way fail if their owners have changed.</summary>
+    /// <summary>The ring for new broadcasts. Setting it fails in-flight broadcasts whose replica set has changed.</summary>
     public Ring Ring
     {
         get => _ring;
@@ -92,22 +94,22 @@ internal sealed class RegisterCoordinator
         }
     }
 
-    /// <summary>Promises that the next writes of their keys can use.</summary>
+    /// <summary>Cached promises that let a key's next write skip the prepare phase.</summary>
     public RegisterPromises Promises { get; }
 
     /// <summary>Decides when leases expire, and which waiter is next.</summary>
     public LeaseArbiter Leases { get; }
 
-    /// <summary>When <see cref="Sweep"/> may have something to do, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
+    /// <summary>When <see cref="Sweep"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
     public long DueAt => Math.Min(_hints.DueAt, _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt);
 
-    /// <summary>What to answer while this node's clock is not good enough to judge expiries; else null.</summary>
+    /// <summary>The error to return while this node's clock is too inaccurate to expire values; otherwise null.</summary>
     public ClockOff? ClockFault => Environment.Clocks.MayJudge ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Monotonic.Milliseconds(Environment.Time);
 
-    /// <summary>Begins a request.</summary>
+    /// <summary>Starts a request.</summary>
     public void Start(RegisterCall call)
     {
         call.Deadline ??= Now + Environment.DefaultTimeoutMilliseconds;
@@ -116,11 +118,11 @@ internal sealed class RegisterCoordinator
     }
 
     /// <summary>
-    /// Has the owners agree on a key, so that nothing from before can change it any more. While its partition moves, the new owners then hold what
-    /// the old ones have agreed on.
+    /// Runs consensus on a key, so that no earlier proposal can still change it. If its partition is moving, the new replicas then hold the
+    /// value that the old ones chose.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="then">Called with the reason if that fails, else with null.</param>
+    /// <param name="then">Called with the failure, or with null on success.</param>
     public void Settle(ReadOnlyMemory<byte> key, Action<RequestFailure?> then)
     {
         if (StrongOwners.NeedsRecovery(_ring.Document, _ring.PartitionAt(_ring.PartitionOf(Token.Of(key.Span)))))
@@ -130,8 +132,11 @@ internal sealed class RegisterCoordinator
             return;
         }
 
-        var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure)) { Deadline = Now + Environment.DefaultTimeoutMilliseconds };
-        Ask(_ring, new RegisterQuery(key), call.Deadline.Value, tally =>
+        var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure))
+        {
+            Deadline = Now + Environment.DefaultTimeoutMilliseconds,
+        };
+        Broadcast(_ring, new RegisterQuery(key), call.Deadline.Value, tally =>
         {
             if (tally.IsSettled) then(null);
             else Propose(call);
@@ -139,28 +144,32 @@ internal sealed class RegisterCoordinator
     }
 
     /// <summary>
-    /// Looks up a retried write of an ordinary key, in case its first attempt ran while the key was strong. Writes nothing. The owners keep the
-    /// register until the key's next ordinary write.
+    /// Checks whether a retried write to an ordinary key already took effect while the key was strong. Writes nothing. The replicas keep
+    /// the register until the key's next ordinary write.
     /// </summary>
-    /// <param name="call">The retry, with a deadline. It is answered if it is a duplicate.</param>
+    /// <param name="call">The retry, with a deadline. If it is a duplicate, it gets its response here.</param>
     /// <param name="otherwise">Called if it is not, or if no majority responds.</param>
-    public void FindDuplicate(RegisterCall call, Action otherwise) => Ask(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+    public void FindDuplicate(RegisterCall call, Action otherwise)
     {
-        var newest = tally.Newest;
-        if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
-        else call.Answer(tally.IsAgreed ? call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer : new RequestTimeout(0, 0));
-    }, _ => otherwise());
+        Broadcast(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+        {
+            var newest = tally.Newest;
+            if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
+            else if (tally.IsAgreed) call.Answer(call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer);
+            else call.Answer(new RequestTimeout(0, 0));
+        }, _ => otherwise());
+    }
 
-    /// <summary>Takes a replica's answer to the request with that number, or a refusal made by this node.</summary>
+    /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
     public void Answer(ulong number, ReplicaReply reply)
     {
-        if (!_asked.Remove(number, out var asked))
+        if (!_inFlight.Remove(number, out var sent))
         {
             _hints.OnResponse(number, reply);
             return;
         }
 
-        var (broadcast, owner) = asked;
+        var (broadcast, owner) = sent;
         broadcast.Tally.Add(owner, reply);
         _lastRound = Math.Max(_lastRound, broadcast.Tally.HighestRound);
         if (broadcast.Tally.IsEnough)
@@ -174,10 +183,10 @@ internal sealed class RegisterCoordinator
         }
     }
 
-    /// <summary>The lane to a replica was lost: it will not answer what it was asked.</summary>
+    /// <summary>Fails the in-flight requests to a replica whose lane has gone down.</summary>
     public void PeerLost(ReplicaId replica)
     {
-        foreach (var number in _asked.Where(asked => asked.Value.Owner == replica).Select(asked => asked.Key).ToList())
+        foreach (var number in _inFlight.Where(sent => sent.Value.Owner == replica).Select(sent => sent.Key).ToList())
             Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
     }
 
@@ -188,12 +197,12 @@ internal sealed class RegisterCoordinator
         _hints.Sweep(now);
         if (now >= _firstDueAt)
         {
-            _firstDueAt = _asked.Values.Select(asked => asked.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
+            _firstDueAt = _inFlight.Values.Select(sent => sent.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
             foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
             {
                 var isExpired = now >= broadcast.Deadline;
                 if (isExpired) broadcast.Tally.Close();
-                // After a refusal, a higher ballot may succeed without the silent owners.
+                // After a rejection, a higher ballot may succeed without the silent replicas.
                 if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, broadcast.OnFailure);
                 else Send(broadcast, [.. broadcast.Tally.Reopen()]);
             }
@@ -206,33 +215,33 @@ internal sealed class RegisterCoordinator
         }
     }
 
-    /// <summary>A ballot that this process has not used, above every one that it has heard of.</summary>
+    /// <summary>Returns an unused ballot that is higher than every ballot this process has seen.</summary>
     internal Ballot NewBallot()
     {
-        // A revision that jumps to the minimum token or to the ring's floor must still be bounded by its round.
+        // A revision that jumps to the minimum fencing token or to the ring's revision floor must still be bounded by its round.
         var jump = Math.Max(Environment.MinimumFencingToken, (ulong)_ring.Document.RevisionFloor);
         _lastRound = Math.Max(_lastRound, (jump + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound);
         return new Ballot(++_lastRound, Environment.Process);
     }
 
     /// <summary>
-    /// The ballot for the write after one that the owners have accepted. They have promised it with their consent. REQUIRES: they were asked to
-    /// accept that ballot.
+    /// Reserves the ballot for the write that follows a proposal. Replicas promise it implicitly when they accept that proposal.
     /// </summary>
     internal Ballot BallotAfter(Ballot accepted)
     {
+        Invariant.Assert(accepted.Proposer == Environment.Process);
         var next = RegisterRecord.Next(accepted);
         _lastRound = Math.Max(_lastRound, next.Round);
         return next;
     }
 
-    /// <summary>Asks all owners of a key. One of the continuations is called, once.</summary>
-    /// <param name="ring">The ring by which they are asked.</param>
+    /// <summary>Sends a request to all replicas of a key. Exactly one of the continuations is called, once.</summary>
+    /// <param name="ring">The ring that determines the replicas.</param>
     /// <param name="request">The request.</param>
     /// <param name="deadline">Monotonic milliseconds.</param>
-    /// <param name="then">Called when a majority consents.</param>
-    /// <param name="otherwise">Called when no majority can consent any more, or the time is up.</param>
-    internal void Ask(Ring ring, ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise)
+    /// <param name="then">Called when a majority has granted the request.</param>
+    /// <param name="otherwise">Called when a majority is no longer possible, or the deadline passes.</param>
+    internal void Broadcast(Ring ring, ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise)
     {
         var partition = ring.PartitionOf(request.RowToken!.Value);
         var broadcast = new RegisterBroadcast
@@ -248,10 +257,10 @@ internal sealed class RegisterCoordinator
         Send(broadcast, ring.WriterIdsOf(partition).AsSpan());
     }
 
-    /// <summary>Does something later.</summary>
+    /// <summary>Schedules an action.</summary>
     internal void After(long milliseconds, Action action) => _waits.Enqueue(action, Now + milliseconds);
 
-    /// <summary>A key has no more requests under way.</summary>
+    /// <summary>Removes the proposer of a key that has no more in-flight requests.</summary>
     internal void End(RegisterProposer proposer) => _proposers.Remove(proposer.RowKey);
 
     private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
@@ -261,7 +270,7 @@ internal sealed class RegisterCoordinator
         _firstDueAt = Math.Min(_firstDueAt, broadcast.DueAt);
         foreach (var owner in owners)
         {
-            _asked.Add(++_lastNumber, (broadcast, owner));
+            _inFlight.Add(++_lastNumber, (broadcast, owner));
             broadcast.Numbers.Add(_lastNumber);
             _port.Ask(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
         }
@@ -274,20 +283,21 @@ internal sealed class RegisterCoordinator
         foreach (var number in broadcast.Numbers)
         {
             // The key is copied because it may share a buffer with a large value.
-            if (_asked.TryGetValue(number, out var asked)) _hints.Track(number, key.ToArray(), asked.Owner, Now + delay);
+            if (_inFlight.TryGetValue(number, out var sent)) _hints.Track(number, key.ToArray(), sent.Owner, Now + delay);
         }
     }
 
     private void StoreHint(ReadOnlyMemory<byte> key, ReplicaId owner)
     {
         if (owner == Environment.Self || _ring.MemberOf(owner) is null) return;
-        _port.Ask(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), Now + Environment.DefaultTimeoutMilliseconds, _ring.Epoch);
+        var deadline = Now + Environment.DefaultTimeoutMilliseconds;
+        _port.Ask(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), deadline, _ring.Epoch);
     }
 
     private bool IsOutdated(RegisterBroadcast broadcast) =>
         _ring.PartitionAt(_ring.PartitionOf(broadcast.Request.RowToken!.Value)).ChangedInEpoch > broadcast.RingEpoch;
 
-    private void Read(RegisterCall call) => Ask(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+    private void Read(RegisterCall call) => Broadcast(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Answer(off);
@@ -296,7 +306,7 @@ internal sealed class RegisterCoordinator
         else Propose(call);
     }, tally =>
     {
-        if (tally.NotEnough is { } lacking) call.Answer(lacking);
+        if (tally.NotEnough is { } failure) call.Answer(failure);
         else Propose(call);
     });
 
@@ -313,11 +323,12 @@ internal sealed class RegisterCoordinator
         proposer.Submit(call);
     }
 
-    private List<RegisterBroadcast> Open(Func<RegisterBroadcast, bool> which) => [.. _asked.Values.Select(asked => asked.Broadcast).Where(which).Distinct()];
+    private List<RegisterBroadcast> Open(Func<RegisterBroadcast, bool> predicate) =>
+        [.. _inFlight.Values.Select(sent => sent.Broadcast).Where(predicate).Distinct()];
 
     private void End(RegisterBroadcast broadcast, Action<RegisterTally> next)
     {
-        foreach (var number in broadcast.Numbers) _asked.Remove(number);
+        foreach (var number in broadcast.Numbers) _inFlight.Remove(number);
         next(broadcast.Tally);
     }
 }

@@ -1,12 +1,13 @@
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Tracks the owners that had not responded when a majority accepted a strong write, and stores a hint for each one that fails or stays
+/// Tracks the replicas that had not responded when a majority accepted a strong write, and stores a hint for each one that fails or stays
 /// silent. Hints only restore redundancy: they never count as votes. Not thread-safe.
 /// </summary>
-/// <param name="storeHint">Stores a hint for a key and an owner.</param>
+/// <param name="storeHint">Stores a hint for a key and a replica.</param>
 internal sealed class RegisterHints(Action<ReadOnlyMemory<byte>, ReplicaId> storeHint)
 {
     /// <summary>The maximum number of tracked requests. Beyond it, the oldest one gets its hint early.</summary>
@@ -14,13 +15,16 @@ internal sealed class RegisterHints(Action<ReadOnlyMemory<byte>, ReplicaId> stor
 
     private readonly Dictionary<ulong, (ReadOnlyMemory<byte> Key, ReplicaId Owner)> _pending = [];
     private readonly Queue<(ulong Number, long Deadline)> _deadlines = new();
+    private long _lastDeadline = long.MinValue;
 
     /// <summary>When <see cref="Sweep"/> is due, in monotonic milliseconds.</summary>
     public long DueAt => _deadlines.TryPeek(out var first) ? first.Deadline : long.MaxValue;
 
-    /// <summary>Waits for the response to a request. REQUIRES: deadlines never decrease.</summary>
+    /// <summary>Waits for the response to a request.</summary>
     public void Track(ulong number, ReadOnlyMemory<byte> key, ReplicaId owner, long deadline)
     {
+        Debug.Assert(deadline >= _lastDeadline, "The queue relies on deadlines that never decrease.");
+        _lastDeadline = deadline;
         if (_deadlines.Count == Limit) Expire(_deadlines.Dequeue().Number);
         _pending.Add(number, (key, owner));
         _deadlines.Enqueue((number, deadline));
@@ -34,7 +38,7 @@ internal sealed class RegisterHints(Action<ReadOnlyMemory<byte>, ReplicaId> stor
         while (_deadlines.TryPeek(out var first) && !_pending.ContainsKey(first.Number)) _deadlines.Dequeue();
     }
 
-    /// <summary>Stores hints for the owners that missed their deadline.</summary>
+    /// <summary>Stores hints for the replicas that missed their deadline.</summary>
     public void Sweep(long now)
     {
         while (DueAt <= now) Expire(_deadlines.Dequeue().Number);

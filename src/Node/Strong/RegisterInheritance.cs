@@ -10,17 +10,17 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RegisterInheritance
 {
-    /// <summary>An upper bound of the revisions that one round adds. Stored data depends on it, so it must never be lowered.</summary>
+    /// <summary>An upper bound on the revisions that one round adds. Stored data depends on it, so it must never be lowered.</summary>
     public const ulong RevisionsPerRound = 1024;
 
-    /// <summary>Upper bounds of the rounds, stamps and revisions that the key of an ordinary record has had.</summary>
+    /// <summary>Upper bounds on the rounds, stamps and revisions that an ordinary record's key has had.</summary>
     public static RegisterFloor FloorOf(Record record)
     {
         var round = RegisterCodec.RoundOf(record);
         return new RegisterFloor(round, record.Siblings.Max(RegisterWriters.LatestStampBefore), round * RevisionsPerRound);
     }
 
-    /// <summary>The register that the next round starts from, given the records of some owners.</summary>
+    /// <summary>The register that the next round starts from, given the records of some replicas.</summary>
     /// <returns>
     /// The register and the ballot that it was accepted with; no ballot if it is derived from ordinary records or floors.
     /// </returns>
@@ -39,7 +39,7 @@ internal static class RegisterInheritance
     }
 
     /// <summary>
-    /// True if an ordinary record was written after a register, which is then left over from an earlier time as a strong key.
+    /// True if an ordinary record was written after a register, which is then a leftover from an earlier period as a strong key.
     /// </summary>
     public static bool Supersedes(Record ordinary, RegisterRecord accepted) =>
         ordinary.Vector.CounterOf(VersionActor.Agreement) >= RegisterCodec.CounterOf(accepted.Accepted)

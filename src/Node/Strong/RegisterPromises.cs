@@ -3,21 +3,23 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// What a majority of a key's owners has promised to this process, so that the key's next write needs one round trip instead of two.
+/// A promise that a majority of a key's replicas has made to this process. It lets the key's next write skip the prepare phase, so it takes
+/// one round trip instead of two.
 /// </summary>
-/// <param name="RingEpoch">The ring by which the owners were asked. The promise ends when another ring changes them.</param>
-/// <param name="Ballot">The ballot that they have promised.</param>
-/// <param name="Register">The register that they have agreed on. They hold nothing newer.</param>
+/// <param name="RingEpoch">The ring under which the promise was made. It becomes void when the replica set changes.</param>
+/// <param name="Ballot">The promised ballot.</param>
+/// <param name="Register">The register that the replicas agreed on. They hold nothing newer.</param>
 internal sealed record RegisterPromise(long RingEpoch, Ballot Ballot, Register Register);
 
-/// <summary>Promises for keys that no request is under way for. The ones that were kept first go first when there is no room.</summary>
+/// <summary>Caches the promises of keys with no in-flight request. When the cache is full, the oldest entries are evicted.</summary>
 /// <remarks>
-/// A promise serves one write, whatever becomes of that: another one under the same ballot could differ from it. So it is taken out to be used.
+/// A promise is good for one proposal, whatever its outcome, because a second proposal under the same ballot could carry a different value.
+/// Using a promise therefore removes it.
 /// </remarks>
-/// <param name="limitBytes">The most bytes of keys and registers.</param>
+/// <param name="limitBytes">The maximum total size of keys and registers.</param>
 internal sealed class RegisterPromises(long limitBytes)
 {
-    /// <summary>About what a promise takes beside key and value.</summary>
+    /// <summary>The approximate overhead of an entry, excluding key and value.</summary>
     private const int EntryBytes = 256;
 
     private readonly Dictionary<byte[], LinkedListNode<(byte[] RowKey, RegisterPromise Promise)>> _byKey = new(RowKeyComparer.Instance);
@@ -26,7 +28,7 @@ internal sealed class RegisterPromises(long limitBytes)
 
     public int Count => _byKey.Count;
 
-    /// <summary>Keeps a promise, in place of an earlier one.</summary>
+    /// <summary>Caches a promise, replacing any earlier one for the key.</summary>
     public void Keep(byte[] rowKey, RegisterPromise promise)
     {
         Take(rowKey);

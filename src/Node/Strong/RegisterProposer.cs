@@ -3,47 +3,46 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Has the owners of one strong key agree on changes of its register. One round at a time; requests that come meanwhile share the next one.
+/// The Paxos proposer for one strong key. It runs one round at a time, and batches the requests that arrive meanwhile into the next.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Start     waiting requests; a promise is kept ------------+
-///   |                                                       |
-/// Prepare   all owners promise a ballot, tell their records |
-///   |                                                       v
-/// Accept    apply the waiting requests to the newest register; all owners accept the result
+/// Start     requests are waiting; with a cached promise ---------+
+///   |                                                            |
+/// Prepare   replicas promise a ballot and return their records   |
+///   |                                                            v
+/// Accept    apply the waiting requests to the newest register, and ask all replicas to accept the result
 ///   |
-/// Finish    a majority has: answer the requests; its consents are the promise for the next ballot
+/// Finish    a majority has accepted: respond to the requests; the votes double as a promise for the next ballot
 /// </code>
-/// <para>If a round fails, the requests that may have taken effect go into the next round, after a random wait. That round finds out what became of
-/// them, because the register remembers them.</para>
+/// <para>If a round fails, the requests that may have taken effect join the next round after a randomized backoff. That round discovers
+/// their outcome, because the register remembers recent writes.</para>
 /// </remarks>
-/// <param name="coordinator">Asks the owners.</param>
-/// <param name="rowKey">The key's row.</param>
+/// <param name="coordinator">Sends requests to the replicas.</param>
+/// <param name="rowKey">The row key.</param>
 internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] rowKey)
 {
-    /// <summary>After this many failures in a row the waits do not get longer.</summary>
-    private const int LongestAfter = 5;
+    /// <summary>The backoff stops growing after this many consecutive failures.</summary>
+    private const int MaximumDoublings = 5;
 
     private readonly Token _token = Node.RowKey.TokenOf(rowKey);
     private readonly ReadOnlyMemory<byte> _key = Node.RowKey.KeyOf(rowKey);
     private readonly List<RegisterCall> _waiting = [];
     private bool _isBusy;
     private int _failures;
-    private long _askedAt;
+    private long _sentAt;
 
     /// <summary>The deadline of the current phase. Requests that arrive during it may have a later one.</summary>
     private long _deadline;
 
-    /// <summary>How long the owners took for the latest question that they answered, at least 1 ms.</summary>
+    /// <summary>The duration of the last successful phase; at least 1 ms.</summary>
     private long _roundTripMilliseconds = 1;
 
-    /// <summary>The key's row.</summary>
     public byte[] RowKey { get; } = rowKey;
 
-    private int LongerByFailures => 1 << Math.Min(_failures, LongestAfter);
+    private int BackoffFactor => 1 << Math.Min(_failures, MaximumDoublings);
 
-    /// <summary>Takes a request, for this round or the next.</summary>
+    /// <summary>Queues a request for this round or the next.</summary>
     public void Submit(RegisterCall call)
     {
         _waiting.Add(call);
@@ -54,6 +53,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
 
     private void Start()
     {
+        Invariant.Assert(_isBusy);
         _waiting.RemoveAll(call => call.IsOver);
         if (_waiting.Count == 0)
         {
@@ -64,21 +64,22 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         var ring = coordinator.Ring;
         if (!ring.Conflicts.IsStrong(_key.Span))
         {
-            // It is ordinary again, and its owners must not vote on it. The next coordinator takes what has not been sent to them.
+            // The key is ordinary again, so its replicas must not vote on it. Requests that were never proposed can be rerouted.
             foreach (var call in _waiting) call.Answer(call.IsRepeated ? new RequestTimeout(0, 0) : new StaleRing(ring.Epoch));
             coordinator.End(this);
             return;
         }
 
-        if (ring.MajorityOf(ring.PartitionOf(_token)).Unreachable(coordinator.Environment.IsReachable) is { } lacking)
+        if (ring.MajorityOf(ring.PartitionOf(_token)).Unreachable(coordinator.Environment.IsReachable) is { } failure)
         {
-            // Nothing is sent, so what has not been sent before cannot take effect.
-            Refuse(lacking);
-            Wait();
+            // Nothing is sent, so requests that were never proposed cannot take effect.
+            Reject(failure);
+            BackOff();
             return;
         }
 
-        if (coordinator.Promises.Take(RowKey) is { } promise && ring.PartitionAt(ring.PartitionOf(_token)).ChangedInEpoch <= promise.RingEpoch)
+        var promise = coordinator.Promises.Take(RowKey);
+        if (promise is not null && ring.PartitionAt(ring.PartitionOf(_token)).ChangedInEpoch <= promise.RingEpoch)
             Accept(ring, promise.Ballot, promise.Register, informed: 0);
         else
             Prepare(ring);
@@ -86,24 +87,29 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
 
     private void Prepare(Ring ring)
     {
-        var (ballot, asking) = (coordinator.NewBallot(), _waiting.Count);
-        Ask(ring, new RegisterPrepare(_key, ballot), _waiting, tally => Accept(ring, ballot, tally.Newest, tally.IsAgreed ? asking : 0), TryLater);
+        var (ballot, queued) = (coordinator.NewBallot(), _waiting.Count);
+        Broadcast(
+            ring,
+            new RegisterPrepare(_key, ballot),
+            _waiting,
+            tally => Accept(ring, ballot, tally.Newest, tally.IsAgreed ? queued : 0),
+            TryLater);
     }
 
-    /// <summary>Applies the waiting requests, and has the owners accept the result.</summary>
-    /// <param name="ring">The ring by which the owners have promised the ballot.</param>
-    /// <param name="ballot">The ballot.</param>
-    /// <param name="held">The newest register that the owners hold.</param>
+    /// <summary>Applies the waiting requests, and asks the replicas to accept the result.</summary>
+    /// <param name="ring">The ring under which the replicas promised the ballot.</param>
+    /// <param name="ballot">The promised ballot.</param>
+    /// <param name="held">The newest register that the replicas hold.</param>
     /// <param name="informed">
-    /// How many of the waiting requests may be answered by that register, if they change nothing: those that had come before the owners were asked,
-    /// if a majority has the register. For the others the answers are too old.
+    /// How many of the waiting requests can skip the accept phase if they change nothing. These are the requests that arrived before the
+    /// prepare was sent, provided that a majority holds the register. For later requests, the register may be stale.
     /// </param>
     private void Accept(Ring ring, Ballot ballot, Register held, int informed)
     {
         if (coordinator.ClockFault is { } off)
         {
-            Refuse(off);
-            Wait();
+            Reject(off);
+            BackOff();
             return;
         }
 
@@ -113,17 +119,19 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
 
         if (held.Revision < (ulong)ring.Document.RevisionFloor)
         {
-            // A recovery may have lost later revisions. The owners must accept the raised one before a client sees it.
+            // A recovery may have lost later revisions. The replicas must accept the raised revision before a client sees it.
             held = held with { Revision = (ulong)ring.Document.RevisionFloor };
             if (!held.IsDeleted) informed = 0;
         }
 
-        // No more than the register remembers: after a failure each of them must be recognised.
+        // Batch no more writes than the register remembers, so that each one can be deduplicated after a failure.
         var batch = _waiting.GetRange(0, Math.Min(_waiting.Count, Register.RememberedLimit));
         _waiting.RemoveRange(0, batch.Count);
         var (next, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds);
-        var answers = new ClientReply[batch.Count];
-        for (var i = 0; i < answers.Length; i++) (next, answers[i]) = coordinator.Leases.Apply(RowKey, batch[i], next, now, coordinator.Now);
+        var replies = new ClientReply[batch.Count];
+        for (var i = 0; i < replies.Length; i++)
+            (next, replies[i]) = coordinator.Leases.Apply(RowKey, batch[i], next, now, coordinator.Now);
+        Invariant.Assert(next.Revision >= held.Revision);
         if (batch.Count <= informed && ReferenceEquals(next, held))
         {
             Finish(ballot);
@@ -133,7 +141,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         foreach (var call in batch) call.MayTakeEffect();
         var following = coordinator.BallotAfter(ballot);
         var record = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, next));
-        Ask(ring, new RegisterAccept(_key, record), batch, _ => Finish(following), tally =>
+        Broadcast(ring, new RegisterAccept(_key, record), batch, _ => Finish(following), tally =>
         {
             _waiting.InsertRange(0, batch);
             TryLater(tally);
@@ -143,49 +151,51 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         {
             _failures = 0;
             coordinator.Promises.Keep(RowKey, new RegisterPromise(ring.Epoch, promised, next));
-            for (var i = 0; i < answers.Length; i++)
+            for (var i = 0; i < replies.Length; i++)
             {
-                coordinator.Leases.Decided(RowKey, batch[i].Request, answers[i], coordinator.Now);
-                batch[i].Answer(answers[i]);
+                coordinator.Leases.Decided(RowKey, batch[i].Request, replies[i], coordinator.Now);
+                batch[i].Answer(replies[i]);
             }
 
             Start();
         }
     }
 
-    /// <summary>A round has failed. If too few owners can be reached, requests that cannot have taken effect are refused.</summary>
+    /// <summary>Handles a failed round. If too few replicas are reachable, rejects the requests that cannot have taken effect.</summary>
     private void TryLater(RegisterTally tally)
     {
-        if (tally.NotEnough is { } lacking) Refuse(lacking, onlyExpired: coordinator.Now >= _deadline);
-        Wait();
+        if (tally.NotEnough is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
+        BackOff();
     }
 
     /// <summary>
-    /// Begins again after a random time, which gets longer with each failure: coordinators that compete take each other's promises away.
+    /// Restarts after a randomized exponential backoff, because competing coordinators preempt each other's ballots.
     /// </summary>
-    private void Wait()
+    private void BackOff()
     {
-        var longest = _roundTripMilliseconds * LongerByFailures;
+        var longest = _roundTripMilliseconds * BackoffFactor;
         _failures++;
         coordinator.After(coordinator.Environment.Random.NextInt64(longest) + 1, Start);
     }
 
-    /// <summary>Refuses the waiting requests that cannot have taken effect.</summary>
-    private void Refuse(RequestFailure failure, bool onlyExpired = false)
+    /// <summary>Rejects the waiting requests that cannot have taken effect.</summary>
+    private void Reject(RequestFailure failure, bool onlyExpired = false)
     {
-        var refused = _waiting.FindAll(call => !call.IsRepeated && (!onlyExpired || call.Deadline <= _deadline));
-        foreach (var call in refused) call.Answer(failure);
+        var rejected = _waiting.FindAll(call => !call.IsRepeated && (!onlyExpired || call.Deadline <= _deadline));
+        foreach (var call in rejected) call.Answer(failure);
         _waiting.RemoveAll(call => call.IsOver);
     }
 
-    /// <summary>Asks all owners, and waits for them as long as any of the calls does.</summary>
-    private void Ask(Ring ring, ReplicaRequest request, List<RegisterCall> calls, Action<RegisterTally> then, Action<RegisterTally> otherwise)
+    /// <summary>Sends a request to all replicas, and waits until the latest deadline among the calls.</summary>
+    private void Broadcast(
+        Ring ring, ReplicaRequest request, List<RegisterCall> calls, Action<RegisterTally> then, Action<RegisterTally> otherwise)
     {
-        _askedAt = coordinator.Now;
-        _deadline = Math.Max(calls.Max(call => call.Deadline!.Value), _askedAt + (coordinator.Environment.ResendMilliseconds * LongerByFailures));
-        coordinator.Ask(ring, request, _deadline, tally =>
+        _sentAt = coordinator.Now;
+        var minimumWait = coordinator.Environment.ResendMilliseconds * BackoffFactor;
+        _deadline = Math.Max(calls.Max(call => call.Deadline!.Value), _sentAt + minimumWait);
+        coordinator.Broadcast(ring, request, _deadline, tally =>
         {
-            _roundTripMilliseconds = Math.Max(1, coordinator.Now - _askedAt);
+            _roundTripMilliseconds = Math.Max(1, coordinator.Now - _sentAt);
             then(tally);
         }, otherwise);
     }

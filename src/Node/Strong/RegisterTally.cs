@@ -1,64 +1,72 @@
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The owners' answers to one question about a strong key.</summary>
-/// <param name="majority">A majority of the owners; while the partition moves, one of the old owners and one of the new ones.</param>
+/// <summary>Counts the replicas' responses to one request for a strong key.</summary>
+/// <param name="majority">A majority of the replicas. During a partition move, both the old and the new set need a majority.</param>
 internal sealed class RegisterTally(QuorumRequirement majority)
 {
-    private readonly List<OwnerAnswer> _answers = new(4);
+    private readonly List<ReplicaVote> _votes = new(4);
 
     private enum Vote
     {
-        /// <summary>The owner has not answered yet.</summary>
+        /// <summary>The replica has not responded yet.</summary>
         Open,
 
-        /// <summary>The owner consents.</summary>
+        /// <summary>The replica granted the request.</summary>
         Yes,
 
-        /// <summary>The owner refuses because of another ballot or ring. It may consent next time.</summary>
-        Beaten,
+        /// <summary>The replica knows a higher ballot or a newer ring. It may grant a later request.</summary>
+        Preempted,
 
-        /// <summary>The owner cannot be reached, or cannot answer now.</summary>
+        /// <summary>The replica is unreachable or cannot vote now.</summary>
         Absent,
     }
 
-    private readonly record struct OwnerAnswer(ReplicaId Owner, Vote Vote, RegisterRecord? Record);
+    private readonly record struct ReplicaVote(ReplicaId Owner, Vote Vote, RegisterRecord? Record);
 
-    /// <summary>The highest round that an owner has named.</summary>
+    /// <summary>The highest round that any replica has reported.</summary>
     public ulong HighestRound { get; private set; }
 
-    /// <summary>The owners that could not be reached, or could not vote.</summary>
-    public IEnumerable<ReplicaId> Unavailable => _answers.Where(answer => answer.Vote == Vote.Absent).Select(answer => answer.Owner);
+    /// <summary>The replicas that were unreachable or could not vote.</summary>
+    public IEnumerable<ReplicaId> Unavailable => _votes.Where(cast => cast.Vote == Vote.Absent).Select(cast => cast.Owner);
 
-    /// <summary>True once a majority consents.</summary>
-    public bool IsEnough => IsMajority(answer => answer.Vote == Vote.Yes);
+    /// <summary>True once a majority has granted the request.</summary>
+    public bool IsEnough => IsMajority(cast => cast.Vote == Vote.Yes);
 
-    /// <summary>True once no majority can consent any more.</summary>
-    public bool IsImpossible => !IsMajority(answer => answer.Vote is Vote.Yes or Vote.Open);
+    /// <summary>True once a majority is no longer possible.</summary>
+    public bool IsImpossible => !IsMajority(cast => cast.Vote is Vote.Yes or Vote.Open);
 
-    /// <summary>True if an owner has refused because it knows a higher ballot or a newer ring.</summary>
-    public bool IsPreempted => _answers.Exists(answer => answer.Vote == Vote.Beaten);
+    /// <summary>True if a replica rejected the request because it knows a higher ballot or a newer ring.</summary>
+    public bool IsPreempted => _votes.Exists(cast => cast.Vote == Vote.Preempted);
 
-    /// <summary>What to answer if the question has failed because too few owners can be reached; null if it failed for another reason.</summary>
+    /// <summary>The error to return if too few replicas are reachable; null if the request failed for another reason.</summary>
     public NotEnoughReplicas? NotEnough
     {
         get
         {
-            var weakest = majority.Weakest(group => group.Count(owner => AnswerOf(owner).Vote != Vote.Absent));
+            var weakest = majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
             return weakest.Shortfall > 0 ? majority.NotEnough(weakest) : null;
         }
     }
 
     /// <summary>
-    /// The register with the highest accepted ballot. If no owner has accepted one, it has what the key had before it became strong, and what purges
-    /// have left behind. REQUIRES: the question was for records, and an owner has consented.
+    /// The register with the highest accepted ballot. If no replica has accepted one, it is derived from the key's ordinary records and the
+    /// purge floors. Available only after a replica has granted a request that returns records.
     /// </summary>
-    public Register Newest => RegisterInheritance.NewestOf([.. Records]).Register;
+    public Register Newest
+    {
+        get
+        {
+            Debug.Assert(Records.Any(), "No replica has returned a record.");
+            return RegisterInheritance.NewestOf([.. Records]).Register;
+        }
+    }
 
     /// <summary>
-    /// True if a majority has accepted <see cref="Newest"/> under the same ballot, so that it was agreed on. Open promises do not matter: had a
-    /// majority accepted anything newer before the question was asked, one of this majority would have shown it.
+    /// True if a majority has accepted <see cref="Newest"/> under the same ballot, so it is chosen. Outstanding promises do not matter: if
+    /// a majority had accepted anything newer before the request was sent, a member of this majority would have reported it.
     /// </summary>
     public bool IsAgreed
     {
@@ -67,53 +75,55 @@ internal sealed class RegisterTally(QuorumRequirement majority)
             var (newest, ballot) = RegisterInheritance.NewestOf([.. Records]);
             // An inherited value has no stable revision until a majority has accepted it.
             if (ballot == default && !newest.IsDeleted) return false;
-            return IsMajority(answer => answer.Record is { } record && record.Accepted == ballot
+            return IsMajority(cast => cast.Record is { } record && record.Accepted == ballot
                 && (ballot != default || Equals(record.Register.Before, Before)));
         }
     }
 
     /// <summary>
-    /// True if, besides, no process can still have a register accepted that it prepared before the question: a majority has promised nothing since.
+    /// True if the register is chosen and no proposal prepared before this request can still succeed, because the responding majority has
+    /// made no further promise.
     /// </summary>
     public bool IsSettled =>
         IsAgreed && Records.All(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted));
 
-    /// <summary>What the owners held before the key became strong, merged; null for nothing.</summary>
-    private Record? Before => Records.Select(record => record.Register.Before).OfType<Record>().Aggregate(default(Record), (all, next) => all is null ? next : Record.Merge(all, next));
+    /// <summary>The replicas' merged records from before the key became strong; null if there are none.</summary>
+    private Record? Before => Records.Select(record => record.Register.Before).OfType<Record>()
+        .Aggregate(default(Record), (all, next) => all is null ? next : Record.Merge(all, next));
 
-    private IEnumerable<RegisterRecord> Records => _answers.Where(answer => answer.Record is not null).Select(answer => answer.Record!);
+    private IEnumerable<RegisterRecord> Records => _votes.Where(cast => cast.Record is not null).Select(cast => cast.Record!);
 
-    /// <summary>Counts an owner's answer. Only its first one counts.</summary>
+    /// <summary>Adds a replica's response. Only its first response counts as a vote.</summary>
     public void Add(ReplicaId owner, ReplicaReply reply)
     {
-        (Vote Vote, RegisterRecord? Record) answer = reply switch
+        (Vote Vote, RegisterRecord? Record) cast = reply switch
         {
             ReplicaRecord { Hash: 0 } => (Vote.Yes, RegisterRecord.Of(null, default)),
-            ReplicaRecord read => Told(read.Record),
+            ReplicaRecord read => GrantedWith(read.Record),
             RegisterVote { IsGranted: true, Record.IsEmpty: true } => (Vote.Yes, null),
-            RegisterVote { IsGranted: true } vote => Told(vote.Record),
-            RegisterVote or ReplicaRefusal { Reason: RefusalReason.StaleRing } => (Vote.Beaten, null),
+            RegisterVote { IsGranted: true } vote => GrantedWith(vote.Record),
+            RegisterVote or ReplicaRefusal { Reason: RefusalReason.StaleRing } => (Vote.Preempted, null),
             _ => (Vote.Absent, null),
         };
-        if (AnswerOf(owner).Vote == Vote.Open) _answers.Add(new OwnerAnswer(owner, answer.Vote, answer.Record));
-        var promised = answer.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
+        if (VoteOf(owner).Vote == Vote.Open) _votes.Add(new ReplicaVote(owner, cast.Vote, cast.Record));
+        var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
         HighestRound = Math.Max(HighestRound, promised.Round);
     }
 
-    /// <summary>Returns the owners that have not voted, so that they can be asked again. Those that were unavailable get another chance.</summary>
+    /// <summary>Returns the replicas to resend the request to: those that have not voted, including the unavailable ones.</summary>
     public List<ReplicaId> Reopen()
     {
-        _answers.RemoveAll(answer => answer.Vote == Vote.Absent);
-        return [.. majority.Groups.SelectMany(group => group.Owners).Where(owner => AnswerOf(owner).Vote == Vote.Open).Distinct()];
+        _votes.RemoveAll(cast => cast.Vote == Vote.Absent);
+        return [.. majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
     }
 
-    /// <summary>The deadline has passed: the owners that have not voted are absent.</summary>
+    /// <summary>Marks all replicas that have not voted as absent, once the deadline has passed.</summary>
     public void Close()
     {
-        foreach (var owner in Reopen()) _answers.Add(new OwnerAnswer(owner, Vote.Absent, null));
+        foreach (var owner in Reopen()) _votes.Add(new ReplicaVote(owner, Vote.Absent, null));
     }
 
-    private static (Vote Vote, RegisterRecord? Record) Told(ReadOnlyMemory<byte> record)
+    private static (Vote Vote, RegisterRecord? Record) GrantedWith(ReadOnlyMemory<byte> record)
     {
         try
         {
@@ -125,25 +135,25 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         }
     }
 
-    /// <summary>An owner's answer; the default if there is none yet.</summary>
-    private OwnerAnswer AnswerOf(ReplicaId owner)
+    /// <summary>A replica's vote; the default if it has not responded.</summary>
+    private ReplicaVote VoteOf(ReplicaId owner)
     {
-        foreach (var answer in _answers)
+        foreach (var cast in _votes)
         {
-            if (answer.Owner == owner) return answer;
+            if (cast.Owner == owner) return cast;
         }
 
         return default;
     }
 
-    private bool IsMajority(Func<OwnerAnswer, bool> counts)
+    private bool IsMajority(Func<ReplicaVote, bool> counts)
     {
         foreach (var group in majority.Groups)
         {
             var count = 0;
             foreach (var owner in group.Owners)
             {
-                if (counts(AnswerOf(owner))) count++;
+                if (counts(VoteOf(owner))) count++;
             }
 
             if (count < group.Required) return false;

@@ -4,33 +4,35 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Names writes of strong keys: each gets a writer that has no other write under way, and a stamp that is later than all others of that writer
-/// (<see cref="Register"/>).
+/// Assigns write IDs for strong keys. Each write gets a writer that has no other write in flight, and a stamp that is higher than all of
+/// that writer's earlier ones (see <see cref="Register"/>).
 /// </summary>
 /// <remarks>
-/// Ids of released clients count from 1, and are shared by all writes that a client has under way. So they get another id from the node that takes
-/// them, and only that node may send them again. An id whose number is the time (<see cref="WriteIdSource.NextStamp()"/>) is stored as its
-/// <see cref="WriteId.Alias"/>, so every node recognizes that write.
-/// Bound: as many writers as writes were ever under way at a time. One thread at a time.
+/// Older clients count their IDs from 1 and share one writer among all in-flight writes. The receiving node therefore gives their writes a
+/// new ID, and only that node may retry them. An ID whose number is a timestamp (<see cref="WriteIdSource.NextStamp()"/>) is stored as its
+/// <see cref="WriteId.Alias"/>, so every node recognizes that write. The number of writers is bounded by the peak number of in-flight
+/// writes. Not thread-safe.
 /// </remarks>
 /// <param name="time">The clock, for stamps.</param>
 internal sealed class RegisterWriters(TimeProvider time)
 {
-    /// <summary>The stamp of 2020. Counted numbers stay below it.</summary>
+    /// <summary>The stamp for January 1, 2020. Counter-based IDs stay below it.</summary>
     private static readonly ulong First = HybridTimestamp.Of(1_577_836_800_000).Value;
 
-    /// <summary>How far a client's clock may be ahead. A key that has forgotten a stamp takes later ones only, so these must not run away.</summary>
-    private static readonly ulong MostAhead = HybridTimestamp.Of(TimeSpan.MillisecondsPerDay).Value;
+    /// <summary>
+    /// How far a client's clock may be ahead. A key that has evicted a stamp accepts only later ones, so stamps must not run away.
+    /// </summary>
+    private static readonly ulong MaximumLead = HybridTimestamp.Of(TimeSpan.MillisecondsPerDay).Value;
 
-    /// <summary>The writers without a write, with their last stamps. The latest one comes first, so that a register meets few different ones.</summary>
+    /// <summary>Idle writers with their last stamps. They are reused in LIFO order, so that a register sees few distinct writers.</summary>
     private readonly Stack<WriteId> _free = new();
 
-    /// <summary>How far the fastest clock of all writers is ahead of this node's, as far as it was told.</summary>
+    /// <summary>How far the fastest known writer's clock is ahead of this node's.</summary>
     private ulong _lead;
 
     private ulong Now => HybridTimestamp.Of(time.GetUtcNow().ToUnixTimeMilliseconds()).Value;
 
-    /// <summary>True if the number of a client's id is the time.</summary>
+    /// <summary>True if the number in a client's write ID is a timestamp.</summary>
     public static bool IsStamp(WriteId? id) => id?.Number >= First;
 
     /// <summary>
@@ -41,33 +43,36 @@ internal sealed class RegisterWriters(TimeProvider time)
     {
         if (version.Timestamp.Value < First) return 0;
         var written = HybridTimestamp.Of(version.Timestamp.UnixMilliseconds, ushort.MaxValue).Value;
-        // Ordinary keys accept any number as a write id.
-        return version.WriteId.Number <= written + MostAhead ? Math.Max(written, version.WriteId.Number) : written;
+        // Ordinary keys accept any number as a write ID.
+        return version.WriteId.Number <= written + MaximumLead ? Math.Max(written, version.WriteId.Number) : written;
     }
 
-    /// <summary>What to answer if a client's stamp for a strong key is too far in the future, else null.</summary>
+    /// <summary>Returns an error if a client's stamp for a strong key is too far in the future; otherwise null.</summary>
     public RequestFailure? Validate(IProtocolMessage request, Ring ring)
     {
-        if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + MostAhead) return null;
+        if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + MaximumLead) return null;
         return ring.Conflicts.IsStrong(write.Key.Span)
-            ? new BadRequest("The stamp of the write id is more than a day in the future. Correct the client's clock.")
+            ? new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.")
             : null;
     }
 
-    /// <summary>A new id for a write.</summary>
+    /// <summary>Returns a new write ID.</summary>
     public WriteId Take() => After(_free.TryPop(out var free) ? free : new WriteId(new Guid(RandomNumberGenerator.GetBytes(16)), 0));
 
-    /// <summary>Another id for a write that was refused as <see cref="StaleWrite"/>. REQUIRES: it was sent once.</summary>
-    /// <param name="refused">Its id.</param>
-    /// <param name="forgotten">The highest stamp that its key has forgotten.</param>
+    /// <summary>Returns a replacement ID for a write whose only attempt was rejected with <see cref="StaleWrite"/>.</summary>
+    /// <param name="refused">The rejected ID.</param>
+    /// <param name="forgotten">The stamp that the new ID must exceed.</param>
     public WriteId Later(WriteId refused, ulong forgotten)
     {
+        // A write that was sent more than once may have taken effect, so a new ID could apply it twice.
+        Invariant.Assert(!refused.IsRetry);
         if (forgotten >= Now + _lead) _lead = forgotten + 1 - Now;
         return After(refused);
     }
 
     /// <summary>
-    /// The write is over for its client. If its outcome is unknown, it may still take effect until its writer's next write of that key has.
+    /// Returns a writer to the pool once its client has stopped waiting. A write with an unknown outcome can still take effect until the
+    /// same writer's next write to that key does.
     /// </summary>
     public void Return(WriteId id) => _free.Push(id.AsFirst());
 

@@ -4,15 +4,17 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Bits that flip on one node's disk: every read is answered rightly, and the disk is mended from the other owners.</summary>
+/// <summary>Bit flips on one node's disk: every read returns the right value, and the disk is repaired from the other replicas.</summary>
 public sealed class DamageTests
 {
     private const int Keys = 60;
 
-    /// <summary>No block in memory hides what has become of it on disk; no other repair mends it behind the test's back.</summary>
+    /// <summary>Disables the block cache, which would hide the corruption, and background repair, which would fix it unnoticed.</summary>
     private const string Bare = "akkakv.storage { cache-bytes = 0, block-bytes = 1024 }\nakkakv.repair.interval = 1d";
 
-    /// <summary>A's newest table with [A,7] has a bad block, an older table has [A,5]: A never answers [A,5] or "not found".</summary>
+    /// <summary>
+    /// A's newest SSTable has [A,7] in a corrupt block, and an older one has [A,5]. A must never return [A,5] or "not found".
+    /// </summary>
     [Fact]
     public async Task corrupt_block_hides_row()
     {
@@ -38,12 +40,12 @@ public sealed class DamageTests
         for (var key = 0; key < Keys; key++) Assert.Equal(Value("seven", key), (await ReadAsync(cluster[0], key, "r=1")).Value);
 
         await cluster[2].StartAsync();
-        await MendedAsync(cluster[0], "seven", "a block was damaged");
+        await RepairedAsync(cluster[0], "seven", "a block was damaged");
         Assert.Empty(StoreOf(cluster[0]).DamagedRanges());
     }
 
     [Fact]
-    public async Task Damaged_range_should_be_remembered_by_the_next_start()
+    public async Task Corrupt_range_should_be_remembered_after_a_restart()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);
         await FillAsync(cluster, "one");
@@ -57,12 +59,12 @@ public sealed class DamageTests
         await cluster[0].StartAndServeAsync();
         Assert.False(cluster[0].Running.Parts.Disk.Lost[0].IsEmpty);
         await cluster[2].StartAsync();
-        await MendedAsync(cluster[0], "one", "it was started again");
+        await RepairedAsync(cluster[0], "one", "it was started again");
     }
 
-    /// <summary>Each kind of file of a stopped node, one after the other.</summary>
+    /// <summary>Corrupts each kind of file of a stopped node in turn.</summary>
     [Fact]
-    public async Task Bit_flipped_in_any_file_should_be_mended_and_every_read_be_right()
+    public async Task Bit_flip_in_any_file_should_be_repaired_without_a_wrong_read()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);
         var round = 0;
@@ -85,7 +87,7 @@ public sealed class DamageTests
             await cluster.ConnectedAsync();
             for (var key = 0; key < Keys; key++)
                 Assert.Equal((kind, Value(content, key)), (kind, (await ReadAsync(cluster[1], key, "r=2")).Value));
-            await MendedAsync(cluster[1], content, $"the {kind} was damaged");
+            await RepairedAsync(cluster[1], content, $"the {kind} was damaged");
             Assert.Equal(replica, cluster[1].Running.Parts.Context.Self);
         }
 
@@ -97,7 +99,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public async Task Store_whose_directory_is_gone_should_be_fetched_whole_under_the_same_replica()
+    public async Task Missing_store_should_be_rebuilt_under_the_same_replica_id()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);
         await FillAsync(cluster, "one");
@@ -107,11 +109,11 @@ public sealed class DamageTests
         Directory.Delete(Path.Combine(cluster[1].DataDirectory, "store-0"), recursive: true);
 
         await cluster[1].StartAndServeAsync();
-        await MendedAsync(cluster[1], "one", "its store was gone");
+        await RepairedAsync(cluster[1], "one", "its store was gone");
         Assert.Equal(replica, cluster[1].Running.Parts.Context.Self);
         Assert.True(cluster[1].Running.Parts.Disk.Directory.Epoch > before);
 
-        // Its peers have seen the store that is gone further than the new one, and believe the new one all the same; also the next time.
+        // Peers have seen more progress from the lost store than from the new one, but accept the new one, also after another restart.
         await cluster[1].StopAsync();
         await cluster[1].StartAndServeAsync();
         Assert.Equal(replica, cluster[1].Running.Parts.Context.Self);
@@ -131,14 +133,14 @@ public sealed class DamageTests
 
         await Task.WhenAll(cluster.Nodes.Take(2).Select(node => node.StartAsync()));
         await cluster.ConnectedAsync();
-        foreach (var node in cluster.Nodes.Take(2)) await MendedAsync(node, "one", "two stores were gone");
+        foreach (var node in cluster.Nodes.Take(2)) await RepairedAsync(node, "one", "two stores were gone");
     }
 
     private static IStorageEngine StoreOf(TestNode node) => node.Running.Parts.Disk.Stores[0];
 
     private static string Value(string content, int key) => string.Create(CultureInfo.InvariantCulture, $"{content} of {key} {new string('x', 100)}");
 
-    /// <summary>True if the node's own disk shows the row; false if it refuses. Anything else is a wrong answer.</summary>
+    /// <summary>True if the node reads the row from its own disk; false if it rejects the read. Any other result is wrong.</summary>
     private static bool OwnRow(TestNode node, int key, string content)
     {
         try
@@ -175,10 +177,10 @@ public sealed class DamageTests
     private static async Task<System.Text.Json.JsonElement> DisksAsync(TestNode node) => (await node.Http.GetAsync("/cluster/disks")).Json;
 
     /// <summary>
-    /// Waits until the node has every row on its own disk. Looking for them meets the damage, which reads of clients need not do: they may have been
-    /// answered by other owners.
+    /// Waits until the node has every row on its own disk. These reads hit the corruption, which client reads may not, because other
+    /// replicas can serve them.
     /// </summary>
-    private static Task MendedAsync(TestNode node, string content, string after) => Eventually.HoldsAsync(
+    private static Task RepairedAsync(TestNode node, string content, string after) => Eventually.HoldsAsync(
         async () => Enumerable.Range(0, Keys).Count(key => OwnRow(node, key, content)) == Keys && (await DisksAsync(node)).GetProperty("isWell").GetBoolean(),
         $"{node.Name} has every row again after {after}");
 
@@ -191,7 +193,7 @@ public sealed class DamageTests
     }
 
     /// <param name="path">The file.</param>
-    /// <param name="where">A part of its length, or from 1 on an offset.</param>
+    /// <param name="where">A fraction of the file's length, or a byte offset if it is 1 or more.</param>
     private static void Flip(string path, double where)
     {
         var bytes = File.ReadAllBytes(path);

@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What opening a data directory finds out about it by itself.</summary>
+/// <summary>What a node detects on its own when it opens a data directory.</summary>
 public sealed class DiskIdentityTests
 {
     private const string Path = "/data";
@@ -27,7 +27,7 @@ public sealed class DiskIdentityTests
     [InlineData(Own, true)]
     [InlineData(Copy, false)]
     [InlineData(Copy, true)]
-    public async Task One_of_the_files_should_be_mended_by_the_other(string path, bool isMissing)
+    public async Task Identity_file_and_its_copy_should_repair_each_other(string path, bool isMissing)
     {
         var (replica, epoch) = await FillAsync();
         if (isMissing) _files.Delete(path);
@@ -41,7 +41,7 @@ public sealed class DiskIdentityTests
     }
 
     [Fact]
-    public async Task Store_that_is_not_there_any_more_should_be_made_anew_and_every_row_count_as_lost()
+    public async Task Missing_store_should_be_recreated_with_every_row_marked_as_lost()
     {
         var (replica, epoch) = await FillAsync();
         foreach (var name in _files.ListFiles($"{Path}/store-0")) _files.Delete($"{Path}/store-0/{name}");
@@ -49,8 +49,8 @@ public sealed class DiskIdentityTests
         using var again = Open();
         Assert.Equal(replica, again.ReplicaId);
         Assert.True(again.Epoch > epoch);
-        Assert.Contains("not there any more", Assert.Single(again.Notices), StringComparison.Ordinal);
-        Assert.Contains("not there any more", Assert.Single(new LostRanges(_files, $"{Path}/store-0").All).What, StringComparison.Ordinal);
+        Assert.Contains("it is missing", Assert.Single(again.Notices), StringComparison.Ordinal);
+        Assert.Contains("it is missing", Assert.Single(new LostRanges(_files, $"{Path}/store-0").All).What, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -62,13 +62,13 @@ public sealed class DiskIdentityTests
         foreach (var name in others.ListFiles($"{Path}/store-0")) _files.Overwrite($"{Path}/store-0/{name}", others.Peek($"{Path}/store-0/{name}"));
 
         using var again = Open();
-        Assert.Contains("a store of n2", Assert.Single(again.Notices), StringComparison.Ordinal);
+        Assert.Contains("belongs to n2", Assert.Single(again.Notices), StringComparison.Ordinal);
         Assert.Equal(others.Peek($"{Path}/store-0/CURRENT"), _files.Peek($"{Path}/aside-1/store-0/CURRENT"));
         Assert.False(_files.FileExists($"{Path}/store-0/CURRENT"));
     }
 
     [Fact]
-    public async Task Retired_directory_should_be_moved_aside_whole_and_the_node_begin_as_a_new_replica()
+    public async Task Retired_directory_should_be_moved_aside_and_the_node_start_as_a_new_replica()
     {
         var (replica, _) = await FillAsync();
         using (var retired = Open()) retired.Retire("it is a backup");
@@ -82,9 +82,9 @@ public sealed class DiskIdentityTests
         Assert.False(_files.FileExists($"{Path}/store-0/CURRENT"));
     }
 
-    /// <summary>The power goes at every step of the move in turn; the next opening ends it, and never serves a part of what was there.</summary>
+    /// <summary>Cuts the power at each step of the move. The next open finishes the move and never serves part of the old data.</summary>
     [Fact]
-    public async Task Move_should_go_on_where_a_crash_has_ended_it()
+    public async Task Move_should_resume_after_a_crash()
     {
         var (replica, _) = await FillAsync();
         using (var retired = Open()) retired.Retire("it is a backup");
@@ -152,7 +152,7 @@ public sealed class DiskIdentityTests
         using var directory = DataDirectory.Open(files, Path, name);
         await using (LsmStore.Open(directory.StorePath(0), new StorageOptions(), files))
         {
-            // It is there; that is enough.
+            // The file only has to exist.
         }
 
         directory.MarkCleanlyStopped();

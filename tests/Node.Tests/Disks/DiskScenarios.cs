@@ -5,13 +5,16 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Disks that are not what their peers know, under the names of their scenarios.</summary>
+/// <summary>Scenarios in which a disk differs from what its peers remember.</summary>
 public sealed class DiskScenarios
 {
-    /// <summary>A's disk is restored from yesterday: recognised before the first read; moved aside, and A is a new replica.</summary>
+    /// <summary>
+    /// A's disk is restored from an old backup. This is detected before the first read, the data is moved aside, and A becomes a new
+    /// replica.
+    /// </summary>
     [Theory]
     [InlineData(3, "was seen synced up to row")]
-    // As often as the lost disk was: only its peers' word tells them apart.
+    // The same start count as the lost disk: only the peers can tell them apart.
     [InlineData(0, "more than half of its peers say")]
     public async Task restored_backup(int starts, string why)
     {
@@ -28,7 +31,7 @@ public sealed class DiskScenarios
 
         Directory.Delete(cluster[2].DataDirectory, recursive: true);
         TempDirectory.Copy(cluster.Directory("backup"), cluster[2].DataDirectory);
-        // Started more often than the lost disk: only what it holds tells them apart.
+        // A higher start count than the lost disk: only the contents tell them apart.
         for (var start = 0; start < starts; start++)
         {
             using var directory = DataDirectory.Open(LocalFileSystem.Instance, cluster[2].DataDirectory, "n3");
@@ -39,7 +42,7 @@ public sealed class DiskScenarios
         var node = cluster[2].Running;
         for (var key = 0; key < 20; key++)
         {
-            // Whatever is asked of it meanwhile: what it says is not of yesterday.
+            // In the meantime, the node must never return data from the backup.
             var get = await TryGetAsync(cluster[2], $"/kv/key-{key}?r=1");
             Assert.False(get?.Text.Contains("yesterday", StringComparison.Ordinal) ?? false, $"key {key}: {get?.Text}");
         }
@@ -60,7 +63,7 @@ public sealed class DiskScenarios
         }
     }
 
-    /// <summary>Two processes with one replica id: one is refused, the other goes on.</summary>
+    /// <summary>Two processes share a replica ID. One is rejected and the other keeps running.</summary>
     [Fact]
     public async Task cloned_disk()
     {
@@ -83,7 +86,9 @@ public sealed class DiskScenarios
         Assert.Equal(204, (int)(await cluster[2].Http.PutAsync("/kv/still?w=all", "here")).Status);
     }
 
-    /// <summary>D is removed by force with V1 on disk, and starts again later: refused on every lane and told so; V1 never comes back.</summary>
+    /// <summary>
+    /// D is force-removed with V1 on disk and later restarts. Every peer rejects it with the reason, and V1 never reappears.
+    /// </summary>
     [Fact]
     public async Task removed_member_returns()
     {
@@ -112,7 +117,9 @@ public sealed class DiskScenarios
         for (var key = 0; key < 20; key++) Assert.Equal(404, (int)(await cluster[0].Http.GetAsync($"/kv/key-{key}")).Status);
     }
 
-    /// <summary>A said 500, 480 is synced; power loss of the whole cluster: nobody is moved aside, and all is served again.</summary>
+    /// <summary>
+    /// A has reported 500 but synced only 480 when the whole cluster loses power. No disk is moved aside, and all data is served again.
+    /// </summary>
     [Fact]
     public async Task synced_sequence_only()
     {
@@ -124,7 +131,7 @@ public sealed class DiskScenarios
         var replicas = cluster.Nodes.Select(node => node.Running.Parts.Context.Self).ToList();
         await RememberedAsync(cluster, replicas[0], cluster[0].Running.Parts.Disk.Progress[0].Synced);
 
-        // What is on its way when the power goes is in a log, and synced or not.
+        // Writes in flight at the power loss are in a commit log, synced or not.
         var late = Enumerable.Range(0, 50).Select(key => TryPutAsync(cluster[key % 3], $"/kv/late-{key}")).ToList();
         foreach (var disk in disks) disk.Crash();
         await Task.WhenAll(late);
@@ -186,7 +193,7 @@ public sealed class DiskScenarios
         }
         catch (HttpRequestException)
         {
-            // It has stopped already.
+            // The node has already stopped.
             return null;
         }
     }
@@ -199,7 +206,7 @@ public sealed class DiskScenarios
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
-            // The power is gone.
+            // The simulated power is off.
         }
     }
 }

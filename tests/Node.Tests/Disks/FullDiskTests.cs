@@ -4,7 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A disk that takes nothing more: the store says so at once, reads go on, the other owners take the writes.</summary>
+/// <summary>
+/// When a disk stops accepting writes, the store reports it immediately, reads continue, and the other replicas take the writes.
+/// </summary>
 public sealed class FullDiskTests
 {
     private const string Small = "akkakv.storage.memtable-bytes = 65536";
@@ -23,7 +25,7 @@ public sealed class FullDiskTests
         }
 
         await WritesAndReadsGoOnAsync(cluster);
-        Assert.Contains("takes no writes", (await cluster[0].Http.GetAsync("/health/ready")).Text, StringComparison.Ordinal);
+        Assert.Contains("not accepting writes", (await cluster[0].Http.GetAsync("/health/ready")).Text, StringComparison.Ordinal);
         Assert.Contains("No space left", (await cluster[0].Http.GetAsync("/cluster/disks")).Text, StringComparison.Ordinal);
         Assert.False(cluster[0].Running.WhenStopped.IsCompleted);
 
@@ -38,9 +40,9 @@ public sealed class FullDiskTests
         Assert.Equal(204, (int)(await cluster[0].Http.PutAsync("/kv/after?w=all", "space")).Status);
     }
 
-    /// <summary>Nobody knows what the disk has kept: the store is opened again when an operator starts the node, and not before.</summary>
+    /// <summary>The disk's contents are unknown, so the store is reopened only when an operator restarts the node.</summary>
     [Fact]
-    public async Task Failed_sync_should_stop_the_writes_of_one_node_for_good()
+    public async Task Failed_fsync_should_stop_writes_on_one_node_until_it_restarts()
     {
         await using var cluster = await StartAsync();
         _files.OnCall = call => call.Operation == IoOperation.Sync && call.Path.EndsWith(".log", StringComparison.Ordinal) ? IoFault.Fail : IoFault.None;
@@ -78,7 +80,7 @@ public sealed class FullDiskTests
 
     private static bool Accepts(TestNode node) => node.Running.Parts.Disk.Stores.All(store => store.State.AcceptsCommits);
 
-    /// <summary>At the node with the broken disk as at the others, also of what only it is asked.</summary>
+    /// <summary>Checks the node with the failed disk as well as the others, including reads that only it serves.</summary>
     private static async Task WritesAndReadsGoOnAsync(TestCluster cluster)
     {
         for (var key = 0; key < 20; key++)
@@ -91,7 +93,7 @@ public sealed class FullDiskTests
                 Assert.True((int)put.Status == 204, $"{node.Name}: {put.Text}");
             }
 
-            // From the disk itself.
+            // Read directly from the disk.
             var own = cluster[0].Running.Parts.Disk.Stores[0].Get(RowKey.Of(System.Text.Encoding.UTF8.GetBytes($"key-{key}")));
             Assert.NotNull(own);
         }

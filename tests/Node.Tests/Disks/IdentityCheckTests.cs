@@ -27,7 +27,7 @@ public sealed class IdentityCheckTests
     }
 
     [Fact]
-    public void Time_should_confirm_where_nobody_can_be_asked()
+    public void Timeout_should_confirm_the_disk_when_no_peer_is_reachable()
     {
         _check.Use(Others);
         _time.Advance(Patience - TimeSpan.FromMilliseconds(1));
@@ -39,7 +39,7 @@ public sealed class IdentityCheckTests
     }
 
     [Fact]
-    public void One_that_doubts_should_stop_the_clock_until_it_confirms()
+    public void Objection_should_suspend_the_timeout_until_that_peer_confirms()
     {
         _check.Use(Others);
         _check.Doubted(Others[0], "n2 says: it is old");
@@ -54,9 +54,9 @@ public sealed class IdentityCheckTests
         Assert.True(_check.IsConfirmed);
     }
 
-    /// <summary>One peer may have taken a copy for the original, while that one lives.</summary>
+    /// <summary>One peer may have mistaken a copy for the original while the original is still running.</summary>
     [Fact]
-    public void Disk_should_be_outlived_by_the_word_of_more_than_half_of_the_others_alone()
+    public void Disk_should_be_stale_only_if_a_majority_of_peers_reports_it()
     {
         _check.Use(Others);
         Assert.False(_check.IsOutlived(Others[0], "n2 says so"));
@@ -77,13 +77,13 @@ public sealed class IdentityCheckTests
         _time.Advance(10 * Patience);
         check.Look();
         Assert.False(check.IsConfirmed);
-        Assert.Contains("deleted for good", check.WaitingFor, StringComparison.Ordinal);
+        Assert.Contains("purges that ran before it joined", check.WaitingFor, StringComparison.Ordinal);
         check.LacksPurgeNumbers = false;
         Assert.True(check.IsConfirmed);
     }
 
     [Fact]
-    public void Nothing_should_be_confirmed_where_there_is_nothing_to_ask_about()
+    public void Disk_should_need_no_confirmation_when_there_is_nothing_to_verify()
     {
         Assert.True(new IdentityCheck(_time, isNeeded: false, Patience).IsConfirmed);
         _check.Use([]);
@@ -91,7 +91,7 @@ public sealed class IdentityCheckTests
     }
 
     [Fact]
-    public void Time_should_not_run_before_there_is_a_ring()
+    public void Timeout_should_not_start_before_there_is_a_ring()
     {
         _time.Advance(10 * Patience);
         _check.Look();

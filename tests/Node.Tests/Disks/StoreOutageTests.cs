@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What keeps a store from taking writes, passes and is over without an operator; meanwhile everybody is told what it is.</summary>
+/// <summary>A store recovers from a transient write outage without an operator, and reports the cause in the meantime.</summary>
 public sealed class StoreOutageTests
 {
     private const string Small = "akkakv.storage.memtable-bytes = 65536";
@@ -12,7 +12,7 @@ public sealed class StoreOutageTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Node_should_start_on_a_full_disk_show_what_it_has_and_take_writes_again_when_there_is_space()
+    public async Task Node_should_serve_reads_on_a_full_disk_and_resume_writes_when_there_is_space()
     {
         await using var cluster = await StartAsync();
         await cluster.Http.PutAsync("/kv/before", "x");
@@ -32,7 +32,7 @@ public sealed class StoreOutageTests
     }
 
     [Fact]
-    public async Task Store_that_could_not_open_a_file_should_take_writes_again_when_that_has_passed()
+    public async Task Store_should_resume_writes_after_a_transient_open_failure()
     {
         await using var cluster = await StartAsync();
         _files.OnCall = call => call.Operation == IoOperation.Create ? IoFault.Fail : IoFault.None;
@@ -47,7 +47,7 @@ public sealed class StoreOutageTests
     }
 
     [Fact]
-    public void Only_what_leaves_nothing_in_doubt_should_pass_by_itself()
+    public void Only_failures_that_cannot_lose_data_should_recover_automatically()
     {
         Assert.True(StoreOutage.MayPass(new IOException("no space", 28)));
         Assert.True(StoreOutage.MayPass(new StorageReadOnlyException(new IOException("too many open files", 24))));

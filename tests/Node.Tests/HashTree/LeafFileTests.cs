@@ -6,14 +6,14 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What is on disk is frozen: the file of the leaves and the note of a batch.</summary>
+/// <summary>Freezes the on-disk formats of the leaf file and of a batch's note.</summary>
 public sealed class LeafFileTests
 {
     private const string Directory = "/store";
     private const string FilePath = $"{Directory}/{LeafFile.Name}";
 
     [Fact]
-    public void File_should_be_what_it_was()
+    public void File_should_match_the_golden_file()
     {
         var files = Disk();
         LeafFile.Write(files, Directory, Image());
@@ -26,7 +26,7 @@ public sealed class LeafFileTests
     }
 
     [Fact]
-    public void Note_should_be_what_it_was()
+    public void Note_should_match_the_golden_file()
     {
         var deltas = new LeafDeltas();
         deltas.Add(RowKey.Of("name"u8), 0, Version(1).Hash("name"u8));
@@ -48,7 +48,7 @@ public sealed class LeafFileTests
     }
 
     [Fact]
-    public void Every_damaged_bit_and_every_lost_byte_should_be_noticed()
+    public void Every_bit_flip_and_truncation_should_be_detected()
     {
         var files = Disk();
         LeafFile.Write(files, Directory, Image() with { Leaves = new ulong[16], Shape = new LeafShape(4), Doubtful = [false], NextCheck = 0 });
@@ -69,7 +69,7 @@ public sealed class LeafFileTests
     }
 
     [Fact]
-    public void File_of_another_shape_should_be_none()
+    public void File_with_a_different_shape_should_be_ignored()
     {
         var files = Disk();
         LeafFile.Write(files, Directory, Image());

@@ -5,7 +5,9 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A store whose writes keep up its leaves, as the storage actor's do, and what the leaves must be by its rows.</summary>
+/// <summary>
+/// A store whose writes maintain its Merkle leaves as the storage actor's do. It can also compute the expected leaves from its rows.
+/// </summary>
 internal sealed class LeafStore : IAsyncDisposable
 {
     public const string Directory = "/store";
@@ -55,7 +57,7 @@ internal sealed class LeafStore : IAsyncDisposable
         await Store.CommitAsync(batch);
     }
 
-    /// <summary>The leaves as they are kept.</summary>
+    /// <summary>The incrementally maintained leaves.</summary>
     public ulong[] Kept()
     {
         var leaves = new ulong[Shape.Leaves];
@@ -63,7 +65,7 @@ internal sealed class LeafStore : IAsyncDisposable
         return leaves;
     }
 
-    /// <summary>The leaves as the rows give them.</summary>
+    /// <summary>The leaves computed from the rows.</summary>
     public ulong[] Rescan()
     {
         var leaves = new ulong[Shape.Leaves];
@@ -72,7 +74,7 @@ internal sealed class LeafStore : IAsyncDisposable
         return leaves;
     }
 
-    /// <summary>Fails unless every block that is not in doubt is what the rows give.</summary>
+    /// <summary>Asserts that every block that is not doubtful matches the rows.</summary>
     public void Check(string where)
     {
         var (kept, rescan) = (Kept(), Rescan());

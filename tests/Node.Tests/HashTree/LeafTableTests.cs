@@ -5,7 +5,7 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class LeafTableTests
 {
-    /// <summary>Memtables are full after a few batches, so logs go while the leaves are kept.</summary>
+    /// <summary>Memtables fill up after a few batches, so logs are deleted and the leaves are saved often.</summary>
     private static readonly StorageOptions Small = new() { MemtableLimitBytes = 4096, CommitLogSpaceBytes = 8192, BlockBytes = 256 };
 
     [Fact]
@@ -23,11 +23,13 @@ public sealed class LeafTableTests
         Assert.Contains(again.Kept(), leaf => leaf != 0);
     }
 
-    /// <summary>A crash at every I/O call of a run with flushes and restarts; what is kept and the notes behind it must be what a scan finds.</summary>
+    /// <summary>
+    /// Crashes at every I/O call of a run with flushes and restarts. The saved leaves plus the later notes must match a scan.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Leaves_should_be_what_the_rows_give_after_a_crash_at_any_call(bool dropsRanges)
+    public async Task Leaves_should_match_the_rows_after_a_crash_at_any_call(bool dropsRanges)
     {
         var crashes = 0;
         for (var seed = 0; crashes < 400; seed++)
@@ -39,14 +41,14 @@ public sealed class LeafTableTests
                 crashes++;
                 await using var found = LeafStore.Open(files.AfterCrash(), Small);
                 found.Check($"seed {seed}, call {call}");
-                // It would be easy to be right by doubting everything.
+                // Marking every block as doubtful would pass trivially.
                 if (!dropsRanges) Assert.True(found.Leaves.DoubtfulBlocks == 0, $"seed {seed}, call {call}: {found.Leaves.DoubtfulBlocks} blocks are in doubt");
             }
         }
     }
 
     [Fact]
-    public async Task Damaged_and_missing_files_should_put_all_leaves_into_doubt_and_checks_take_them_out()
+    public async Task Corrupt_or_missing_file_should_mark_all_leaves_as_doubtful_until_checked()
     {
         foreach (var damage in new Action<FaultInjectionFileSystem>[]
         {
@@ -72,7 +74,7 @@ public sealed class LeafTableTests
     }
 
     [Fact]
-    public async Task Rows_that_were_written_without_notes_should_put_the_leaves_into_doubt()
+    public async Task Rows_written_without_notes_should_mark_the_leaves_as_doubtful()
     {
         var files = new FaultInjectionFileSystem();
         await using (var store = LeafStore.Open(files, Small)) await store.WriteAsync(Keys(0, 20));
@@ -89,7 +91,7 @@ public sealed class LeafTableTests
     }
 
     [Fact]
-    public async Task Dropped_range_should_be_in_doubt_until_it_is_checked_and_after_a_crash_too()
+    public async Task Dropped_range_should_stay_doubtful_until_checked_even_after_a_crash()
     {
         var files = new FaultInjectionFileSystem();
         var store = LeafStore.Open(files, Small);
@@ -113,7 +115,7 @@ public sealed class LeafTableTests
         await store.WriteAsync(Keys(0, 300));
         Assert.Equal(0, LeafCheck.Run(store.Leaves, 1, store.Store)!.Value.WrongLeaves);
 
-        // A note that says what no row says: leaf 300, in units of 2^20 slices, changes.
+        // A note that matches no row: it changes leaf 300, expressed as one of 2^20 slices.
         var note = new byte[] { 1, 300 * 1024 >> 16, 300 * 1024 >> 8 & 0xFF, 0, 1, 2, 3, 4, 5, 6, 7, 8 };
         ((INoteKeeper)store.Leaves).Take(store.Leaves.Sequence + 1, note);
         Assert.NotEqual(store.Rescan(), store.Kept());
@@ -123,7 +125,7 @@ public sealed class LeafTableTests
     }
 
     [Fact]
-    public async Task Checks_should_be_exact_while_writes_go_on()
+    public async Task Checks_should_be_exact_during_concurrent_writes()
     {
         await using var store = LeafStore.Open(new FaultInjectionFileSystem(), new StorageOptions { MemtableLimitBytes = 64 * 1024 });
         await store.WriteAsync(Keys(0, 500));
@@ -147,7 +149,7 @@ public sealed class LeafTableTests
 
     private static IEnumerable<string> Keys(int first, int count) => Enumerable.Range(first, count).Select(key => $"key-{key}");
 
-    /// <summary>True if it came to its end before the disk failed.</summary>
+    /// <summary>True if the run finished before the disk failed.</summary>
     private static async Task<bool> RunAsync(FaultInjectionFileSystem files, Random random, bool dropsRanges)
     {
         LeafStore? store = null;

@@ -8,9 +8,9 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class MerkleTreeTests
 {
-    /// <summary>Random changes in random stores, and every hash of every level against one that is calculated from scratch.</summary>
+    /// <summary>Applies random changes to random stores, and compares every hash on every level with one computed from scratch.</summary>
     [Fact]
-    public void Hashes_should_be_those_of_a_tree_that_is_built_from_nothing() => Gen.Int.Sample(
+    public void Hashes_should_match_a_tree_built_from_scratch() => Gen.Int.Sample(
         seed =>
         {
             var random = new Random(seed);
@@ -56,19 +56,19 @@ public sealed class MerkleTreeTests
     }
 
     [Fact]
-    public void Nothing_should_hash_to_zero_on_every_level()
+    public void Empty_tree_should_hash_to_zero_on_every_level()
     {
         var (tree, _) = Tree(new LeafShape(10), 2);
         Assert.All(Enumerable.Range(0, 6), level => Assert.Equal(0UL, tree.HashOf(level, 0)));
     }
 
-    /// <summary>Partitions are ranges of leaves: every token of a partition is in one of its leaves, whatever the number of partitions.</summary>
+    /// <summary>Partitions are ranges of leaves: for any partition count, every token of a partition is in one of its leaves.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(8)]
     [InlineData(512)]
     [InlineData(65536)]
-    public void Partition_should_be_its_leaves_whatever_their_number(int partitions)
+    public void Partition_should_match_its_leaves_for_any_partition_count(int partitions)
     {
         var shape = new LeafShape(20);
         var random = new Random(partitions);
@@ -86,7 +86,7 @@ public sealed class MerkleTreeTests
     }
 
     [Fact]
-    public void Leaves_of_several_partitions_should_be_refused() =>
+    public void Leaves_of_several_partitions_should_be_rejected() =>
         Assert.Throws<ArgumentException>(() => new LeafShape(3).RangeOf(0, 16));
 
     private static (MerkleTree Tree, LeafTable[] Tables) Tree(LeafShape shape, int stores)

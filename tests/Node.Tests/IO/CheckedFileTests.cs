@@ -52,7 +52,7 @@ public sealed class CheckedFileTests
     }
 
     [Fact]
-    public void Every_damaged_bit_and_every_lost_byte_should_be_noticed_and_the_file_named()
+    public void Every_bit_flip_and_truncation_should_be_reported_with_the_file_name()
     {
         var files = Disk();
         CheckedFile.Write(files, Path, Content(40, 1));
@@ -75,7 +75,7 @@ public sealed class CheckedFileTests
     }
 
     [Fact]
-    public void Rest_of_an_interrupted_write_should_not_stand_in_the_way()
+    public void Leftover_from_an_interrupted_write_should_not_block_the_next()
     {
         var files = Disk();
         files.Overwrite(Path + ".new", [1, 2, 3]);

@@ -16,7 +16,7 @@ public sealed class DescriptorsTests
         _open = int.MaxValue;
         Assert.Equal(0, descriptors.Left);
 
-        // More than half was needed until the node was open.
+        // Opening the node used more than half of the descriptors.
         _open = 440;
         descriptors.Settle();
         Assert.True(descriptors.AllowClient);
@@ -26,7 +26,7 @@ public sealed class DescriptorsTests
     }
 
     [Fact]
-    public void Where_there_are_many_few_should_be_kept()
+    public void Reserve_should_be_capped_when_the_limit_is_high()
     {
         var descriptors = new Descriptors(1_000_000, () => _open);
         _open = 900_000;
@@ -34,7 +34,7 @@ public sealed class DescriptorsTests
     }
 
     [Fact]
-    public void Limit_should_be_the_one_that_holds_and_none_where_there_is_none()
+    public void Limit_should_be_the_soft_limit_or_unlimited()
     {
         Assert.Equal(1024, Descriptors.LimitIn(["Limit                     Soft Limit           Hard Limit           Units", "Max open files            1024                 4096                 files"]));
         Assert.Equal(int.MaxValue, Descriptors.LimitIn(["Max open files            unlimited            unlimited            files"]));

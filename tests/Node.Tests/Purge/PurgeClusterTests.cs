@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Purges in a real cluster, from the delete of a client to the last store.</summary>
+/// <summary>Purges in a real cluster, from a client's delete to the removal in every store.</summary>
 public sealed class PurgeClusterTests
 {
     private const string Fast = """
@@ -21,7 +21,7 @@ public sealed class PurgeClusterTests
         """;
 
     [Fact]
-    public async Task Deleted_key_should_be_gone_from_every_store_and_what_is_written_after_it_stay()
+    public async Task Deleted_key_should_be_purged_from_every_store_and_later_writes_kept()
     {
         await using var cluster = await TestCluster.StartAsync(3, Fast);
         var rowKey = RowKey.Of("gone"u8);
@@ -37,7 +37,7 @@ public sealed class PurgeClusterTests
             Assert.Equal(number, node.Running.Parts.Disk.Directory.Purges.NumberOf(RowKey.TokenOf(rowKey)));
         }
 
-        // What was read before is no riddle, and no reason to wait.
+        // A context from before the purge is still valid and does not delay the write.
         Assert.Equal(HttpStatusCode.NotFound, (await cluster[0].Http.GetAsync("/kv/gone", ("X-AkkaKv-Context", seen.Context))).Status);
 
         Assert.Equal(HttpStatusCode.NoContent, (await cluster[1].Http.PutAsync("/kv/gone", "v2")).Status);
@@ -47,12 +47,12 @@ public sealed class PurgeClusterTests
     }
 
     [Fact]
-    public async Task Member_that_is_away_should_keep_what_is_deleted_and_be_named()
+    public async Task Down_member_should_block_the_purge_and_be_named()
     {
         await using var cluster = await TestCluster.StartAsync(4, Fast + "\nakkakv.cluster.expect = 4");
         await JobsAsync(cluster);
         var ring = cluster[0].Running.Parts.Context.Ring!;
-        // A member that owns nothing of the key is away: the purge waits all the same.
+        // The purge waits even for a down member that is not a replica of the key.
         var away = cluster[3];
         var awayId = away.Running.Parts.Context.Self;
         var key = Enumerable.Range(0, 1000).Select(number => $"k{number}")
@@ -67,8 +67,8 @@ public sealed class PurgeClusterTests
         var job = default(JsonElement);
         await Eventually.HoldsAsync(
             async () => LastPurge(job = await JobAsync(cluster[0], partition)) is { } purge
-                && purge.TryGetProperty("blockedBy", out var why) && why.GetString()!.Contains("n4 cannot be asked", StringComparison.Ordinal),
-            () => $"the purge says who cannot be asked. The job: {job}");
+                && purge.TryGetProperty("blockedBy", out var why) && why.GetString()!.Contains("n4 is unavailable", StringComparison.Ordinal),
+            () => $"the purge names the unavailable member. The job: {job}");
         Assert.Contains(cluster.Nodes.Take(3), node => node.Running.Parts.Disk.Stores.Any(store => store.Get(rowKey) is not null));
 
         await away.StartAsync();
@@ -77,7 +77,7 @@ public sealed class PurgeClusterTests
     }
 
     [Fact]
-    public async Task Member_that_comes_later_should_take_all_purge_numbers_before_it_serves()
+    public async Task New_member_should_adopt_all_purge_numbers_before_it_serves()
     {
         await using var cluster = new TestCluster(4, Fast + "\nakkakv.cluster { expect = 3, auto-commit = on }");
         var founders = cluster.Nodes.Take(3).ToList();
@@ -93,7 +93,7 @@ public sealed class PurgeClusterTests
         var joiner = cluster[3].Running.Parts;
         Assert.False(joiner.Disk.Directory.LacksPurgeNumbers);
         Assert.True(joiner.Disk.Directory.Purges.NumberOf(RowKey.TokenOf(rowKey)) >= number);
-        // What was read before the purge finds no way in.
+        // A record that was read before the purge is rejected.
         var record = AkkaKv.Protocol.Record.Write(null, VersionVector.Empty, new Sibling
         {
             Dot = new Dot(new VersionActor(cluster[0].Running.Parts.Context.Self, 1), 1),
@@ -108,7 +108,9 @@ public sealed class PurgeClusterTests
         Assert.Equal(RefusalReason.StalePurge, Assert.IsType<ReplicaRefusal>(answer.Message).Reason);
     }
 
-    /// <summary>Has full rounds run until no store holds a key any more and all members know that its purge is over; returns the purge number.</summary>
+    /// <summary>
+    /// Runs full repair rounds until no store holds the key and all members know that its purge has ended. Returns the purge number.
+    /// </summary>
     private static async Task<ulong> PurgedAsync(IReadOnlyList<TestNode> nodes, byte[] rowKey)
     {
         var token = RowKey.TokenOf(rowKey);
@@ -121,7 +123,7 @@ public sealed class PurgeClusterTests
         return nodes[0].Running.Parts.Disk.Directory.Purges.NumberOf(token);
     }
 
-    /// <summary>Has full rounds run, each with its purge, until something holds; a failure says how the job stands.</summary>
+    /// <summary>Runs full repair rounds, each with its purge, until a condition holds. A failure reports the job's state.</summary>
     private static async Task RoundAsync(TestNode node, int partition, Func<bool> holds, string what)
     {
         var (job, rounds) = (default(JsonElement), -1L);

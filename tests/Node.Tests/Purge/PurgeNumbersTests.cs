@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The purge numbers of a data directory: never lowered, and never gone unnoticed.</summary>
+/// <summary>A data directory's purge numbers never decrease, and their loss is always detected.</summary>
 public sealed class PurgeNumbersTests
 {
     private const string Path = "/data";
@@ -15,7 +15,7 @@ public sealed class PurgeNumbersTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public void Number_should_survive_a_restart_with_all_that_is_known_of_its_purge()
+    public void Number_and_purge_state_should_survive_a_restart()
     {
         using (var directory = Open())
         {
@@ -49,7 +49,7 @@ public sealed class PurgeNumbersTests
             }
             catch (Exception e) when (e is SimulatedCrashException or NodeStartException)
             {
-                // The power is gone.
+                // The simulated power is off.
             }
 
             using var after = DataDirectory.Open(files.AfterCrash(), Path, "n1");
@@ -58,7 +58,7 @@ public sealed class PurgeNumbersTests
     }
 
     [Fact]
-    public void Directory_whose_numbers_are_damaged_should_be_moved_aside_where_others_have_its_rows()
+    public void Directory_with_corrupt_numbers_should_be_moved_aside_if_its_rows_are_replicated()
     {
         ReplicaId replica;
         using (var directory = Open())
@@ -72,12 +72,12 @@ public sealed class PurgeNumbersTests
         using var again = Open();
         Assert.NotEqual(replica, again.ReplicaId);
         Assert.Null(again.ClusterId);
-        Assert.Contains("deleted for good", Assert.Single(again.Notices), StringComparison.Ordinal);
+        Assert.Contains("purged records could reappear", Assert.Single(again.Notices), StringComparison.Ordinal);
         Assert.True(_files.FileExists($"{Path}/aside-1/purges"));
     }
 
     [Fact]
-    public void Directory_whose_numbers_are_damaged_should_not_be_opened_where_nobody_else_has_its_rows()
+    public void Directory_with_corrupt_numbers_should_not_open_if_it_has_the_only_copy()
     {
         ReplicaId replica;
         using (var directory = Open())
@@ -95,9 +95,9 @@ public sealed class PurgeNumbersTests
         Assert.Equal(replica, again.ReplicaId);
     }
 
-    /// <summary>What was purged before a replica came it must know before it accepts a record, also after a restart.</summary>
+    /// <summary>A new replica must learn of earlier purges before it accepts a record, even across a restart.</summary>
     [Fact]
-    public void Replica_that_comes_into_a_ring_with_a_past_should_lack_the_numbers_until_it_has_taken_them()
+    public void Replica_that_joins_an_existing_cluster_should_lack_the_numbers_until_it_adopts_them()
     {
         using var other = DataDirectory.Open(new FaultInjectionFileSystem(), Path, "n2");
         other.WriteRing(Ring);
@@ -124,7 +124,7 @@ public sealed class PurgeNumbersTests
     }
 
     [Fact]
-    public void Founder_that_was_away_for_a_while_should_lack_nothing()
+    public void Founder_that_was_down_should_not_lack_the_numbers()
     {
         using var directory = Open();
         directory.WriteRing(Ring);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The second look at a condition, by the replica that gives the dot.</summary>
+/// <summary>The replica that assigns the dot rechecks a write's condition.</summary>
 public class CheckedWriteTests
 {
     private readonly RecordMerge _merge =
@@ -12,7 +12,7 @@ public class CheckedWriteTests
     private ulong _writes;
 
     [Fact]
-    public void Write_that_was_checked_against_less_than_is_held_should_be_refused()
+    public void Write_checked_against_an_older_record_should_be_rejected()
     {
         var first = _merge.Mint(null, Mint(null)).Record!;
         Assert.Equal(RefusalReason.Changed, _merge.Mint(first, Mint(null)).Refusal!.Reason);
@@ -22,7 +22,7 @@ public class CheckedWriteTests
     }
 
     [Fact]
-    public void Write_that_was_checked_against_more_than_is_held_should_be_made()
+    public void Write_checked_against_a_newer_record_should_be_applied()
     {
         var held = _merge.Mint(null, Mint(null)).Record!;
         var elsewhere = new RecordMerge(new ReplicaId(2), new WholeEpoch(1, () => 2), new HybridLogicalClock(new FakeTimeProvider()));
@@ -31,7 +31,7 @@ public class CheckedWriteTests
     }
 
     [Fact]
-    public void Repetition_of_a_checked_write_should_be_known_and_not_refused()
+    public void Retry_of_a_checked_write_should_be_recognized_and_not_rejected()
     {
         var mint = Mint(null);
         var held = _merge.Mint(null, mint).Record!;

@@ -11,7 +11,7 @@ public sealed class DataDirectoryTests
     private static readonly RingDocument Ring = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3));
 
     [Fact]
-    public void New_directory_should_draw_an_identity_and_keep_it()
+    public void New_directory_should_generate_an_identity_and_keep_it()
     {
         var files = new FaultInjectionFileSystem();
         ReplicaId replica;
@@ -27,7 +27,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Identities_should_differ_where_names_do_not()
+    public void Identities_should_differ_even_with_the_same_name()
     {
         using var one = DataDirectory.Open(new FaultInjectionFileSystem(), Path, "n1");
         using var other = DataDirectory.Open(new FaultInjectionFileSystem(), Path, "n1");
@@ -71,7 +71,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Refused_opening_should_leave_no_lock_behind()
+    public void Failed_open_should_release_the_lock()
     {
         var files = new FaultInjectionFileSystem();
         DataDirectory.Open(files, Path, "n1").Dispose();
@@ -97,9 +97,9 @@ public sealed class DataDirectoryTests
         Assert.Equal(RingCodec.Encode(Ring), kept.AcceptedRing);
     }
 
-    /// <summary>Whoever has forgotten what it promised must not promise something else; the first ring needs every vote.</summary>
+    /// <summary>A node that has lost its promise must not make a different one, and the first ring needs every vote.</summary>
     [Fact]
-    public void Lost_vote_should_stop_founding_and_later_be_given_back_with_the_next_ring()
+    public void Lost_vote_should_block_the_first_ring_and_otherwise_be_regained_with_the_next()
     {
         var files = new FaultInjectionFileSystem();
         using (var directory = DataDirectory.Open(files, Path, "n1"))
@@ -122,7 +122,7 @@ public sealed class DataDirectoryTests
         Flip($"{Path}/ring");
         Assert.Null(again.ReadRing());
         Assert.True(again.IsVoteLost);
-        // What it voted on is the ring after this one at most.
+        // The lost vote was for the next ring at the latest.
         again.WriteRing(Ring);
         Assert.True(again.IsVoteLost);
         again.WriteRing(Ring with { Epoch = Ring.Epoch + 1 });
@@ -136,9 +136,11 @@ public sealed class DataDirectoryTests
         }
     }
 
-    /// <summary>A life of a directory, cut off at every call to the disk: what comes up is what was before the cut or after it.</summary>
+    /// <summary>
+    /// Crashes a directory's lifecycle at every I/O call. It must reopen with the state from either before or after that call.
+    /// </summary>
     [Fact]
-    public void Crash_at_any_call_should_leave_what_was_there_before_or_after_and_never_lower_an_epoch()
+    public void Crash_at_any_call_should_leave_the_old_or_new_state_and_never_lower_an_epoch()
     {
         var calls = 0;
         for (var seed = 0; seed < 20; seed++)
@@ -173,7 +175,7 @@ public sealed class DataDirectoryTests
             }
             catch (Exception e) when (e is NodeStartException or IOException)
             {
-                // Said to whoever called.
+                // The failure is reported to the caller.
             }
 
             files.OnCall = null;
@@ -205,7 +207,7 @@ public sealed class DataDirectoryTests
         Assert.True(caught);
     }
 
-    /// <summary>What had been confirmed when the power went.</summary>
+    /// <summary>The state that had been acknowledged when the power failed.</summary>
     private sealed class Life
     {
         public ReplicaId? Replica { get; set; }

@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Identity, ring and vote: sound as a node leaves them, and every flipped bit is found.</summary>
+/// <summary>The identity, ring and vote files are valid as a node leaves them, and every flipped bit is detected.</summary>
 public sealed class DataDirectoryVerifierTests
 {
     private const string Root = "/data";
@@ -11,7 +11,7 @@ public sealed class DataDirectoryVerifierTests
     private static readonly Guid Cluster = new("6f3c0d6a-5b0e-4c7e-9a59-0c2f1d9f5e11");
 
     [Fact]
-    public void Directory_that_a_node_has_left_should_be_sound()
+    public void Directory_of_a_stopped_node_should_be_valid()
     {
         Assert.Empty(FaultsOf(Build()));
     }
@@ -70,7 +70,7 @@ public sealed class DataDirectoryVerifierTests
         var (files, other) = (Build(), Build(Guid.NewGuid()));
         files.Overwrite(Path.Combine(Root, "ring"), other.Peek(Path.Combine(Root, "ring")));
 
-        Assert.Contains(FaultsOf(files), fault => fault.What.Contains("another cluster", StringComparison.Ordinal));
+        Assert.Contains(FaultsOf(files), fault => fault.What.Contains("different clusters", StringComparison.Ordinal));
     }
 
     [Fact]

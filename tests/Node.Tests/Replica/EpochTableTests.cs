@@ -26,7 +26,7 @@ public sealed class EpochTableTests
     }
 
     [Fact]
-    public void Raised_partition_should_survive_a_clean_stop_and_be_raised_with_all_after_another()
+    public void Partition_epoch_should_survive_a_clean_stop_and_advance_after_an_unclean_one()
     {
         using (var directory = Opened())
         {
@@ -44,9 +44,9 @@ public sealed class EpochTableTests
         Assert.False(_files.FileExists(System.IO.Path.Combine(Path, "epochs")));
     }
 
-    /// <summary>A release that does not know the file counts on in the epoch of the identity, everywhere.</summary>
+    /// <summary>A release that predates the file uses the identity's epoch for all ranges.</summary>
     [Fact]
-    public void File_that_goes_with_another_counter_should_count_for_nothing()
+    public void File_with_a_different_counter_should_be_ignored()
     {
         byte[] kept;
         var file = System.IO.Path.Combine(Path, "epochs");
@@ -75,9 +75,9 @@ public sealed class EpochTableTests
         Assert.Equal(3u, directory.Epochs.Of(0, High));
     }
 
-    /// <summary>Halves of a partition that is split have what it had.</summary>
+    /// <summary>Both halves of a split partition inherit its value.</summary>
     [Fact]
-    public void Map_of_tokens_should_keep_what_every_range_was_given()
+    public void Token_map_should_keep_the_value_of_every_range()
     {
         var random = new Random(20261128);
         for (var run = 0; run < 200; run++)

@@ -15,7 +15,7 @@ public sealed class ExpiryFilterTests : IDisposable
     public void Dispose() => _node.Dispose();
 
     [Fact]
-    public async Task Value_should_be_dropped_an_hour_after_its_expiry_and_its_shell_stay()
+    public async Task Value_should_be_dropped_an_hour_after_expiry_and_its_metadata_kept()
     {
         var record = Expiring(Now + 1000);
         HearPeers();
@@ -44,7 +44,7 @@ public sealed class ExpiryFilterTests : IDisposable
     }
 
     [Fact]
-    public void Rows_that_concern_it_not_should_be_left_as_they_are()
+    public void Unrelated_rows_should_be_left_unchanged()
     {
         HearPeers();
         var filter = new ExpiryFilter(_node.Parts.Context.Clocks, NodeMeters.Unobserved);

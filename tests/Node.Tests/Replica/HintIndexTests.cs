@@ -22,17 +22,17 @@ public sealed class HintIndexTests
     }
 
     [Fact]
-    public void Hint_should_go_when_it_is_still_the_one_looked_at_or_the_record_the_one_acknowledged()
+    public void Hint_should_be_removed_if_it_is_unchanged_or_the_current_record_was_acknowledged()
     {
         Put(A, "a", 1);
         Put(A, "a", 2);
         Assert.Equal(default, Settle(A, "a", hint: 1, record: 1, held: 2));
         Assert.True(Settle(A, "a", hint: 1, record: 2, held: 2).RemovesHint);
         Put(A, "a", 2);
-        // The record has changed by a write that reached its target: that made no hint.
+        // The record was changed by a write that reached the target, so no new hint was created.
         var outcome = Settle(A, "a", hint: 2, record: 2, held: 3);
         Assert.Equal(new HintOutcome(RemovesHint: true, RemovesCopy: true), outcome);
-        // Without a hint a copy goes only if it is what was handed over.
+        // Without a hint, a copy is removed only if it is the one that was handed off.
         Assert.Equal(default, Settle(default, "a", hint: 0, record: 2, held: 3));
         Assert.True(Settle(default, "a", hint: 0, record: 3, held: 3).RemovesCopy);
         Assert.Equal((0, 0L), (_hints.Count, _hints.Bytes));
@@ -40,7 +40,7 @@ public sealed class HintIndexTests
     }
 
     [Fact]
-    public void Copy_should_stay_while_anybody_needs_it()
+    public void Copy_should_be_kept_while_it_is_needed()
     {
         Put(A, "a", 1);
         Put(B, "a", 1);
@@ -52,7 +52,7 @@ public sealed class HintIndexTests
     }
 
     [Fact]
-    public void Range_should_take_the_place_of_its_hints_until_it_is_being_settled()
+    public void Range_hint_should_replace_per_key_hints_until_its_replay_starts()
     {
         var range = new HintedRange(new Token(0), new Token(ulong.MaxValue), 1);
         Put(A, "a", 1);
@@ -72,7 +72,7 @@ public sealed class HintIndexTests
     }
 
     [Fact]
-    public void Partitions_should_be_those_of_the_tokens_however_many_there_are()
+    public void Partitions_should_match_the_tokens_for_any_partition_count()
     {
         Put(A, "a", 1);
         var token = Token.Of("a"u8).Value;
@@ -84,7 +84,7 @@ public sealed class HintIndexTests
     }
 
     [Fact]
-    public void Node_should_be_behind_where_others_hold_hints_for_it_or_have_not_said_so()
+    public void Node_should_be_behind_where_peers_hold_hints_for_it_or_have_not_reported()
     {
         var catchUp = new CatchUp(isRestart: true);
         catchUp.Use([A, B]);

@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What is on disk is frozen: the rows of hints. They lie behind all records, and those of a target and partition together.</summary>
+/// <summary>Freezes the on-disk format of hint rows. They sort after all records and are contiguous per target and partition.</summary>
 public sealed class HintRowTests
 {
     private static readonly ReplicaId Target = new(0x1122_3344_5566_7788);
 
     [Fact]
-    public void Rows_should_be_what_they_were()
+    public void Rows_should_match_the_golden_files()
     {
         Check("hint-row-v1", HintRow.Of(Target, "name"u8));
         Check("hint-value-v1", HintRow.ValueOf(new HintValue(0x0123_4567_89AB_CDEF, 1_700_000_000_000, 150)));
@@ -18,7 +18,7 @@ public sealed class HintRowTests
     }
 
     [Fact]
-    public void Row_should_say_whom_it_is_for_and_of_what()
+    public void Row_should_identify_its_target_and_key()
     {
         Assert.True(HintRow.TryRead(HintRow.Of(Target, "name"u8), out var target, out var token, out var key));
         Assert.Equal((Target, Token.Of("name"u8)), (target, token));
@@ -33,7 +33,7 @@ public sealed class HintRowTests
     }
 
     [Fact]
-    public void Rows_should_lie_behind_records_and_within_their_range()
+    public void Rows_should_sort_after_records_and_within_their_range()
     {
         foreach (var target in new[] { Target, new ReplicaId(ulong.MaxValue) })
         {

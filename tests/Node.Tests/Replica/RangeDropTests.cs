@@ -7,7 +7,7 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The end of a range at a node that does not own it any more, while writes go on.</summary>
+/// <summary>Dropping a range on a node that is no longer its replica, while writes continue.</summary>
 public sealed class RangeDropTests : TestKit
 {
     private static readonly ReplicaId Self = new(0xC);
@@ -24,7 +24,7 @@ public sealed class RangeDropTests : TestKit
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(1, () => 2), new HybridLogicalClock(TimeProvider.System)), TimeProvider.System,
             hints: new HintKeeper(_hints, Self, _ => false, TimeProvider.System)));
 
-    /// <summary>The old owner drops its range in the end, and a hinted write that lands there meanwhile survives.</summary>
+    /// <summary>The old replica eventually drops its range, and a hinted write that lands there in the meantime survives.</summary>
     [Fact]
     public async Task drop_after_move_under_load()
     {
@@ -32,14 +32,14 @@ public sealed class RangeDropTests : TestKit
         var exchange = new Exchange { Meanwhile = () => StoreAsync("hinted", Target) };
         var handover = new RangeHandover(exchange, AskAsync, All, 1);
 
-        Assert.Equal("the range was written to meanwhile", await handover.RunAsync(0, [Target], CancellationToken.None));
+        Assert.Equal("the range was written to in the meantime", await handover.RunAsync(0, [Target], CancellationToken.None));
         Assert.Equal("hinted", await ValueAsync("hinted"));
-        // Nothing is written any more, and the hint's copy lies in the range still.
+        // Writes have stopped, but the hint's copy is still in the range.
         exchange.Meanwhile = () => Task.CompletedTask;
-        Assert.Equal("others have hints in the range", await handover.RunAsync(0, [Target], CancellationToken.None));
+        Assert.Equal("the range contains hints for other replicas", await handover.RunAsync(0, [Target], CancellationToken.None));
         Assert.Equal("hinted", await ValueAsync("hinted"));
 
-        // The target has it: hint and copy go, and then the range.
+        // The target has the record, so the hint and the copy are removed, and then the range.
         var hash = _hints.HashOf(Target, Token.Of("hinted"u8));
         Assert.NotNull(hash);
         Assert.IsType<ReplicaStored>(await AskAsync(new SettleHint(Utf8("hinted"), Target, hash.Value, hash.Value)));
@@ -48,7 +48,7 @@ public sealed class RangeDropTests : TestKit
     }
 
     [Fact]
-    public async Task Range_that_an_owner_was_not_given_should_stay()
+    public async Task Range_should_be_kept_until_every_replica_has_it()
     {
         await StoreAsync("old", default);
         var exchange = new Exchange { Outcome = ExchangeOutcome.Failed };

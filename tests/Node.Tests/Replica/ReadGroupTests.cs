@@ -16,7 +16,7 @@ public sealed class ReadGroupTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [Fact]
-    public async Task Each_read_should_be_told_its_own_row_in_the_order_in_which_they_came()
+    public async Task Each_read_should_get_its_own_row_in_arrival_order()
     {
         var batch = new WriteBatch();
         for (var i = 0; i < ReadGroup.Limit; i += 2) batch.Put(RowKey.Of(Key(i)), Key(i));
@@ -35,7 +35,7 @@ public sealed class ReadGroupTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Row_that_cannot_be_looked_up_should_concern_its_read_alone()
+    public void Failed_lookup_should_affect_only_its_own_read()
     {
         var bad = RowKey.Of(Key(3));
         _engine.IsOnDisk = key => key.AsSpan().SequenceEqual(bad) ? throw new InvalidDataException("damaged") : false;

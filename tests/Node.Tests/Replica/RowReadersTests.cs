@@ -20,7 +20,7 @@ public sealed class RowReadersTests : IDisposable
     }
 
     [Fact]
-    public void Slow_row_should_hold_up_no_other_and_rows_beyond_the_bound_should_be_refused()
+    public void Slow_row_should_not_block_others_and_a_full_queue_should_reject_reads()
     {
         using var disk = new ManualResetEventSlim();
         using var isSlow = new CountdownEvent(1);

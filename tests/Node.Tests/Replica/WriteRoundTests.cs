@@ -9,7 +9,7 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What writes that are committed together have to do with each other.</summary>
+/// <summary>Interactions between writes that are committed together.</summary>
 public sealed class WriteRoundTests : TestKit
 {
     private const long Never = long.MaxValue;
@@ -30,7 +30,7 @@ public sealed class WriteRoundTests : TestKit
     }
 
     [Fact]
-    public void Each_asker_should_have_the_answers_of_a_commit_in_one_message()
+    public void Each_caller_should_get_its_responses_for_a_commit_in_one_message()
     {
         var other = CreateTestProbe();
         Together(() =>
@@ -67,7 +67,7 @@ public sealed class WriteRoundTests : TestKit
     }
 
     [Fact]
-    public void Writes_of_a_key_should_be_applied_in_their_order_within_a_batch_and_over_several()
+    public void Writes_to_a_key_should_be_applied_in_order_within_and_across_batches()
     {
         for (var batch = 0; batch < 3; batch++)
         {
@@ -85,7 +85,7 @@ public sealed class WriteRoundTests : TestKit
     }
 
     [Fact]
-    public void Writes_that_fail_should_concern_themselves_alone()
+    public void Failed_writes_should_not_affect_others()
     {
         _engine.IsOnDisk = row => Encoding.UTF8.GetString(row.AsSpan(RowKey.TokenBytes)) == "unknown"
             ? throw new InvalidDataException("the lookup fails")
@@ -107,7 +107,7 @@ public sealed class WriteRoundTests : TestKit
     }
 
     [Fact]
-    public void Hints_should_be_kept_beside_their_record_though_the_copy_has_gone_meanwhile()
+    public void Hints_should_be_stored_with_their_record_even_if_the_copy_was_removed()
     {
         var record = RecordCodec.Encode(MergeOf(0xB).Mint(null, MintOf("a", "x")).Record!);
         _store.Tell(new ReplicaWork(1, new KeepHints(new ReplicaStore("a"u8.ToArray(), record), [new ReplicaId(0xC)]), Never), _asker);
@@ -116,7 +116,7 @@ public sealed class WriteRoundTests : TestKit
     }
 
     [Fact]
-    public void Record_that_supersedes_what_is_held_should_be_stored_in_the_bytes_it_came_in()
+    public void Superseding_record_should_be_stored_byte_for_byte()
     {
         var elsewhere = MergeOf(0xB);
         var first = elsewhere.Mint(null, MintOf("a", "first")).Record!;
@@ -128,9 +128,11 @@ public sealed class WriteRoundTests : TestKit
         Assert.Equal(second, _engine.Get(RowKey.Of("a"u8))!.Value.ToArray());
     }
 
-    /// <summary>Three replicas write at random to what they have met: sometimes concurrently, sometimes repeated, sometimes superseding.</summary>
+    /// <summary>
+    /// Three replicas write at random on top of the records they have seen. Writes can be concurrent, retried or superseding.
+    /// </summary>
     [Fact]
-    public void Taking_in_a_record_should_be_merging_it()
+    public void Storing_a_record_should_equal_merging_it()
     {
         Seeded.Run(300, seed =>
         {
@@ -174,12 +176,12 @@ public sealed class WriteRoundTests : TestKit
     private void Store(ulong number, string key, byte[] record) =>
         _store.Tell(new ReplicaWork(number, new ReplicaStore(Encoding.UTF8.GetBytes(key), record), Never), _asker);
 
-    /// <summary>Lets what is asked for wait for a commit under way, so that it makes one round.</summary>
+    /// <summary>Queues the requests behind an in-flight commit, so that they form one round.</summary>
     private void Together(Action ask)
     {
         using var asked = new ManualResetEventSlim();
         using var committing = new ManualResetEventSlim();
-        // The store's actor stands still, so that all of it is in the mailbox when it goes on.
+        // The storage actor is blocked, so all requests are in its mailbox when it resumes.
         _engine.BeforeCommit = () =>
         {
             committing.Set();

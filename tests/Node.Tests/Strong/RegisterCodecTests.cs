@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The records of strong keys as stores have them on disk.</summary>
+/// <summary>Freezes the on-disk format of strong key records.</summary>
 public sealed class RegisterCodecTests
 {
     private static readonly Guid Writer = new("00112233-4455-6677-8899-aabbccddeeff");
@@ -21,7 +21,7 @@ public sealed class RegisterCodecTests
     };
 
     [Fact]
-    public void Records_on_disk_should_be_what_they_were()
+    public void Records_should_match_the_golden_files()
     {
         Check("register-v1", new RegisterRecord(new Ballot(5, 0x1122), new Ballot(4, 0x1122), Written));
         Check("register-promise-v1", new RegisterRecord(new Ballot(5, 0x1122), default, new Register()));

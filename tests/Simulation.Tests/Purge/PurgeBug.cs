@@ -1,22 +1,22 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Faults put into purges on purpose, to prove that the explorer finds them.</summary>
+/// <summary>Bugs planted in purges to prove that the explorer finds them.</summary>
 internal enum PurgeBug
 {
     None,
 
-    /// <summary>No number is raised: what was read before a purge is still taken after it.</summary>
+    /// <summary>The purge number is not raised, so a record read before a purge is still accepted after it.</summary>
     NumberNotRaised,
 
-    /// <summary>A record with dots of a current epoch is forgotten, and the epoch stays current.</summary>
+    /// <summary>A record with dots from the current epoch is removed without closing the epoch.</summary>
     EpochNotRaised,
 
-    /// <summary>An owner removes what it holds by now, whatever that is.</summary>
+    /// <summary>A replica removes its current record without checking that it is unchanged.</summary>
     HashNotChecked,
 
-    /// <summary>A member that owns nothing of the partition is not asked.</summary>
+    /// <summary>Members that are not replicas of the partition are skipped.</summary>
     MemberNotAsked,
 
-    /// <summary>An owner does not wait for what it accepted under the older number before it lists.</summary>
+    /// <summary>A replica lists its records without waiting for writes that it accepted under the older number.</summary>
     NotSettled,
 }

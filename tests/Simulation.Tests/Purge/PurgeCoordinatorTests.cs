@@ -3,7 +3,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What purges mean to a coordinator, with replicas that answer by hand. A, B, C own the key, A coordinates.</summary>
+/// <summary>
+/// How a coordinator handles purges, with scripted replica responses. A, B and C are the key's replicas, and A coordinates.
+/// </summary>
 public sealed class PurgeCoordinatorTests
 {
     private static readonly ReplicaId A = new(1);
@@ -39,7 +41,7 @@ public sealed class PurgeCoordinatorTests
         Assert.Equal(1UL, store.PurgeNumber);
         _port.Take<ReplicaStore>(C);
 
-        // B has a higher number. Until the write is synced here there is nothing to read.
+        // B has a higher purge number. There is nothing to reread until the write is durable locally.
         _coordinator.Answer(first, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
         Assert.Equal([2UL], _adopted);
         Assert.Empty(_port.Asks);
@@ -79,19 +81,19 @@ public sealed class PurgeCoordinatorTests
         var seen = Record("v1", A, isTombstone: false);
         var floor = Presenter.ContextOf(_ring, Token.Of(KeyBytes.Span), seen, purgeNumber: 4);
 
-        // All owners answer under a higher number: what they do not have was purged.
+        // All replicas respond under a higher purge number, so a record that they lack was purged.
         _coordinator.Start(1, new Get(_key) { Context = floor }, deadline: 1000);
         AnswerAll(purgeNumber: 5);
         Assert.IsType<NotFound>(_port.ReplyTo(1));
 
-        // Under the same number somebody has it who is not here.
+        // Under the same purge number, another node must still have it.
         _coordinator.Start(2, new Get(_key) { Context = floor }, deadline: 1000);
         AnswerAll(purgeNumber: 4);
         Assert.IsType<NotEnoughReplicas>(_port.ReplyTo(2));
     }
 
     [Fact]
-    public void Read_repair_should_bring_no_delete_back_while_owners_forget_it()
+    public void Read_repair_should_not_restore_a_tombstone_that_is_being_purged()
     {
         var tombstone = Record("", B, isTombstone: true);
         foreach (var isOpen in new[] { true, false })
@@ -108,7 +110,7 @@ public sealed class PurgeCoordinatorTests
     }
 
     [Fact]
-    public void Read_repair_that_is_refused_should_teach_the_coordinator_the_number()
+    public void Rejected_read_repair_should_update_the_coordinators_purge_number()
     {
         _coordinator.Start(1, new Get(_key), deadline: 1000);
         _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 1));

@@ -3,13 +3,13 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Deletes that stay deleted, in thousands of histories: nothing that was deleted comes back, nothing that was acknowledged since is lost, and in the end
-/// no tombstone is left. <c>AKKAKV_PURGE_SEEDS</c> asks for more of them, <c>AKKAKV_PURGE_SEED</c> for one.
+/// Checks thousands of random histories: no deleted value reappears, no later acknowledged write is lost, and no tombstone remains at the
+/// end. <c>AKKAKV_PURGE_SEEDS</c> sets the number of histories, and <c>AKKAKV_PURGE_SEED</c> runs a single one.
 /// </summary>
 public sealed class PurgeExplorerTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Every_history_should_keep_what_is_written_and_forget_what_is_deleted()
+    public void Every_history_should_keep_writes_and_purge_deletes()
     {
         if (Seeds.Number("AKKAKV_PURGE_SEED") is { } one)
         {
@@ -20,7 +20,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
         Parallel.For(0, Seeds.Number("AKKAKV_PURGE_SEEDS") ?? 2_000, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
     }
 
-    /// <summary>Two of them take thousands of histories to be found: they are looked for where more are asked for.</summary>
+    /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>
     public static TheoryData<string> Bugs => Seeds.Number("AKKAKV_PURGE_SEEDS") is null
         ? ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked"]
         : ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked", "HashNotChecked", "NotSettled"];

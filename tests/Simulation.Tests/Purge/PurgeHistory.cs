@@ -1,7 +1,8 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <content>A history drawn from the seed: writes, deletes, reads, members that are away, handoff, restarts, compaction, exchanges and purges, in any
-/// order.</content>
+/// <content>
+/// Generates a history from the seed: writes, deletes, reads, outages, handoffs, restarts, compactions, exchanges and purges, in any order.
+/// </content>
 internal sealed partial class PurgeWorld
 {
     private static readonly string[] Keys = ["a", "b"];
@@ -9,7 +10,7 @@ internal sealed partial class PurgeWorld
     private readonly List<(string Key, Record? Record, ulong PurgeNumber)> _contexts = [];
     private readonly List<Task> _inFlight = [];
 
-    /// <summary>Runs a history and checks its end.</summary>
+    /// <summary>Runs a history and checks the final state.</summary>
     public static void Explore(int seed, PurgeBug bug = PurgeBug.None)
     {
         SynchronizationContext.SetSynchronizationContext(null);
@@ -99,7 +100,7 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>A delete reads as many as it can of R first; the dot may be given much later.</summary>
+    /// <summary>A delete first reads from up to R replicas. Its dot may be assigned much later.</summary>
     private void Delete(string key)
     {
         var (at, other) = (OwnerThatIsUp(), OwnerThatIsUp());

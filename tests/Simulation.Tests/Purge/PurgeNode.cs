@@ -6,8 +6,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A member in memory, with the real rules: what a write makes of a record, epochs and purge numbers on a disk that survives the process, the answers
-/// to exchanges and purges. Rows are synced when the world says so; a crash takes what was not.
+/// An in-memory member that runs the real record merging, keeps dot epochs and purge numbers on a disk that survives restarts, and serves
+/// exchanges and purges. The world decides when rows are synced, and a crash loses the unsynced ones.
 /// </summary>
 internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRateLimiter
 {
@@ -36,7 +36,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
 
     public ReplicaId Id { get; }
 
-    /// <summary>Keys of which this node holds a copy for somebody else.</summary>
+    /// <summary>The keys for which this node holds a fallback copy.</summary>
     public HashSet<(string Key, PurgeNode Target)> Hints { get; } = [];
 
     public PurgeTable Purges => _directory.Purges;
@@ -45,21 +45,21 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
 
     public RepairServer Server { get; private set; } = null!;
 
-    /// <summary>Of the purges that it runs; they end with the process.</summary>
+    /// <summary>The candidates of this node's purges. They are lost on restart.</summary>
     public PurgeCandidates Candidates { get; private set; } = null!;
 
-    /// <summary>How often its process was started.</summary>
+    /// <summary>The number of process starts.</summary>
     public int Starts { get; private set; }
 
-    /// <summary>False while nobody reaches it.</summary>
+    /// <summary>False while the node is unreachable.</summary>
     public bool IsUp { get; set; } = true;
 
     public IEnumerable<string> Keys => _durable.Keys.Select(row => Encoding.UTF8.GetString(row.AsSpan(RowKey.TokenBytes)));
 
-    /// <summary>What a reader finds: what is synced.</summary>
+    /// <summary>The synced record, which is what a reader sees.</summary>
     public Record? Read(string key) => Get(RowOf(key)) is { } bytes ? RecordCodec.Decode(bytes) : null;
 
-    /// <summary>What the next write meets.</summary>
+    /// <summary>The record that the next write sees.</summary>
     public Record? Held(string key) => _unsynced.GetValueOrDefault(RowOf(key)) ?? Read(key);
 
     public WriteOutcome Mint(string key, MintRequest request, Action synced)
@@ -69,7 +69,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         return outcome;
     }
 
-    /// <summary>A record from elsewhere; null if it was taken.</summary>
+    /// <summary>Stores a record from another node. Returns null if it was accepted.</summary>
     public ReplicaRefusal? Take(string key, Record record, ulong purgeNumber, Action synced)
     {
         var token = Token.Of(Encoding.UTF8.GetBytes(key));
@@ -87,7 +87,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         foreach (var then in synced) then();
     }
 
-    /// <summary>The process ends and is started again; what was not synced is gone.</summary>
+    /// <summary>Restarts the process, losing everything that was not synced.</summary>
     public void Crash()
     {
         _unsynced.Clear();
@@ -104,13 +104,13 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         Start();
     }
 
-    /// <summary>Drops the values of what has expired, and nothing else.</summary>
+    /// <summary>Drops expired values and nothing else.</summary>
     public void Compact()
     {
         foreach (var (row, bytes) in _durable.ToList()) _durable[row] = RecordCodec.Encode(RecordCodec.Decode(bytes).WithoutValuesExpiredBy(_world.Now));
     }
 
-    /// <summary>A copy was handed off and nothing needs it any more.</summary>
+    /// <summary>Removes a copy that was handed off and is no longer needed.</summary>
     public void Forget(string key)
     {
         if (Held(key) is not { } held) return;

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <content>Vectors that stay short.</content>
+/// <content>Pruning of version vectors.</content>
 public sealed partial class PurgeScenarios
 {
     [Fact]
@@ -16,7 +16,7 @@ public sealed partial class PurgeScenarios
             if (round % 2 == 0) owner.Crash();
             _world.PutHot("hot", owner);
             _world.Settle();
-            // Something to purge, with a dot of the owner's current epoch.
+            // Create something to purge, with a dot from the replica's current epoch.
             _world.PutHot("cold", owner, isDelete: true);
             _world.Settle();
             Assert.True(_world.Run(() => _world.ExchangeAsync(_world.A, _world.B)) >= 0);
@@ -53,7 +53,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void Vector_that_is_full_should_take_writes_of_owners_that_are_in_it_alone()
+    public void Full_vector_should_accept_writes_only_from_replicas_already_in_it()
     {
         var entries = Enumerable.Range(1, RecordMerge.MaximumEntries).Select(epoch => new VectorEntry(new VersionActor(B.Id, (uint)epoch), 1)).ToList();
         var full = new Record(VersionVector.Of(entries), Tombstone(B, 1).Siblings);
@@ -66,9 +66,9 @@ public sealed partial class PurgeScenarios
         Assert.Equal(RecordMerge.MaximumEntries, B.Read(Key)!.Vector.Entries.Length);
     }
 
-    /// <summary>What a purge has pruned does not come back with what was read before it, by whoever.</summary>
+    /// <summary>Pruned entries are not reintroduced by a record or context that was read before the purge.</summary>
     [Fact]
-    public void Pruned_actors_should_be_struck_from_contexts_and_records()
+    public void Pruned_actors_should_be_stripped_from_contexts_and_records()
     {
         var closed = Enumerable.Range(1, 60).Select(epoch => new VectorEntry(new VersionActor(new ReplicaId(99), (uint)epoch), 1)).ToList();
         var made = Tombstone(B, 1);
@@ -90,7 +90,7 @@ public sealed partial class PurgeScenarios
     [Fact]
     public void retry_acknowledged_then_deleted()
     {
-        // v1 timed out at A and was repeated at B; a delete has seen B's copy only, and A's, which comes late, is hidden by the memory of that.
+        // v1 timed out on A and was retried on B. A delete saw only B's copy, and the deduplication entry hides A's late copy.
         Sibling Copy(PurgeNode at, bool isRetry) => Tombstone(at, 1).Siblings[0] with
         {
             IsTombstone = false,
@@ -109,7 +109,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void Memory_of_repeated_writes_should_go_when_all_owners_hold_it_alike()
+    public void Deduplication_entries_should_be_pruned_when_all_replicas_agree()
     {
         var first = Record.Write(null, VersionVector.Empty, Tombstone(B, 1).Siblings[0] with { WriteId = new WriteId(Guid.NewGuid(), 1, IsRetry: true) });
         var next = Record.Write(first, first.Vector, Tombstone(B, 2).Siblings[0] with { IsTombstone = false, Value = new byte[] { 1 } });

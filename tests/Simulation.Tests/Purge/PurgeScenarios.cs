@@ -2,7 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Runs that broke earlier designs of purging, step by step. A, B, C own the key; D is a member that does not.</summary>
+/// <summary>
+/// Step-by-step scenarios that a naive purge gets wrong. A, B and C are the key's replicas; D is a member but not a replica.
+/// </summary>
 public sealed partial class PurgeScenarios
 {
     private const string Key = "a";
@@ -22,7 +24,7 @@ public sealed partial class PurgeScenarios
     {
         PutAndDelete();
         var run = Begun(A);
-        // B does not hear that it is to remove: A and C have, B has not.
+        // B misses the removal request, so only A and C remove the record.
         B.IsUp = false;
         Assert.Equal(PurgeOutcome.Failed, _world.Run(() => _world.StepAsync(A, run)).Outcome);
         B.IsUp = true;
@@ -31,7 +33,7 @@ public sealed partial class PurgeScenarios
         Assert.Null(A.Read(Key));
         Assert.NotNull(B.Read(Key));
 
-        // In that state owners compare and readers repair, and nothing is brought back.
+        // In this state, neither anti-entropy nor read repair resurrects anything.
         Assert.Equal(0, _world.Run(() => _world.ExchangeAsync(A, B)));
         Assert.Equal(0, _world.Run(() => _world.ExchangeAsync(B, C)));
         _world.ReadAndRepair(Key, A, A, B);
@@ -45,7 +47,7 @@ public sealed partial class PurgeScenarios
     [Fact]
     public void stale_copy_blocks_purge()
     {
-        // V1 lies at D: of an old owner, a cancelled move, a hint; whatever it is, it is there.
+        // D holds V1, for example as a former replica, after a canceled move, or with a hint.
         C.IsUp = false;
         _world.Put(Key, A);
         _world.Settle();
@@ -70,7 +72,7 @@ public sealed partial class PurgeScenarios
     {
         _world.Put(Key, A);
         _world.Settle();
-        // C loses V1, and a read repair of it waits in a process that is stopped.
+        // C loses V1, and a read repair for it is stuck in a paused process.
         C.Forget(Key);
         _world.ReadAndRepair(Key, A, A, C);
         var paused = _world.TakeWaiting();
@@ -91,7 +93,7 @@ public sealed partial class PurgeScenarios
         PutAndDelete();
         D.IsUp = false;
         var blocked = _world.Run(() => _world.PurgeAsync(A));
-        Assert.Contains("D cannot be asked", blocked.BlockedBy, StringComparison.Ordinal);
+        Assert.Contains("D is unavailable", blocked.BlockedBy, StringComparison.Ordinal);
         Assert.All(_world.Owners, owner => Assert.NotNull(owner.Read(Key)));
         D.IsUp = true;
         Assert.Equal((1L, ""), Outcome(_world.Run(() => _world.PurgeAsync(A))));
@@ -103,17 +105,17 @@ public sealed partial class PurgeScenarios
     {
         var kept = _world.Put("b", A);
         PutAndDelete();
-        // Each side of a partition has a job for it: neither can ask everybody, so neither purges.
+        // Each side of a network partition runs a job. Neither can reach all members, so neither purges.
         foreach (var (job, others) in new[] { (A, new[] { B, C }), (B, new[] { A, D }) })
         {
             foreach (var other in others) other.IsUp = false;
-            Assert.Contains("cannot be asked", _world.Run(() => _world.PurgeAsync(job)).BlockedBy, StringComparison.Ordinal);
+            Assert.Contains("is unavailable", _world.Run(() => _world.PurgeAsync(job)).BlockedBy, StringComparison.Ordinal);
             foreach (var other in others) other.IsUp = true;
         }
 
         Assert.All(_world.Owners, owner => Assert.NotNull(owner.Read(Key)));
 
-        // Both go on when it heals: between them they remove what is to be removed, once, and nothing else.
+        // Both continue after the network heals. Together they remove exactly the right records, once.
         var runs = _world.Run(() => Task.WhenAll(_world.PurgeAsync(A), _world.PurgeAsync(B)));
         Assert.InRange(runs.Sum(run => run.Removed), 0, 1);
         _world.HealAndCheck();
@@ -131,7 +133,7 @@ public sealed partial class PurgeScenarios
         Assert.Equal((0UL, 1UL), (A.Purges.NumberOf(default), C.Purges.NumberOf(default)));
         A.IsUp = true;
 
-        // A has not been asked. Its writes go on: it is refused once, takes the number over, and sends what it reads then.
+        // A was not contacted, but its writes continue: it is rejected once, adopts the number, then rereads and resends.
         var put = _world.Put("b", A);
         _world.Settle();
         Assert.Equal(1UL, A.Purges.NumberOf(default));
@@ -149,13 +151,13 @@ public sealed partial class PurgeScenarios
         Delete(A);
         Assert.Equal((1L, ""), Outcome(_world.Run(() => _world.PurgeAsync(A))));
 
-        // A member that has just come, and a process that was stopped offers it V1.
+        // A paused process offers V1 to a member that has just joined.
         var joiner = new PurgeNode(_world, "E", isOwner: true);
         var answer = Assert.IsType<PurgeNumbers>(_world.Run(() => A.Server.AskAsync(new PurgeNumbersQuery(PurgeWorld.Range, 2), default)));
         joiner.Purges.TakeAll(answer.Encoded);
         Assert.Equal(RefusalReason.StalePurge, joiner.Take(Key, v1!, number, () => { })!.Reason);
         Assert.Equal(1UL, joiner.Purges.NumberOf(default));
-        // What it had further it keeps.
+        // It keeps any number that was already higher.
         joiner.Purges.Adopt(TokenRange.All, 5);
         joiner.Purges.TakeAll(answer.Encoded);
         Assert.Equal(5UL, joiner.Purges.NumberOf(default));
@@ -176,7 +178,7 @@ public sealed partial class PurgeScenarios
         _world.Advance(60);
         A.Compact();
         B.Compact();
-        // V1 is still at C, so nothing may go before it was there.
+        // C still has V1, so nothing may be removed until the delete has reached it.
         Assert.NotEmpty(_world.Run(() => _world.PurgeAsync(A)).BlockedBy);
         C.IsUp = true;
         _world.HealAndCheck();
@@ -191,7 +193,7 @@ public sealed partial class PurgeScenarios
         var old = A.Read(Key)!;
         Delete(A);
         _world.Run(() => _world.PurgeAsync(A));
-        // A writes anew, then its own old record comes back from a restored disk, under whatever number.
+        // A writes again. Then its own old record returns from a restored disk, under any purge number.
         _world.Put(Key, A);
         _world.Settle();
         var epoch = A.Read(Key)!.Siblings.Single().Dot.Actor.Epoch;
@@ -207,7 +209,7 @@ public sealed partial class PurgeScenarios
     [Fact]
     public void lost_dot_is_not_covered()
     {
-        // A's delete is purged; its next write is durable on B and C alone when A dies. A must not give that dot again.
+        // A's delete is purged, and its next write is durable only on B and C when A crashes. A must not assign that dot again.
         PutAndDelete();
         _world.Run(() => _world.PurgeAsync(A));
         var lost = _world.Put(Key, A);
@@ -224,7 +226,8 @@ public sealed partial class PurgeScenarios
     [Fact]
     public void equal_vectors_different_siblings()
     {
-        // Two deletes, each at its replica alone; then a vector that covers both comes to each without the other's sibling.
+        // Each of two deletes exists only on its own replica. Then each replica gets a vector that covers both, without the other's
+        // sibling.
         var one = Tombstone(A, 1);
         var other = Tombstone(B, 1);
         var vector = one.Vector.Merge(other.Vector);
@@ -263,9 +266,11 @@ public sealed partial class PurgeScenarios
         Assert.False(A.Purges.Of(range).IsOpen);
     }
 
-    /// <summary>Removal that was broken off goes on: who has nothing after all have raised will get nothing older.</summary>
+    /// <summary>
+    /// An interrupted removal can resume: once all members have raised the number, a replica without the record cannot get an older one.
+    /// </summary>
     [Fact]
-    public void Removal_that_was_broken_off_should_go_on_where_it_was()
+    public void Interrupted_removal_should_resume()
     {
         PutAndDelete();
         var run = Begun(A);
@@ -277,11 +282,11 @@ public sealed partial class PurgeScenarios
     }
 
     /// <summary>
-    /// Another process does not know what may go: it only ends the purge, what one owner has removed comes back to it, and the next purge removes
-    /// all.
+    /// Another process does not know the candidates, so it only closes the purge. The replica that removed the record gets it back, and the
+    /// next purge removes it everywhere.
     /// </summary>
     [Fact]
-    public void Removal_that_was_broken_off_should_be_ended_by_another_process_and_done_by_the_next_purge()
+    public void Interrupted_removal_should_be_closed_by_another_process_and_finished_by_the_next_purge()
     {
         PutAndDelete();
         var run = Begun(A);
@@ -293,8 +298,8 @@ public sealed partial class PurgeScenarios
     }
 
     /// <summary>
-    /// All have raised when C takes a write, and a copy of it for A is on its way to D, which has said that it holds none. Before the owners remove
-    /// anything it is deleted everywhere.
+    /// After all members have raised the number, C accepts a write. A fallback copy for A is in flight to D, which has already reported
+    /// holding no copies. The key is deleted everywhere before the replicas remove anything.
     /// </summary>
     [Fact]
     public void Copy_that_a_member_gets_after_it_was_asked_should_not_come_back()
@@ -329,7 +334,7 @@ public sealed partial class PurgeScenarios
         Assert.All(_world.Owners, owner => Assert.True(owner.Read(Key)!.IsGone(_world.Now)));
     }
 
-    /// <summary>A purge that all members have raised for.</summary>
+    /// <summary>Runs a purge until all members have raised the number.</summary>
     private PurgeRun Begun(PurgeNode by)
     {
         var run = new PurgeRun(1, 42, PurgePhase.Survey, _world.Now);

@@ -6,8 +6,9 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Three owners of one partition and a member that owns nothing of it, in one thread: every message waits until the world delivers it, in any order, so
-/// whatever may have waited in a stopped process does. What each write had seen goes with it as its content type, and is what the world judges by.
+/// A single-threaded simulation of one partition's three replicas and one other member. The world delivers messages in any order and after
+/// any delay, as paused processes would. Each write carries the writes that it has seen in its content type, which the world uses to check
+/// the outcome.
 /// </summary>
 internal sealed partial class PurgeWorld
 {
@@ -36,14 +37,14 @@ internal sealed partial class PurgeWorld
 
     public NodeClock Time { get; }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances the clock.</summary>
     public void Advance(long milliseconds)
     {
         _events.After(milliseconds * 1_000, () => { });
         _events.Step();
     }
 
-    /// <summary>Milliseconds since 1970.</summary>
+    /// <summary>Unix time in milliseconds.</summary>
     public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public ImmutableArray<PurgeNode> Owners { get; }
@@ -58,13 +59,13 @@ internal sealed partial class PurgeWorld
 
     public IEnumerable<PurgeNode> Members => Owners.Append(D);
 
-    /// <summary>Part of questions and answers that are lost.</summary>
+    /// <summary>The fraction of requests and responses that are lost.</summary>
     public double Loss { get; set; }
 
-    /// <summary>Part of the records that wait for <see cref="Thaw"/>.</summary>
+    /// <summary>The fraction of records that are delayed until <see cref="Thaw"/>.</summary>
     public double FreezeChance { get; set; }
 
-    /// <summary>Part of the pushes of exchanges that are answered.</summary>
+    /// <summary>The fraction of anti-entropy pushes that get a response.</summary>
     public double AnswerChance { get; set; } = 1;
 
     public int Waiting => _waiting.Count;
@@ -73,21 +74,21 @@ internal sealed partial class PurgeWorld
 
     public void Later(Action action) => _waiting.Add(action);
 
-    /// <summary>A record is on its way; some wait in a process that is stopped, for how long nobody knows.</summary>
+    /// <summary>Sends a record. Some records are stuck in a paused process for an unknown time.</summary>
     private void Post(Action action)
     {
         if (Chance(FreezeChance)) _frozen.Add(action);
         else Later(action);
     }
 
-    /// <summary>The processes that were stopped go on.</summary>
+    /// <summary>Resumes the paused processes.</summary>
     public void Thaw()
     {
         _waiting.AddRange(_frozen);
         _frozen.Clear();
     }
 
-    /// <summary>Takes out what waits; it goes on when it is put in again with <see cref="Later"/>.</summary>
+    /// <summary>Removes the pending messages. <see cref="Later"/> can requeue them.</summary>
     public List<Action> TakeWaiting()
     {
         var taken = _waiting.ToList();
@@ -95,10 +96,10 @@ internal sealed partial class PurgeWorld
         return taken;
     }
 
-    /// <summary>Delivers one of the messages that wait.</summary>
+    /// <summary>Delivers one pending message.</summary>
     public void Deliver()
     {
-        // Continuations run where a message is delivered, and nowhere else.
+        // Continuations run only where a message is delivered.
         SynchronizationContext.SetSynchronizationContext(null);
         if (_waiting.Count == 0) return;
         var place = _random.Next(_waiting.Count);
@@ -107,7 +108,7 @@ internal sealed partial class PurgeWorld
         next();
     }
 
-    /// <summary>Delivers all, and syncs.</summary>
+    /// <summary>Delivers all messages and syncs.</summary>
     public void Settle()
     {
         while (true)
@@ -118,7 +119,7 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>What a client has read, with the least purge number under which it was.</summary>
+    /// <summary>The record that a client reads, with the lowest purge number that it was read under.</summary>
     public static (Record? Record, ulong PurgeNumber) Read(string key, params PurgeNode[] from)
     {
         var number = from.Min(node => node.Purges.Of(TokenRange.All).Number);
@@ -126,7 +127,7 @@ internal sealed partial class PurgeWorld
         return (found.Count == 0 ? null : found.Aggregate(Record.Merge), number);
     }
 
-    /// <summary>A read that brings the others up to date, whenever its messages come.</summary>
+    /// <summary>A read with read repair, whose messages can arrive at any time.</summary>
     public void ReadAndRepair(string key, PurgeNode coordinator, params PurgeNode[] from)
     {
         var (merged, number) = Read(key, from);
@@ -140,12 +141,12 @@ internal sealed partial class PurgeWorld
 
     /// <summary>A write that one member coordinates.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="at">Who gives the dot.</param>
+    /// <param name="at">The member that assigns the dot.</param>
     /// <param name="isDelete">Whether it is a delete.</param>
-    /// <param name="seen">What was read for it, if anything.</param>
-    /// <param name="context">True if it supersedes exactly that, false if it supersedes what the coordinator holds as well.</param>
+    /// <param name="seen">The record that was read before the write, if any.</param>
+    /// <param name="context">True to supersede exactly that record; false to supersede the coordinator's record as well.</param>
     /// <param name="expiresAt">When it expires; null for never.</param>
-    /// <returns>Its number; -1 if it was refused.</returns>
+    /// <returns>The write's number; -1 if it was rejected.</returns>
     public int Put(string key, PurgeNode at, bool isDelete = false, (Record? Record, ulong PurgeNumber)? seen = null, bool context = false, long? expiresAt = null)
     {
         var number = _writes.Count;
@@ -188,8 +189,8 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>A write that the world does not judge, so that there may be any number.</summary>
-    /// <returns>0, or -1 if it was refused.</returns>
+    /// <summary>A write that the world does not check, so there can be any number of them.</summary>
+    /// <returns>0, or -1 if it was rejected.</returns>
     public int PutHot(string key, PurgeNode at, bool isDelete = false, (Record Record, ulong PurgeNumber)? seen = null)
     {
         var number = at.Purges.Of(TokenRange.All).Number;
@@ -208,7 +209,7 @@ internal sealed partial class PurgeWorld
         return 0;
     }
 
-    /// <summary>A copy goes to whom it is for, as it is now; it is forgotten once that is done and nothing else needs it.</summary>
+    /// <summary>Hands off the current fallback copy to its target, then removes it if nothing else needs it.</summary>
     public void HandOff(PurgeNode holder, string key, PurgeNode target)
     {
         var number = holder.Purges.Of(TokenRange.All).Number;
@@ -226,8 +227,8 @@ internal sealed partial class PurgeWorld
         }, isSentAgain: false);
     }
 
-    /// <summary>What the owners compare and mend, as an exchange does.</summary>
-    /// <returns>Keys that differed; -1 if it was broken off.</returns>
+    /// <summary>Compares and repairs the replicas, as an anti-entropy exchange does.</summary>
+    /// <returns>The number of keys that differed; -1 if the exchange was aborted.</returns>
     public async Task<int> ExchangeAsync(PurgeNode near, PurgeNode far)
     {
         var query = new LeafQuery(Range, [0], 0, LeafQuery.MaximumLimit);
@@ -246,7 +247,7 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>A question from one member to another; either way it may be lost.</summary>
+    /// <summary>Sends a request between members. The request or the response may be lost.</summary>
     public Task<ReplicaReply> AskAsync(PurgeNode from, PurgeNode to, RepairRequest request)
     {
         if (from == to) return to.Server.AskAsync(request, default);
@@ -266,7 +267,7 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>A purge from its first step on, by one owner; it ends when it is over or could not go on a few times.</summary>
+    /// <summary>Runs a purge on one replica until it ends or has failed several times.</summary>
     public Task<PurgeRun> PurgeAsync(PurgeNode by) => PurgeRun.ToEndAsync(run => StepAsync(by, run), NewId, Time);
 
     /// <summary>One step of a purge.</summary>
@@ -289,7 +290,7 @@ internal sealed partial class PurgeWorld
         return await round.TakeStepAsync(by.Server.Purger!, default).ConfigureAwait(false);
     }
 
-    /// <summary>Everything heals; then what must hold is checked.</summary>
+    /// <summary>Heals all faults, then checks the invariants.</summary>
     public void HealAndCheck()
     {
         (Loss, FreezeChance) = (0, 0);
@@ -311,7 +312,7 @@ internal sealed partial class PurgeWorld
         Check();
     }
 
-    /// <summary>Runs something to its end, with all that waits beside it.</summary>
+    /// <summary>Runs an operation to completion, interleaved with all pending messages.</summary>
     public T Run<T>(Func<Task<T>> begin)
     {
         SynchronizationContext.SetSynchronizationContext(null);
@@ -335,7 +336,7 @@ internal sealed partial class PurgeWorld
         {
             var records = Owners.Select(owner => owner.Read(key)).ToList();
 
-            // By hash: a value that one has dropped and another has not is no difference.
+            // Compare by hash, so that a value which only one replica has dropped does not count as a difference.
             var bytes = Encoding.UTF8.GetBytes(key);
             if (records.Any(record => record?.Hash(bytes) is not { } hash || hash != records[0]?.Hash(bytes))) throw new SimulationFault($"The owners of {key} differ: {string.Join(" / ", records)}.");
             if (records[0]!.IsGone(Now)) throw new SimulationFault($"{key} is deleted and stays: {records[0]}.");
@@ -352,11 +353,11 @@ internal sealed partial class PurgeWorld
         }
     }
 
-    /// <summary>A record on its way to a member; one that was refused is read again where it came from, if anybody waits for it.</summary>
+    /// <summary>Sends a record to a member. If it is rejected and the sender is waiting for it, the sender rereads it.</summary>
     private void Send(
         PurgeNode from, PurgeNode to, string key, Record record, ulong purgeNumber, Action acknowledged, bool isSentAgain, PurgeNode? hintFor = null)
     {
-        // What a process had under way ends with it.
+        // A process's in-flight work ends with the process.
         var starts = from.Starts;
         Post(() => Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor));
     }

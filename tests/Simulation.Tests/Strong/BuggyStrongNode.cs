@@ -2,16 +2,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The run's planted mistake, in what lies around a coordinator: what it is asked, what it asks, and what it is told.</summary>
+/// <summary>
+/// Plants the run's bug around a coordinator: in its client requests, its replica requests, or the responses that it receives.
+/// </summary>
 internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug bug, WallClockLeases wallClock) : StrongNode(node, disks)
 {
     private readonly Dictionary<byte[], RegisterPromise> _used = new(RowKeyComparer.Instance);
     private readonly Dictionary<byte[], List<Action<ClientReply>>> _reading = new(RowKeyComparer.Instance);
 
-    /// <summary>The latest question, and the single owner that is asked in the place of all.</summary>
+    /// <summary>The latest request, and the single replica that receives it instead of all replicas.</summary>
     private (ReplicaRequest? Question, ReplicaId Owner) _believed;
 
-    /// <summary>What the owners have told, by the question.</summary>
+    /// <summary>The replicas' responses, by request.</summary>
     private readonly Dictionary<ReplicaRequest, List<(ulong Number, ReplicaRecord Reply)>> _told = new(ReferenceEqualityComparer.Instance);
 
     private bool IsForgetful => bug is StrongBug.WritesForgotten or StrongBug.RefusalsForgotten or StrongBug.ForgottenWithoutMark;
@@ -24,7 +26,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         _used.Clear();
         _reading.Clear();
         _told.Clear();
-        // Where registers forget something, coordinators must not remember it.
+        // When registers forget something, coordinators must not cache it.
         return base.Begin(IsForgetful ? environment with { PromisedBytesLimit = 0 } : environment);
     }
 
@@ -99,7 +101,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         }
     }
 
-    /// <summary>Who is asked in the place of an owner.</summary>
+    /// <summary>The node that receives a request meant for a replica.</summary>
     private ReplicaId Asked(ReplicaId owner, ReplicaRequest request)
     {
         if (bug == StrongBug.StandInVotes && !Node.IsReachable(owner))
@@ -109,7 +111,9 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         return _believed.Owner;
     }
 
-    /// <summary>True if an owner counts as one that consents, whatever it says, because only the old or the new owners decide.</summary>
+    /// <summary>
+    /// True if a replica counts as granting regardless of its vote, because only the old or only the new replicas decide.
+    /// </summary>
     private bool IsPassedOver(ReplicaId owner, ReplicaRequest request)
     {
         if (bug is not (StrongBug.OldOwnersDecide or StrongBug.NewOwnersDecide)) return false;
@@ -120,7 +124,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         return !deciding.Any(place => ring.Document.Members[place].ReplicaId == owner);
     }
 
-    /// <summary>What owners are asked to accept, without what registers forget by mistake.</summary>
+    /// <summary>Strips from a proposed record whatever the planted bug makes registers forget.</summary>
     private ReadOnlyMemory<byte> Forgetful(ReadOnlyMemory<byte> record)
     {
         if (!IsForgetful) return record;

@@ -18,7 +18,7 @@ public sealed class CounterExpiryTests
     }
 
     [Fact]
-    public void Time_to_live_should_be_refused_where_an_older_node_would_drop_it()
+    public void Time_to_live_should_be_rejected_where_an_older_node_would_drop_it()
     {
         Assert.Equal(MessageKind.AddWithExpiry, ProtocolCodec.KindOf(Hit));
         Assert.IsType<BadRequest>(RequestCheck.ValidateFeatures(Hit, _ => false));

@@ -5,9 +5,9 @@ internal interface IStrongRun
 {
     Simulation Simulation { get; }
 
-    /// <summary>What settles keys at a node.</summary>
+    /// <summary>The node's settler.</summary>
     IRegisterSettler SettlerOf(SimNode node);
 
-    /// <summary>Takes note that something has happened, so that a test can tell that the seeds come to it.</summary>
+    /// <summary>Records that an event occurred, so that a test can check that the seeds cover it.</summary>
     void Sight(string what);
 }

@@ -4,17 +4,18 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Whether the history of a lease keeps its two promises: nobody has it while another holder believes that he has it, and tokens only rise.
+/// Checks a lease's history for its two guarantees: no two holders believe that they hold it at the same time, and fencing tokens only
+/// increase.
 /// </summary>
 internal static class LeaseChecker
 {
-    /// <summary>A holder's clock may run so much slower than it should, in percent.</summary>
+    /// <summary>How much slower a holder's clock may run, in percent.</summary>
     private const int SlowestClock = 1;
 
     /// <summary>One grant, as its holder sees it.</summary>
     private readonly record struct Hold(Guid Holder, long Token, long Asked, long From, long Until);
 
-    /// <summary>What is wrong with a history; null if nothing is.</summary>
+    /// <summary>Describes a violation in the history; null if there is none.</summary>
     public static string? Validate(IReadOnlyCollection<RegisterOperation> history)
     {
         var holds = history.Where(operation => operation.Reply is Acquired).Select(operation => HoldOf(operation, history)).ToList();
@@ -31,7 +32,7 @@ internal static class LeaseChecker
         return null;
     }
 
-    /// <summary>A holder counts from when it first asked, and believes nothing any more once it has begun to release the lease.</summary>
+    /// <summary>A holder counts from its first request, and stops relying on the lease once it starts to release it.</summary>
     private static Hold HoldOf(RegisterOperation operation, IReadOnlyCollection<RegisterOperation> history)
     {
         var request = (Acquire)operation.Request;

@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Histories of leases that keep the promises, and some that do not.</summary>
+/// <summary>Lease histories that keep the guarantees, and some that do not.</summary>
 public sealed class LeaseCheckerTests
 {
     private static readonly Guid Anna = new(1, 0, 0, new byte[8]);
@@ -12,7 +12,7 @@ public sealed class LeaseCheckerTests
     private readonly List<RegisterOperation> _history = [];
 
     [Fact]
-    public void Holders_one_after_the_other_should_be_right()
+    public void Consecutive_holders_should_be_valid()
     {
         Acquire(Anna, 0, 10, token: 1);
         Acquire(Anna, 50, 60, token: 1);
@@ -23,7 +23,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void Lease_that_is_given_before_it_is_over_should_be_found()
+    public void Lease_granted_before_the_previous_one_expires_should_be_detected()
     {
         Acquire(Anna, 0, 10, token: 1);
         Acquire(Ben, 50, 99, token: 2);
@@ -31,7 +31,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void Answer_that_comes_when_its_lease_is_over_should_hurt_nobody()
+    public void Response_that_arrives_after_its_lease_expired_should_be_valid()
     {
         Acquire(Anna, 0, 110, token: 1);
         Acquire(Ben, 50, 105, token: 2);
@@ -39,7 +39,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void Token_that_does_not_rise_should_be_found()
+    public void Token_that_does_not_increase_should_be_detected()
     {
         Acquire(Anna, 0, 10, token: 2);
         Acquire(Ben, 200, 210, token: 1);
@@ -50,7 +50,7 @@ public sealed class LeaseCheckerTests
         Assert.Contains("for two holders", LeaseChecker.Validate(_history), StringComparison.Ordinal);
     }
 
-    /// <summary>Takes or prolongs the lease for 100 ms. Times are in milliseconds.</summary>
+    /// <summary>Acquires or renews the lease for 100 ms. Times are in milliseconds.</summary>
     private void Acquire(Guid holder, long invoked, long answered, long token) => _history.Add(
         new RegisterOperation(new Acquire("lock", holder, TimeSpan.FromMilliseconds(100)), invoked * 1_000).Told(new Acquired(token, default, "", ""), answered * 1_000));
 

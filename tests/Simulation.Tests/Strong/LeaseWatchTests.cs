@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>When a coordinator holds a lease for over: only by what it has seen itself.</summary>
+/// <summary>A coordinator expires a lease based only on its own observations.</summary>
 public sealed class LeaseWatchTests
 {
     private static readonly Guid Anna = new(1, 0, 0, new byte[8]);
@@ -12,22 +12,22 @@ public sealed class LeaseWatchTests
     private readonly LeaseWatch _watch = new();
 
     [Fact]
-    public void Lease_should_be_over_when_it_was_seen_unchanged_for_a_little_longer_than_its_duration()
+    public void Lease_should_expire_when_unchanged_for_slightly_longer_than_its_duration()
     {
         var taken = Leased(new Register(), stamp: 1);
         Assert.Equal(1_031, _watch.LeftOf(Key, taken, now: 5_000));
         Assert.Equal(1, _watch.LeftOf(Key, taken, now: 6_030));
         Assert.Equal(0, _watch.LeftOf(Key, taken, now: 6_031));
 
-        // It was prolonged after all.
+        // The lease was renewed after all.
         var prolonged = Leased(taken, stamp: 2);
         Assert.Equal(1_031, _watch.LeftOf(Key, prolonged, now: 6_100));
-        // Another coordinator had proposed the same revision, and the owners have agreed on that.
+        // Another coordinator proposed the same revision, and the replicas chose that proposal.
         Assert.Equal(1_031, _watch.LeftOf(Key, Leased(taken, stamp: 3), now: 6_200));
     }
 
     [Fact]
-    public void Lease_should_be_watched_anew_after_its_key_had_another_value()
+    public void Countdown_should_restart_after_the_key_had_another_value()
     {
         var taken = Leased(new Register(), stamp: 1);
         _watch.LeftOf(Key, taken, now: 0);

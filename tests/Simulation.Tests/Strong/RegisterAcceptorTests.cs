@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The votes of one owner, and the row that it keeps of a strong key.</summary>
+/// <summary>One replica's votes on a strong key, and the row that it stores.</summary>
 public sealed class RegisterAcceptorTests
 {
     private static readonly ReadOnlyMemory<byte> Key = "key"u8.ToArray();
@@ -35,7 +35,7 @@ public sealed class RegisterAcceptorTests
         Ballots, Ballots.Nullable(), Registers, (promised, accepted, register) => new RegisterRecord(promised, accepted ?? default, register));
 
     [Fact]
-    public void Promise_should_keep_out_lower_ballots()
+    public void Promise_should_reject_lower_ballots()
     {
         var owner = new Owner();
         Assert.True(owner.Prepare(new Ballot(2, 5)));
@@ -46,7 +46,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Consent_should_promise_the_next_ballot()
+    public void Accept_should_promise_the_next_ballot()
     {
         var owner = new Owner();
         Assert.True(owner.Accept(new Ballot(2, 5), "a"));
@@ -56,7 +56,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Consent_should_be_repeated_and_change_nothing()
+    public void Accept_should_be_idempotent()
     {
         var owner = new Owner();
         Assert.True(owner.Accept(new Ballot(2, 5), "a"));
@@ -75,7 +75,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Purged_key_should_take_higher_rounds_only()
+    public void Purged_key_should_accept_only_higher_rounds()
     {
         var owner = new Owner { Floor = new RegisterFloor(Round: 4, Stamp: 9, Revision: 6) };
         Assert.False(owner.Prepare(new Ballot(4, 5)));
@@ -85,7 +85,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Refusal_should_name_the_promise()
+    public void Rejection_should_name_the_promise()
     {
         var owner = new Owner();
         owner.Prepare(new Ballot(7, 1));
@@ -103,7 +103,7 @@ public sealed class RegisterAcceptorTests
         Assert.True(owner.Accept(new Ballot(7, 1), "b"));
     }
 
-    /// <summary>It is an accept that comes late.</summary>
+    /// <summary>A repair is a delayed accept.</summary>
     [Fact]
     public void Repair_should_obey_promises()
     {
@@ -119,7 +119,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Repair_should_take_over_a_mere_promise_so_that_hash_trees_become_equal()
+    public void Repair_should_copy_a_bare_promise_so_that_Merkle_trees_converge()
     {
         var (from, to) = (new Owner(), new Owner());
         from.Prepare(new Ballot(6, 1));
@@ -132,7 +132,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Record_should_come_back_from_its_bytes() => Records.Sample(record =>
+    public void Record_should_round_trip() => Records.Sample(record =>
     {
         var register = record.Register;
         var back = RegisterCodec.Decode(RegisterCodec.Encode(record));
@@ -142,7 +142,7 @@ public sealed class RegisterAcceptorTests
         Assert.Equal(register with { Value = default, Remembered = [] }, back.Register with { Value = default, Remembered = [] });
     });
 
-    /// <summary>Hash trees, scans and tables treat it like any other.</summary>
+    /// <summary>Merkle trees, scans and SSTables treat the row like any other.</summary>
     [Fact]
     public void Row_should_be_an_ordinary_record_whose_hash_changes_with_the_accepted_ballot()
     {
@@ -164,21 +164,21 @@ public sealed class RegisterAcceptorTests
         Assert.Equal(RecordHashReader.Hash(RecordCodec.Encode(before), Key.Span), RecordHashReader.Hash(owner.Row, Key.Span));
         Assert.Equal(before, owner.Record.Register.Before);
 
-        // Agreed on as they are, then replaced.
+        // The versions are chosen unchanged, then replaced.
         Assert.True(owner.Take(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(2, 5), owner.Record.Register)))).IsGranted);
         Assert.Equal((new Ballot(2, 5), before), (owner.Record.Accepted, owner.Record.Register.Before));
         var (next, _) = owner.Record.Register.Apply(new Put(Key, "new"u8.ToArray()) { WriteId = new WriteId(Guid.Empty, 7) }, isRepeated: false, now: 1);
         Assert.True(owner.Take(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(3, 5), next)))).IsGranted);
         Assert.Null(owner.Record.Register.Before);
 
-        // Ordinary again, it supersedes all copies from before.
+        // Once the key is ordinary again, the record supersedes all earlier copies.
         var after = RecordCodec.Decode(owner.Row);
         Assert.Equal(after, Record.Merge(after, before));
         Assert.Equal("new", Encoding.UTF8.GetString(Record.Merge(before, after).Versions.Single().Value.Span));
     }
 
     [Fact]
-    public void Copy_from_before_should_count_until_a_register_is_accepted()
+    public void Ordinary_copy_should_be_merged_until_a_register_is_accepted()
     {
         var owner = new Owner(RecordCodec.Encode(Ordinary(3)));
         owner.Prepare(new Ballot(2, 5));
@@ -189,7 +189,7 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
-    public void Key_that_was_strong_once_should_take_later_rounds_only()
+    public void Formerly_strong_key_should_accept_only_later_rounds()
     {
         var owner = new Owner();
         owner.Accept(new Ballot(9, 5), "strong");
@@ -198,7 +198,7 @@ public sealed class RegisterAcceptorTests
         Assert.True(again.Prepare(new Ballot(10, 1)));
     }
 
-    /// <summary>A record with a version of each of these replicas, concurrent.</summary>
+    /// <summary>A record with one concurrent version from each of these replicas.</summary>
     private static Record Ordinary(params ulong[] replicas)
     {
         var dots = replicas.Select(replica => new Dot(new VersionActor(new ReplicaId(replica), 1), 1)).ToList();
@@ -207,7 +207,7 @@ public sealed class RegisterAcceptorTests
             dots.Select(dot => new Sibling { Dot = dot, WriteId = new WriteId(Guid.Empty, dot.Actor.Replica.Value), Timestamp = default }));
     }
 
-    /// <summary>An owner with its row in memory.</summary>
+    /// <summary>A replica that keeps its row in memory.</summary>
     private sealed class Owner(byte[]? row = null)
     {
         private ReadOnlyMemory<byte>? _row = row is null ? default(ReadOnlyMemory<byte>?) : row;

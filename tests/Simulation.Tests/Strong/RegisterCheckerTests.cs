@@ -38,7 +38,7 @@ public sealed class RegisterCheckerTests
     }
 
     [Fact]
-    public void Write_without_an_answer_may_take_effect_late_or_never()
+    public void Write_without_a_response_may_take_effect_late_or_never()
     {
         Add(0, 10, new Put("key", "a"), Written(1));
         Add(11, null, new Put("key", "b"), null);
@@ -51,7 +51,7 @@ public sealed class RegisterCheckerTests
     }
 
     [Fact]
-    public void Write_without_an_answer_should_not_take_effect_after_the_next_one_of_its_writer()
+    public void Write_without_a_response_should_not_take_effect_after_its_writers_next_write()
     {
         Add(0, null, new Put("key", "a"), null);
         Add(20, 30, new Delete("key"), new Deleted(default, ETag(1), "1"));
@@ -71,7 +71,7 @@ public sealed class RegisterCheckerTests
     }
 
     [Fact]
-    public void One_of_two_writers_that_replace_one_version_should_be_refused()
+    public void One_of_two_writers_that_replace_one_version_should_be_rejected()
     {
         Add(0, 10, new Put("key", "a"), Written(1));
         Add(20, 50, Replacing("b", 1), Written(2));
@@ -80,7 +80,7 @@ public sealed class RegisterCheckerTests
     }
 
     [Fact]
-    public void Refusal_without_a_reason_should_not_be_linearizable()
+    public void Rejection_without_a_reason_should_not_be_linearizable()
     {
         Add(0, 10, new Put("key", "a"), Written(1));
         Add(20, 30, Replacing("b", 1), new PreconditionFailed(ETag(1), "1"));
@@ -130,7 +130,7 @@ public sealed class RegisterCheckerTests
     }
 
     [Fact]
-    public void Addition_should_be_refused_only_where_a_text_stands()
+    public void Addition_should_be_rejected_only_if_the_value_is_text()
     {
         Add(0, 10, new Put("key", "text"), Written(1));
         Add(20, 30, new Add("key", 1), new UnfitValue(UnfitValueReason.NoNumber));

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Rounds of strong keys at moments that are rare by chance. A, B and C own the key.</summary>
+/// <summary>Paxos interleavings that random runs rarely reach. A, B and C are the key's replicas.</summary>
 public sealed class RegisterCoordinatorTests
 {
     private static readonly ReplicaId A = new(1);
@@ -46,9 +46,11 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal(Enumerable.Range(2, 20).Select(revision => $"{revision}"), versions);
     }
 
-    /// <summary>What was accepted under its ballot may be agreed on; another register under the same ballot would contradict it.</summary>
+    /// <summary>
+    /// The register accepted under the ballot may be chosen, and a second register under the same ballot would contradict it.
+    /// </summary>
     [Fact]
-    public void Promise_should_serve_one_write_whatever_becomes_of_that()
+    public void Promise_should_serve_only_one_write_whatever_the_outcome()
     {
         _hand.Send(Put("a", Anna, 1));
         _hand.Answer(A, B, C);
@@ -62,7 +64,7 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal("2", Assert.IsType<Written>(Assert.Single(second)).Version);
     }
 
-    /// <summary>The proposer of a key goes when its last request is over, and its ballots may still be on their way.</summary>
+    /// <summary>A key's proposer is removed after its last request, while its ballots may still be in flight.</summary>
     [Fact]
     public void Process_should_not_use_a_ballot_again()
     {
@@ -78,7 +80,7 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
-    public void Condition_should_be_refused_without_a_write_if_the_owners_agree()
+    public void Condition_should_be_rejected_without_a_write_if_the_replicas_agree()
     {
         _hand.Send(Put("a", Anna, 1));
         _hand.Answer(A, B, C);
@@ -90,9 +92,9 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal(nameof(RegisterPrepare), _hand.Asked);
     }
 
-    /// <summary>The owners told what they held before the request came. Another coordinator may have changed the key since.</summary>
+    /// <summary>The replicas reported their state before the request arrived. Another coordinator may have changed the key since.</summary>
     [Fact]
-    public void Condition_should_not_be_refused_by_what_the_owners_told_before_it_came()
+    public void Condition_should_not_be_rejected_based_on_responses_that_predate_it()
     {
         _hand.Send(Put("a", Anna, 1));
         _hand.Answer(A, B, C);
@@ -117,9 +119,9 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal(nameof(ReplicaRead), _hand.Asked);
     }
 
-    /// <summary>One owner alone has the newest value: nobody knows whether it was agreed on, so it is before it is shown.</summary>
+    /// <summary>Only one replica has the newest value. It may not be chosen yet, so the read runs consensus before returning it.</summary>
     [Fact]
-    public void Read_should_have_the_owners_agree_if_they_do_not()
+    public void Read_should_run_consensus_if_the_replicas_disagree()
     {
         _hand.Send(Put("a", Anna, 1));
         _hand.Answer(A, B, C);
@@ -134,7 +136,7 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
-    public void Request_should_be_refused_at_once_if_too_few_owners_can_be_reached()
+    public void Request_should_be_rejected_at_once_if_too_few_replicas_can_be_reached()
     {
         var (write, read) = (_hand.Send(Put("a", Anna, 1)), _hand.Send(new Get(_key)));
         _hand.Coordinator.PeerLost(B);
@@ -145,7 +147,7 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
-    public void Write_that_may_have_taken_effect_should_not_be_refused()
+    public void Write_that_may_have_taken_effect_should_not_be_rejected()
     {
         _hand.Send(Put("a", Anna, 1));
         _hand.Answer(A, B, C);
@@ -161,7 +163,7 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
-    public void Write_that_may_have_been_forgotten_should_be_refused_for_sure_only_if_it_was_sent_once()
+    public void Possibly_evicted_write_should_fail_definitely_only_if_it_was_sent_once()
     {
         foreach (var writer in Enumerable.Range(10, Register.RememberedLimit + 1)) _hand.Send(Put("a", new Guid(writer, 0, 0, new byte[8]), 5));
         _hand.Answer(A, B, C);
@@ -172,7 +174,7 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
-    public void Question_should_be_asked_again_when_the_owners_change()
+    public void Request_should_be_resent_when_the_replicas_change()
     {
         var write = _hand.Send(Put("a", Anna, 1));
         _hand.Lose(A, B, C);
@@ -195,7 +197,7 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal(nameof(RegisterQuery), _hand.Asked);
     }
 
-    /// <summary>Some process could still have a register accepted for which it had asked before.</summary>
+    /// <summary>An earlier prepare could still lead to an accepted register.</summary>
     [Fact]
     public void Key_with_an_open_promise_should_be_settled_by_a_higher_ballot()
     {
@@ -223,20 +225,20 @@ public sealed class RegisterCoordinatorTests
         Assert.All(answers, answer => Assert.IsType<NotReady>(answer));
         Assert.Equal(2, answers.Count);
 
-        // Keys are ordinary here, and ordinary ones need nothing.
+        // Keys are ordinary in this ring, and ordinary keys need no settling.
         port.Coordinator(A, ring).Settle(key, ring.Epoch, answers.Add);
         Assert.Null(answers[^1]);
         Assert.Empty(port.Asks);
     }
 
     /// <summary>
-    /// An owner that has lost its rows has forgotten its promises too, and a coordinator may still count on one. A new ring voids them. Without it,
-    /// two writes replace the same version: a mistake that hardly any seed meets.
+    /// A replica that loses its rows also forgets its promises, which a coordinator may still rely on. A new ring voids them. Without it,
+    /// two writes replace the same version, a bug that almost no seed reaches.
     /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Forgotten_promise_should_take_back_a_write_unless_there_is_a_new_ring(bool isNew)
+    public void Forgotten_promise_should_lose_a_write_unless_there_is_a_new_ring(bool isNew)
     {
         _hand.Send(Put("first", Anna, 1));
         _hand.Answer(A, B, C);

@@ -4,8 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A <see cref="RegisterCoordinator"/> whose owners are played by the test: it keeps what they are asked, and the test lets them answer when it
-/// likes.
+/// A <see cref="RegisterCoordinator"/> with scripted replicas. It records their requests, and the test decides when they respond.
 /// </summary>
 internal sealed class RegisterHand : IRegisterPort
 {
@@ -13,7 +12,7 @@ internal sealed class RegisterHand : IRegisterPort
     private readonly Owners _owners;
     private readonly List<(ReplicaId Owner, ulong Number, ReplicaRequest Request, long RingEpoch)> _asks = [];
 
-    /// <summary>Begins with a ring in which all keys are strong.</summary>
+    /// <summary>Starts with a ring in which all keys are strong.</summary>
     public RegisterHand(Ring ring)
         : this(new Ring(ring.Document with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] }), new Owners())
     {
@@ -27,25 +26,25 @@ internal sealed class RegisterHand : IRegisterPort
 
     public RegisterCoordinator Coordinator { get; private set; }
 
-    /// <summary>What was asked and is not answered, in order.</summary>
+    /// <summary>The pending requests, in order.</summary>
     public IReadOnlyList<(ReplicaId Owner, ulong Number, ReplicaRequest Request, long RingEpoch)> Asks => _asks;
 
-    /// <summary>The kinds of requests that are not answered.</summary>
+    /// <summary>The types of the pending requests.</summary>
     public string Asked => string.Join(' ', _asks.Select(ask => ask.Request.GetType().Name).Distinct());
 
     void IRegisterPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
         _asks.Add((replica, number, request, ringEpoch));
 
-    /// <summary>Another coordinator, which asks the same owners.</summary>
+    /// <summary>Creates another coordinator for the same replicas.</summary>
     public RegisterHand Another() => new(Coordinator.Ring, _owners);
 
-    /// <summary>An owner loses its rows.</summary>
+    /// <summary>A replica loses its rows.</summary>
     public void Forget(ReplicaId owner)
     {
         foreach (var place in _owners.Rows.Keys.Where(place => place.Owner == owner).ToList()) _owners.Rows.Remove(place);
     }
 
-    /// <summary>The coordinator and the owners take a ring that voids what was promised by older ones.</summary>
+    /// <summary>The coordinator and the replicas adopt a ring that voids promises made under older ones.</summary>
     public void Renew()
     {
         var ring = Coordinator.Ring.Document;
@@ -53,15 +52,15 @@ internal sealed class RegisterHand : IRegisterPort
         (_owners.RingEpoch, Coordinator.Ring) = (renewed.Epoch, new Ring(renewed));
     }
 
-    /// <summary>The process ends, with all that was under way, and another one begins. The owners keep their rows.</summary>
+    /// <summary>Restarts the process, losing all in-flight work. The replicas keep their rows.</summary>
     public void Restart()
     {
         _asks.Clear();
         Coordinator = Begin(Coordinator.Ring);
     }
 
-    /// <summary>Begins a request.</summary>
-    /// <returns>Its answers: one, sooner or later.</returns>
+    /// <summary>Starts a request.</summary>
+    /// <returns>Its responses; eventually exactly one.</returns>
     public List<ClientReply> Send(ClientRequest request)
     {
         var replies = new List<ClientReply>();
@@ -69,7 +68,7 @@ internal sealed class RegisterHand : IRegisterPort
         return replies;
     }
 
-    /// <summary>Some owners answer everything that they are asked, now and next.</summary>
+    /// <summary>The given replicas respond to all pending requests, and to the ones that follow.</summary>
     public void Answer(params IReadOnlyList<ReplicaId> owners)
     {
         while (_asks.FindIndex(ask => owners.Contains(ask.Owner)) is >= 0 and var place)
@@ -80,7 +79,7 @@ internal sealed class RegisterHand : IRegisterPort
         }
     }
 
-    /// <summary>Some owners do what they are asked, and their answers are lost.</summary>
+    /// <summary>The given replicas process their requests, but the responses are lost.</summary>
     public void AnswerInVain(params IReadOnlyList<ReplicaId> owners)
     {
         foreach (var ask in _asks.Where(ask => owners.Contains(ask.Owner)).ToList())
@@ -90,7 +89,7 @@ internal sealed class RegisterHand : IRegisterPort
         }
     }
 
-    /// <summary>An owner gets a copy from before the key became strong.</summary>
+    /// <summary>A replica receives a copy from before the key became strong.</summary>
     public void Copy(ReplicaId owner, string key, Record copy)
     {
         var place = (owner, Convert.ToHexString(Encoding.UTF8.GetBytes(key)));
@@ -99,10 +98,10 @@ internal sealed class RegisterHand : IRegisterPort
         else if (RegisterAcceptor.Inherit(copy, held) is { } next) _owners.Rows[place] = next;
     }
 
-    /// <summary>Requests to some owners are lost.</summary>
+    /// <summary>Drops the requests to the given replicas.</summary>
     public void Lose(params IReadOnlyList<ReplicaId> owners) => _asks.RemoveAll(ask => owners.Contains(ask.Owner));
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances the clock.</summary>
     public void Wait(long milliseconds)
     {
         _events.After(milliseconds * 1_000, () => { });
@@ -117,7 +116,7 @@ internal sealed class RegisterHand : IRegisterPort
             new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1)), this, ring);
     }
 
-    /// <summary>What an owner answers: by its row, which it changes.</summary>
+    /// <summary>Computes a replica's response and updates its row.</summary>
     private ReplicaReply Handle(ReplicaId owner, ReplicaRequest request)
     {
         var key = (owner, Convert.ToHexString(request is ReplicaRead read ? read.Key.Span : ((RegisterRequest)request).Key.Span));
@@ -128,12 +127,12 @@ internal sealed class RegisterHand : IRegisterPort
         return vote;
     }
 
-    /// <summary>What the owners hold, and what they go by.</summary>
+    /// <summary>The replicas' rows and ring epoch.</summary>
     private sealed class Owners
     {
         public Dictionary<(ReplicaId Owner, string Key), ReadOnlyMemory<byte>> Rows { get; } = [];
 
-        /// <summary>Requests by older rings are refused.</summary>
+        /// <summary>Requests from older rings are rejected.</summary>
         public long RingEpoch { get; set; }
 
         public ulong LastProcess { get; set; } = 7;

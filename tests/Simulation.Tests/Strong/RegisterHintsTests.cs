@@ -11,7 +11,7 @@ public sealed class RegisterHintsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Returning_owner_should_get_the_strong_writes_that_it_missed(bool isKnownDown)
+    public void Returning_replica_should_get_the_strong_writes_that_it_missed(bool isKnownDown)
     {
         var (coordinator, absent) = (_cluster.Owners[0], _cluster.Owners[2]);
         absent.Crash();

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What writes make of a register, and which of them take effect.</summary>
+/// <summary>How writes change a register, and which of them take effect.</summary>
 public sealed class RegisterTests
 {
     private const long Now = 1_000_000;
@@ -22,7 +22,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Repeated_write_should_get_the_same_answer_and_change_nothing()
+    public void Retried_write_should_get_the_same_result_and_change_nothing()
     {
         var (made, answer) = Empty.Apply(Put("a", Anna, 5), isRepeated: false, Now);
         var (later, _) = made.Apply(Put("b", Ben, 6), isRepeated: false, Now);
@@ -32,7 +32,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Write_behind_a_later_one_of_its_writer_should_not_be_applied()
+    public void Write_older_than_its_writers_last_one_should_not_be_applied()
     {
         var (made, _) = Empty.Apply(Put("b", Anna, 6), isRepeated: false, Now);
         var (same, answer) = made.Apply(Put("a", Anna, 5), isRepeated: true, Now);
@@ -71,9 +71,9 @@ public sealed class RegisterTests
         Assert.Equal(isMetWith ? "b" : "a", Text(next));
     }
 
-    /// <summary>Or a copy of the request that waits somewhere could succeed after the client was told that it did not.</summary>
+    /// <summary>Otherwise a delayed attempt could succeed after the client was told that the write failed.</summary>
     [Fact]
-    public void Refusal_should_be_remembered_only_if_the_write_was_sent_before()
+    public void Rejection_should_be_remembered_only_if_the_write_was_sent_before()
     {
         var write = Put("a", Anna, 1) with { Condition = new WriteCondition(WriteConditionKind.Exists) };
         Assert.Same(Empty, Empty.Apply(write, isRepeated: false, Now).Next);
@@ -85,7 +85,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Addition_should_count_once_and_keep_its_sum_for_a_repetition()
+    public void Addition_should_count_once_and_return_the_same_sum_to_a_retry()
     {
         var (one, first) = Empty.Apply(Add(5, Anna, 1), isRepeated: false, Now);
         var (two, second) = one.Apply(Add(-7, Ben, 2), isRepeated: false, Now);
@@ -109,7 +109,7 @@ public sealed class RegisterTests
     [InlineData("1\r\n", 1, "2", null)]
     [InlineData("\u0661", 1, "", UnfitValueReason.NoNumber)]
     [InlineData("1 2", 1, "", UnfitValueReason.NoNumber)]
-    public void Value_that_is_no_number_or_becomes_none_should_stay(string value, long by, string sum, UnfitValueReason? unfit)
+    public void Addition_to_a_non_number_or_with_overflow_should_change_nothing(string value, long by, string sum, UnfitValueReason? unfit)
     {
         var held = Empty.Apply(Put(value, Anna, 1), isRepeated: false, Now).Next;
         var (next, answer) = held.Apply(Add(by, Ben, 2), isRepeated: false, Now);
@@ -139,7 +139,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Lease_should_belong_to_one_holder_until_it_is_over()
+    public void Lease_should_belong_to_one_holder_until_it_expires()
     {
         var (held, taken) = Empty.Apply(Acquire(Anna, 1), isRepeated: false, Now);
         Assert.Equal((true, 1, "Anna"), (taken!.Value.IsMade, taken.Value.Number, Text(held)));
@@ -174,7 +174,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Purged_key_should_go_on_from_the_floor()
+    public void Purged_key_should_continue_from_the_floor()
     {
         var floor = new RegisterFloor(Round: 3, Stamp: 20, Revision: 7);
         var register = Register.After(floor);

@@ -1,13 +1,13 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Mistakes in how keys become strong, planted to prove that <see cref="RuleHistory"/> finds them.</summary>
+/// <summary>Bugs in how keys become strong, planted to prove that <see cref="RuleHistory"/> finds them.</summary>
 internal enum RuleBug
 {
     None,
 
-    /// <summary>Keys become strong in one step, so nobody waits for majorities, hints and comparisons.</summary>
+    /// <summary>Keys become strong in one step, without waiting for majorities, hints and comparisons.</summary>
     StrongAtOnce,
 
-    /// <summary>A retry gets a new write id, so the key cannot recognize it.</summary>
+    /// <summary>A retry gets a new write ID, so the key cannot recognize it.</summary>
     RetryGetsNewId,
 }

@@ -5,8 +5,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seed of a key that becomes strong and ordinary twice, while clients write and read it through the nodes' real routers and
-/// coordinators, and members come and go. <see cref="RuleHistory"/> judges what the clients are told.
+/// One seeded run of a key that becomes strong and then ordinary, twice. Clients write and read it through the nodes' real routers and
+/// coordinators while members join and leave. <see cref="RuleHistory"/> checks the responses.
 /// </summary>
 internal sealed class RuleRun : IStrongRun
 {
@@ -19,7 +19,7 @@ internal sealed class RuleRun : IStrongRun
     private readonly Dictionary<(SimNode Node, int Incarnation), RepairLog> _repairs = [];
     private readonly HashSet<RepairLog> _comparing = [];
 
-    /// <summary>The ring that each log was told of last.</summary>
+    /// <summary>The last ring that each log was given.</summary>
     private readonly Dictionary<RepairLog, Ring> _compared = [];
     private readonly SortedDictionary<string, int> _sightings = new(StringComparer.Ordinal);
     private readonly RuleHistory _history = new();
@@ -33,7 +33,7 @@ internal sealed class RuleRun : IStrongRun
     private int _working;
     private bool _isOver;
 
-    /// <summary>Mean time between changes of the members, in milliseconds; 0 for never.</summary>
+    /// <summary>The mean time between membership changes, in milliseconds; 0 for never.</summary>
     private int _editEvery;
 
     private RuleRun(int seed, RuleBug bug, bool isTraced)
@@ -65,8 +65,8 @@ internal sealed class RuleRun : IStrongRun
 
     private bool IsStrong => Simulation.Ring.Conflicts.IsStrong(Encoding.UTF8.GetBytes(Key));
 
-    /// <summary>Runs a seed to its end; throws <see cref="SimulationFault"/>.</summary>
-    /// <returns>What was seen to happen.</returns>
+    /// <summary>Runs a seed to completion; throws <see cref="SimulationFault"/> on a violation.</summary>
+    /// <returns>The events that the run covered.</returns>
     public static IReadOnlyDictionary<string, int> Run(int seed, RuleBug bug = RuleBug.None, Action<string>? trace = null)
     {
         var run = new RuleRun(seed, bug, trace is not null);
@@ -91,7 +91,7 @@ internal sealed class RuleRun : IStrongRun
         _working = Chance.Between(2, 4);
         for (var client = 0; client < _working; client++) Next();
         Every(() => 15, Simulation.Moves.Step);
-        // Whoever was down when a ring was decided hears of it later.
+        // A node that was down when a ring was decided learns of it later.
         Every(() => 50, () => Chance.OneOf(Simulation.Nodes).TakeRing(Simulation.Ring));
         Every(() => 20, () => Compare(Chance.OneOf(Simulation.Nodes)));
         Every(() => _editEvery, Simulation.Moves.Edit);
@@ -105,7 +105,7 @@ internal sealed class RuleRun : IStrongRun
             Wait(50, 500);
             _editEvery = 0;
             Simulation.RunUntil(IsOrdinaryAgain, "the key could become ordinary again");
-            // With few requests, some owners still hold the register when the key becomes strong again.
+            // With few requests, some replicas still hold the register when the key becomes strong again.
             _requestsLeft = Chance.OneOf([0, 0, 2, RequestsPerPhase]);
             Wait(0, 200);
         }
@@ -169,7 +169,7 @@ internal sealed class RuleRun : IStrongRun
         Partitions = [.. ring.Partitions.Select(partition => partition with { ChangedInEpoch = ring.Epoch })],
     };
 
-    /// <summary>Makes the key ordinary, unless partitions move.</summary>
+    /// <summary>Makes the key ordinary, unless partitions are moving.</summary>
     private bool IsOrdinaryAgain()
     {
         if (Simulation.Ring.IsMoving) return false;
@@ -242,7 +242,7 @@ internal sealed class RuleRun : IStrongRun
 
     private Consistency Level() => Chance.OneOf([Consistency.Default, Consistency.One, Consistency.Quorum]);
 
-    /// <summary>Asks some node, and gives up if no answer comes.</summary>
+    /// <summary>Sends a request to a random node, and gives up if there is no response.</summary>
     private void Ask(ClientRequest request, Action then)
     {
         var operation = _history.Begin(request, Simulation.Events.Now, isFinal: _working == 0);
@@ -263,7 +263,7 @@ internal sealed class RuleRun : IStrongRun
         });
     }
 
-    /// <summary>What the repair actor does: compares the partition that is due with the peer that the real plan names.</summary>
+    /// <summary>Mimics the repair actor: compares the partition that is due with the peer that the real plan selects.</summary>
     private async void Compare(SimNode node)
     {
         var (ring, log) = (node.Ring, RepairsOf(node));
@@ -272,7 +272,7 @@ internal sealed class RuleRun : IStrongRun
         while (RepairPlan.Next(ring, node.Id, log, node.IsReachable, node.Time.GetUtcNow(), CompareInterval) is var (partition, peer))
         {
             var other = Simulation.NodeOf(peer);
-            // The peer's process may end, and then the second part never does.
+            // If the peer's process exits, the second part never completes.
             var late = new TaskCompletionSource<bool>();
             node.Later(500_000, () => late.TrySetResult(false));
             var isEqual = await _moves.GiveAsync(node, other, partition) && await await Task.WhenAny(_moves.GiveAsync(other, node, partition), late.Task);

@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Keys that become strong, and ordinary again, under faults. <c>AKKAKV_RULE_SEEDS=n</c> runs n seeds; <c>AKKAKV_RULE_SEED=n</c> runs that one alone and
-/// prints its course of events.
+/// Keys that become strong, and ordinary again, under faults. <c>AKKAKV_RULE_SEEDS=n</c> runs n seeds; <c>AKKAKV_RULE_SEED=n</c> runs only
+/// seed n and prints its trace.
 /// </summary>
 public sealed class RuleTests(ITestOutputHelper output)
 {

@@ -29,7 +29,7 @@ public sealed class StrongAgainTests
     }
 
     [Fact]
-    public void Register_left_at_one_owner_should_not_undo_a_later_ordinary_write()
+    public void Register_left_at_one_replica_should_not_undo_a_later_ordinary_write()
     {
         var first = _cluster.Send<Written>(new Put(Key, "strong"));
         _cluster.SetRule(ConflictPolicy.Siblings);

@@ -12,7 +12,7 @@ public sealed class StrongAvailabilityTests
     [Theory]
     [InlineData(400_000, 1_000)]
     [InlineData(0, 3_000_000)]
-    public void Request_should_wait_for_slow_owners_until_its_deadline(int latency, int sync)
+    public void Request_should_wait_for_slow_replicas_until_its_deadline(int latency, int sync)
     {
         var cluster = new StrongCluster();
         cluster.Simulation.Faults = new Faults { LatencyMicroseconds = latency, SyncMicroseconds = sync };
@@ -54,7 +54,7 @@ public sealed class StrongAvailabilityTests
     [InlineData(typeof(UnfitValue))]
     [InlineData(typeof(PreconditionFailed))]
     [InlineData(typeof(VersionMismatch))]
-    public void Refusal_should_reach_the_client_when_the_first_owner_fails(Type expected)
+    public void Rejection_should_reach_the_client_when_the_first_replica_fails(Type expected)
     {
         var cluster = new StrongCluster();
         var (simulation, owners) = (cluster.Simulation, cluster.Owners);

@@ -1,104 +1,104 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Mistakes in how strong keys are agreed on, planted to prove that the checker finds them.</summary>
+/// <summary>Bugs in the consensus protocol for strong keys, planted to prove that the checker finds them.</summary>
 internal enum StrongBug
 {
     None,
 
-    /// <summary>Owners tell promises that a crash can take back.</summary>
+    /// <summary>Replicas send promises before they are durable.</summary>
     PromiseToldBeforeSync,
 
-    /// <summary>Owners consent to registers that a crash can take back.</summary>
+    /// <summary>Replicas acknowledge accepts before they are durable.</summary>
     ConsentToldBeforeSync,
 
-    /// <summary>Owners show registers to readers that a crash can take back.</summary>
+    /// <summary>Replicas return registers to readers before they are durable.</summary>
     ShownBeforeSync,
 
-    /// <summary>A promise that has served a write serves the next one too, so two registers have one ballot.</summary>
+    /// <summary>A promise is reused for a second write, so two registers share a ballot.</summary>
     PromiseUsedTwice,
 
-    /// <summary>A read believes a single owner.</summary>
+    /// <summary>A read trusts a single replica.</summary>
     ReadFromOneOwner,
 
-    /// <summary>Where the owners of a majority differ, a read takes the newest register, and nobody agrees on it.</summary>
+    /// <summary>If a majority's records differ, a read returns the newest register without running consensus.</summary>
     ReadTakesNewest,
 
-    /// <summary>A read takes the answer of one that had begun before.</summary>
+    /// <summary>A read shares the response of a read that started earlier.</summary>
     ReadJoinsEarlierOne,
 
-    /// <summary>Whether a condition is met is judged by the register that the coordinator remembers.</summary>
+    /// <summary>Conditions are evaluated against the coordinator's cached register.</summary>
     ConditionJudgedByMemory,
 
     /// <summary>Registers remember no writes.</summary>
     WritesForgotten,
 
-    /// <summary>Registers remember no refused writes, though another copy of the request may be about.</summary>
+    /// <summary>Registers do not remember rejected writes, although another attempt may be in flight.</summary>
     RefusalsForgotten,
 
-    /// <summary>Registers do not note the stamps of the writes that they drop from their memory.</summary>
+    /// <summary>Registers do not record the stamps of the writes that they evict.</summary>
     ForgottenWithoutMark,
 
-    /// <summary>A client does not say that it sends a write again.</summary>
+    /// <summary>A client does not mark its retries.</summary>
     RepetitionNotMarked,
 
-    /// <summary>A client that got no answer counts anew, with another write id.</summary>
+    /// <summary>A client that got no response retries with a new write ID.</summary>
     LostAnswerCountsTwice,
 
-    /// <summary>Each reader judges by itself whether a value has expired.</summary>
+    /// <summary>Each reader decides on its own whether a value has expired.</summary>
     ExpiryJudgedByReader,
 
-    /// <summary>A lease ends when the wall clock says so.</summary>
+    /// <summary>Leases expire by the wall clock.</summary>
     LeaseEndsByWallClock,
 
-    /// <summary>A node that is no owner votes for one that cannot be reached.</summary>
+    /// <summary>A fallback node votes for an unreachable replica.</summary>
     StandInVotes,
 
-    /// <summary>While a partition moves, a majority of its old owners is enough.</summary>
+    /// <summary>During a partition move, a majority of the old replicas is enough.</summary>
     OldOwnersDecide,
 
-    /// <summary>While a partition moves, a majority of its new owners is enough.</summary>
+    /// <summary>During a partition move, a majority of the new replicas is enough.</summary>
     NewOwnersDecide,
 
-    /// <summary>Owners vote by older rings.</summary>
+    /// <summary>Replicas vote on requests from older rings.</summary>
     OlderRingServed,
 
-    /// <summary>An old owner lets a partition be pulled before it goes by the ring with the move.</summary>
+    /// <summary>An old replica streams a partition before it has adopted the ring with the move.</summary>
     PulledBeforeFence,
 
-    /// <summary>A new owner pulls all rows, and keys are not settled before it counts.</summary>
+    /// <summary>A new replica streams all rows, but starts voting before the keys are settled.</summary>
     MovedUnsettled,
 
-    /// <summary>Where a list of owners becomes much shorter, those that stay do not pull what the others have.</summary>
+    /// <summary>When a replica set shrinks sharply, the remaining replicas do not stream the others' data.</summary>
     ShorterListNotPulled,
 
-    /// <summary>Owners take repaired records that they have promised not to accept.</summary>
+    /// <summary>Replicas accept repaired records in violation of their promises.</summary>
     RepairIgnoresPromises,
 
-    /// <summary>A deleted key is purged though not all owners have its tombstone.</summary>
+    /// <summary>A deleted key is purged although some replicas lack its tombstone.</summary>
     PurgedByMajority,
 
-    /// <summary>A deleted key is purged while a former owner still has a record of it.</summary>
+    /// <summary>A deleted key is purged while a former replica still has a record of it.</summary>
     PurgedBesideStrayCopy,
 
-    /// <summary>Owners forget with a purged key what they had promised.</summary>
+    /// <summary>Replicas forget a key's promises when it is purged.</summary>
     PurgedWithoutRounds,
 
-    /// <summary>Owners forget with a purged key which writes it had seen.</summary>
+    /// <summary>Replicas forget a key's past writes when it is purged.</summary>
     PurgedWithoutStamps,
 
-    /// <summary>The revisions of a purged key begin anew.</summary>
+    /// <summary>A purged key's revisions restart from zero.</summary>
     PurgedWithoutRevisions,
 
-    /// <summary>An owner that has lost its rows votes as if it had never had any.</summary>
+    /// <summary>A replica that has lost its rows votes as if it never had any.</summary>
     EmptyDiskVotes,
 
-    /// <summary>An owner that has lost its rows takes those of a single other one, and votes.</summary>
+    /// <summary>A replica that has lost its rows copies those of a single other replica, then votes.</summary>
     RebuiltFromOneOwner,
 
-    /// <summary>An owner whose disk is an old copy keeps the rows of that copy.</summary>
+    /// <summary>A replica whose disk is an old backup keeps the backup's rows.</summary>
     RestoredCopyKeepsRows,
 
-    /// <summary>A restored disk votes as soon as the time limit for confirmations has passed.</summary>
+    /// <summary>A restored disk votes as soon as the confirmation timeout has elapsed.</summary>
     UnverifiedDiskVotes,
 
     /// <summary>After a recovery, a majority of the survivors decides at once.</summary>

@@ -5,8 +5,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A client of strong keys: one request after the other, at any node. It sends a request again if no answer comes, or gives it up, and then never
-/// knows.
+/// A strong key client that sends one request at a time to any node. If there is no response, it either retries, or gives up and never
+/// learns the outcome.
 /// </summary>
 internal sealed class StrongClient(StrongRun run, int requests)
 {
@@ -15,13 +15,13 @@ internal sealed class StrongClient(StrongRun run, int requests)
     private ulong _stamp;
     private int _left = requests;
 
-    /// <summary>Who asks for leases: somebody new after each release.</summary>
+    /// <summary>The lease holder ID, which changes after each release.</summary>
     private Guid _holder = run.Simulation.Chance.Guid();
 
-    /// <summary>The fencing token of the lease that the holder got last; 0 for none.</summary>
+    /// <summary>The fencing token of the holder's last lease; 0 for none.</summary>
     private long _token;
 
-    /// <summary>Writes whose fate this writer does not know.</summary>
+    /// <summary>This writer's writes with unknown outcomes.</summary>
     private readonly List<RegisterOperation> _open = [];
 
     public bool IsDone { get; private set; }
@@ -46,7 +46,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
         });
     }
 
-    /// <summary>Reads a key, and tries until there is an answer.</summary>
+    /// <summary>Reads a key, retrying until there is a response.</summary>
     public void Read(string key, Action then)
     {
         var operation = new RegisterOperation(new Get(key), Simulation.Events.Now);
@@ -76,7 +76,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
 
         void Take(ClientReply reply)
         {
-            // That a write was refused is final from the last attempt only: an earlier one did not know of this one.
+            // A rejection is final only for the last attempt, because an earlier attempt could not know about later ones.
             if (operation.IsOver || (reply is RequestFailure && attempt != operation.Attempts)) return;
             if (reply is RequestTimeout)
             {
@@ -89,7 +89,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
             if (reply is StaleWrite late) _stamp = Math.Max(_stamp, late.Stamp);
             if (reply is NotEnoughReplicas or ClockOff or StaleWrite)
             {
-                // Nothing has happened, so it counts for nothing.
+                // The request had no effect, so it is left out of the history.
                 run.HistoryOf(request.Key).Remove(operation);
                 _left++;
             }
@@ -116,7 +116,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
             run.Sight("given up");
             operation.IsOver = true;
             if (request is WriteRequest) _open.Add(operation);
-            // Another writer goes on: what this one has sent may take effect at any time from now on.
+            // Switch to a new writer, because this one's write may take effect at any later time.
             if (Chance.Of(0.3))
             {
                 _writer = Chance.Guid();
@@ -127,7 +127,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
         }
     }
 
-    /// <summary>The writer's next write has taken effect, so earlier ones do no more.</summary>
+    /// <summary>The writer's next write has taken effect, so its earlier ones no longer can.</summary>
     private void Settle(RegisterOperation next)
     {
         foreach (var operation in _open.Where(operation => operation.Request.Key.Span.SequenceEqual(next.Request.Key.Span))) operation.Next = next;

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Disks that lose their rows, one at a time, and with them what the node has promised and accepted. The node votes on nothing until a ring is
-/// decided in which its partitions count as changed, so that nothing older goes on, and the other owners have settled without it what they hold.
+/// Simulates the loss of one disk at a time, including the node's promises and accepted registers. The node does not vote until a new ring
+/// marks its partitions as changed, which voids older proposals, and the other replicas have settled their keys without it.
 /// </summary>
 internal sealed class StrongDisks(StrongRun run)
 {
@@ -14,7 +14,7 @@ internal sealed class StrongDisks(StrongRun run)
     /// <summary>The latest backup of each disk.</summary>
     private readonly Dictionary<(SimNode Node, string Key), Row> _backups = [];
 
-    /// <summary>The owners whose records of a key are settled since the loss.</summary>
+    /// <summary>The replicas whose records of a key have been settled since the loss.</summary>
     private readonly HashSet<(SimNode Owner, string Key)> _settled = [];
 
     private SimNode? _lost;
@@ -25,7 +25,7 @@ internal sealed class StrongDisks(StrongRun run)
     /// <summary>The ring that was decided because of the loss.</summary>
     private long _epoch;
 
-    /// <summary>The process that has begun to rebuild.</summary>
+    /// <summary>The process that started the rebuild.</summary>
     private int _incarnation;
 
     public bool IsBackupInUse => _restored is not null;
@@ -34,7 +34,7 @@ internal sealed class StrongDisks(StrongRun run)
 
     private Simulation Simulation => run.Simulation;
 
-    /// <summary>Why a node refuses a request because of its disk; null if it does not.</summary>
+    /// <summary>The rejection that a node's disk state causes for a request; null if there is none.</summary>
     public ReplicaRefusal? RefusalOf(SimNode node, ReplicaRequest request) =>
         _lost == node ? new ReplicaRefusal(RefusalReason.Rebuilding, "its rows were lost")
         : _restored is { } restored && restored.Node == node && run.Bug != StrongBug.UnverifiedDiskVotes ? restored.Gate.WhyNot(request)
@@ -63,7 +63,7 @@ internal sealed class StrongDisks(StrongRun run)
         });
     }
 
-    /// <summary>A node ends, and finds an empty disk when it starts again.</summary>
+    /// <summary>Crashes a node, which finds an empty disk when it restarts.</summary>
     public void Lose(SimNode node)
     {
         if (!AreWhole || !node.IsUp) return;
@@ -98,7 +98,7 @@ internal sealed class StrongDisks(StrongRun run)
             node.Disk.Write(RowKey.Of(Encoding.UTF8.GetBytes(key)), fromBackup ? _backups.GetValueOrDefault((node, key)) : null);
     }
 
-    /// <summary>Begins to rebuild, and begins again where that has failed or its process has ended.</summary>
+    /// <summary>Starts the rebuild, or restarts it after a failure or a crash.</summary>
     private void Look() => Simulation.Events.After(LookMicroseconds, () =>
     {
         if (_lost is not { } node) return;
@@ -111,13 +111,13 @@ internal sealed class StrongDisks(StrongRun run)
         var epoch = _epoch;
         _incarnation = node.Incarnation;
         var isDone = await TrySettleAsync(node, epoch);
-        // Not for a later loss.
+        // This callback must not apply to a later loss.
         if (_epoch != epoch || _lost != node) return;
         if (isDone) _lost = null;
         else _incarnation = -1;
     }
 
-    /// <summary>Has all settled that other owners hold, as soon as nothing can be agreed on there by an older ring.</summary>
+    /// <summary>Settles all keys that the other replicas hold, once no proposal from an older ring can succeed on them.</summary>
     private async Task<bool> TrySettleAsync(SimNode node, long epoch)
     {
         foreach (var key in run.Keys.Where(key => Simulation.OwnersOf(key).Contains(node)))

@@ -3,8 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Strong keys under faults. <c>AKKAKV_STRONG_SEEDS=n</c> runs n seeds; <c>AKKAKV_STRONG_SEED=n</c> runs that one alone and prints its course of
-/// events.
+/// Strong keys under faults. <c>AKKAKV_STRONG_SEEDS=n</c> runs n seeds; <c>AKKAKV_STRONG_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class StrongKeysTests(ITestOutputHelper output)
 {

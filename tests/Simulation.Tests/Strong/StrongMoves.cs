@@ -3,11 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What the transfer actor does: has the real <see cref="PartitionPull"/> pull what moves to a node from the real <see cref="RepairServer"/> of each source,
-/// and tries again. Old owners also give away what they hold, whether it is needed or not.
+/// Mimics the transfer actor: the real <see cref="PartitionPull"/> streams moving partitions from each source's real
+/// <see cref="RepairServer"/>, with retries. Old replicas also hand off their records, whether or not they are needed.
 /// </summary>
 /// <param name="run">The run.</param>
-/// <param name="bug">A planted mistake.</param>
+/// <param name="bug">A planted bug.</param>
 internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None) : IRateLimiter
 {
     private const long RetryMicroseconds = 20_000;
@@ -21,7 +21,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
 
     private Simulation Simulation => run.Simulation;
 
-    /// <summary>Pulls a partition, unless the node's process does so already.</summary>
+    /// <summary>Streams a partition, unless the node's process is already doing so.</summary>
     public void Pull(SimNode node, int partition, long epoch, IReadOnlyList<SimNode> sources)
     {
         if (!_running.Add((node, node.Incarnation, partition, epoch))) return;
@@ -32,16 +32,16 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         }
 
         var range = RangeOf(node.Ring, partition);
-        // Within an event: only there does everything that is awaited go on in this thread.
+        // Run inside an event, because only there do awaited continuations stay on this thread.
         node.Later(10, () => Run(node, partition, epoch, range, sources));
     }
 
-    /// <summary>Stores what another node hands over.</summary>
+    /// <summary>Stores records that another node hands off.</summary>
     public async void Store(SimNode node, RecordPush push, long ringEpoch, Action<ReplicaReply> answer) =>
         answer(await ServerOf(node).AskAsync(push, ringEpoch, default));
 
-    /// <summary>A node gives an owner what that one lacks of a partition, as before it drops the partition.</summary>
-    /// <returns>True if the owner holds all of it.</returns>
+    /// <summary>Sends a replica the records that it lacks in a partition, as a node does before dropping the partition.</summary>
+    /// <returns>True if the replica has all of them.</returns>
     public async Task<bool> GiveAsync(SimNode node, SimNode owner, int partition)
     {
         if (!node.IsUp || node.IsPaused || node == owner || partition >= node.Ring.Document.Partitions.Length) return false;
@@ -77,7 +77,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         }
         catch (SimulationFault fault)
         {
-            // Thrown in an event, it ends the run.
+            // An exception that is thrown inside an event ends the run.
             Simulation.Events.After(0, () => throw new SimulationFault(fault.Message, fault));
         }
     }

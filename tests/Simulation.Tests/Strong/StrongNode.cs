@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// The real <see cref="RegisterCoordinator"/> in the processes of one simulated node. It asks the real <see cref="StoreReplica"/> of each node, over
-/// the simulated network.
+/// Runs the real <see cref="RegisterCoordinator"/> in each process of a simulated node. It talks to each node's real
+/// <see cref="StoreReplica"/> over the simulated network.
 /// </summary>
 internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IRegisterSettler
 {
@@ -16,7 +16,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
 
     protected Simulation Simulation => node.Simulation;
 
-    /// <summary>The coordinator of the node's present process, with the node's present ring.</summary>
+    /// <summary>The coordinator of the node's current process, using the node's current ring.</summary>
     private RegisterCoordinator Coordinator
     {
         get
@@ -38,7 +38,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
         }
     }
 
-    /// <summary>Takes a request, if the process is up.</summary>
+    /// <summary>Handles a request if the process is running.</summary>
     public void Start(ClientRequest request, Action<ClientReply> reply)
     {
         if (node.IsUp) Step(coordinator => Start(coordinator, request, reply));
@@ -50,7 +50,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
         if (left == 0) settled.SetResult();
         foreach (var key in keys)
         {
-            // What follows does not begin within a step of the coordinator.
+            // The continuation must not run inside a coordinator step.
             Step(coordinator => coordinator.Settle(key, failure => node.Later(0, () =>
             {
                 if (failure is not null) settled.TrySetException(new RegisterNotSettledException(failure));
@@ -63,13 +63,13 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
 
     void IRegisterPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Ask(replica, number, request, ringEpoch);
 
-    /// <summary>A process begins.</summary>
+    /// <summary>Called when a process starts.</summary>
     protected virtual RegisterCoordinator Begin(RegisterEnvironment environment) => new(environment, this, node.Ring);
 
     protected virtual void Start(RegisterCoordinator coordinator, ClientRequest request, Action<ClientReply> reply) =>
         coordinator.Start(new RegisterCall(request, reply));
 
-    /// <summary>Sends a replica a request of the coordinator.</summary>
+    /// <summary>Sends a coordinator's request to a replica.</summary>
     protected virtual void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long ringEpoch)
     {
         var owner = Simulation.NodeOf(replica);
@@ -108,7 +108,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
         }
     }
 
-    /// <summary>A replica has answered.</summary>
+    /// <summary>Called when a replica has responded.</summary>
     protected virtual void Answered(ulong number, ReplicaRequest request, ReplicaReply reply) => Step(coordinator => coordinator.Answer(number, reply));
 
     private void Step(Action<RegisterCoordinator> step)

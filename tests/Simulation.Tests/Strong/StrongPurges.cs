@@ -3,8 +3,9 @@ using System.Text;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Purges of deleted strong keys, in as far as they concern the stores. Where all members can be asked and go by one ring, nobody holds a stray copy,
-/// and all owners hold the same tombstone, the purge number is raised everywhere. Then each owner removes the record, unless it has changed.
+/// Simulates the storage side of purging deleted strong keys. If all members are reachable and use the same ring, none holds a stray copy,
+/// and all replicas hold the same tombstone, the purge number is raised everywhere. Each replica then removes the record unless it has
+/// changed.
 /// </summary>
 internal sealed class StrongPurges(StrongRun run)
 {

@@ -16,7 +16,7 @@ internal sealed class StrongRecovery(StrongRun run, string key)
 
     private Simulation Simulation => run.Simulation;
 
-    /// <summary>Recovers the cluster and starts a new history. REQUIRES: no client request is in flight.</summary>
+    /// <summary>Recovers the cluster and starts a new history. The caller first waits until no client request is in flight.</summary>
     public void Recover()
     {
         var before = Simulation.Ring;
@@ -25,7 +25,7 @@ internal sealed class StrongRecovery(StrongRun run, string key)
         var spared = Simulation.Chance.OneOf(before.Members.Where(member => member.TakesShare).ToList()).ReplicaId;
         var lost = holders.Where(node => node.Id != spared).Take(Simulation.Chance.Between(0, holders.Count)).ToList();
         foreach (var node in Simulation.Nodes) node.Crash();
-        // Whether a recovery finds the stray copies of former owners is unspecified.
+        // Whether a recovery finds the stray copies of former replicas is unspecified.
         foreach (var node in Simulation.Nodes.Except(holders).Concat(lost)) node.Disk.Lose(key);
         Simulation.Moves.Decide(RecoveredRing(before.Document, [.. lost.Select(node => node.Name)]));
         StartHistory();

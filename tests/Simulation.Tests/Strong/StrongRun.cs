@@ -5,17 +5,17 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seed of strong keys: clients of one or two keys, and a stretch of faults, in which members may come and go. Then all is well, and one majority
-/// of the owners after the other is asked. The history of each key must be linearizable.
+/// One seeded run of strong keys. Clients use one or two keys during a period of faults, in which members may join and leave. Then the
+/// faults end, and each majority of the replicas is read in turn. Each key's history must be linearizable.
 /// </summary>
 internal sealed class StrongRun : IStrongRun
 {
     private const int LastReads = 4;
 
-    /// <summary>The clocks of two nodes are no further apart, in microseconds.</summary>
+    /// <summary>The maximum clock skew between two nodes, in microseconds.</summary>
     public const int ClockSpread = 40_000;
 
-    /// <summary>The writers that a register with a full memory still has room for.</summary>
+    /// <summary>How many more writers fit into a register that starts out almost full.</summary>
     private const int FreeMemory = 2;
 
     private readonly Dictionary<string, List<RegisterOperation>> _histories = [];
@@ -66,8 +66,8 @@ internal sealed class StrongRun : IStrongRun
 
     private Chance Chance => Simulation.Chance;
 
-    /// <summary>Runs a seed to its end; throws <see cref="SimulationFault"/>.</summary>
-    /// <returns>What was seen to happen.</returns>
+    /// <summary>Runs a seed to completion; throws <see cref="SimulationFault"/> on a violation.</summary>
+    /// <returns>The events that the run covered.</returns>
     public static IReadOnlyDictionary<string, int> Run(int seed, StrongBug bug = StrongBug.None, Action<string>? trace = null)
     {
         var run = new StrongRun(seed, bug, trace is not null);
@@ -95,7 +95,7 @@ internal sealed class StrongRun : IStrongRun
 
     public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
 
-    /// <summary>Sends a request to some node, mostly to the first owner. Where that is down or dies, there is no answer.</summary>
+    /// <summary>Sends a request to a node, usually the first replica. If that node is down or crashes, there is no response.</summary>
     public void Submit(ClientRequest request, Action<ClientReply> reply)
     {
         var owners = Simulation.OwnersOf(Encoding.UTF8.GetString(request.Key.Span));
@@ -108,7 +108,7 @@ internal sealed class StrongRun : IStrongRun
         })));
     }
 
-    /// <summary>The mistake as <see cref="BuggyStorage"/> makes it.</summary>
+    /// <summary>The corresponding <see cref="BuggyStorage"/> bug.</summary>
     private static PlantedBug InStores(StrongBug bug) => bug switch
     {
         StrongBug.PromiseToldBeforeSync => PlantedBug.PromiseToldBeforeSync,
@@ -118,7 +118,7 @@ internal sealed class StrongRun : IStrongRun
         _ => PlantedBug.None,
     };
 
-    /// <summary>All nodes begin with a ring.</summary>
+    /// <summary>Gives all nodes their first ring.</summary>
     private void Use(RingDocument document)
     {
         Simulation.Ring = new Ring(document);
@@ -130,7 +130,7 @@ internal sealed class StrongRun : IStrongRun
     }
 
     /// <summary>
-    /// The owners remember writes of others, which have later stamps than those of the clients. So those of the clients are dropped first.
+    /// Fills the registers with other writers' writes. Their stamps are later than the clients', so the clients' writes are evicted first.
     /// </summary>
     private void FillMemory(string key)
     {
@@ -215,8 +215,8 @@ internal sealed class StrongRun : IStrongRun
 
     private void Give(SimNode node, SimNode owner) => _ = _moves.GiveAsync(node, owner, node.Ring.PartitionOf(Simulation.TokenOf(Keys[0])));
 
-    /// <summary>Does something again and again while there are faults.</summary>
-    /// <param name="milliseconds">The mean time between; 0 for never.</param>
+    /// <summary>Repeats an action for as long as faults are injected.</summary>
+    /// <param name="milliseconds">The mean interval; 0 for never.</param>
     /// <param name="action">What to do.</param>
     private void NowAndThen(int milliseconds, Action action)
     {
@@ -229,7 +229,7 @@ internal sealed class StrongRun : IStrongRun
         });
     }
 
-    /// <summary>What was acknowledged must be there, whichever owners answer.</summary>
+    /// <summary>Every acknowledged write must be visible, whichever replicas respond.</summary>
     private void ReadFromSomeMajority(string key)
     {
         var owners = Simulation.OwnersOf(key).ToList();

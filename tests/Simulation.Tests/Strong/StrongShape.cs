@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What a <see cref="StrongRun"/> consists of: its cluster, its faults, and what its clients do.</summary>
+/// <summary>The parameters of a <see cref="StrongRun"/>: its cluster, faults and workload.</summary>
 internal sealed record StrongShape
 {
     public StrongWorkload Workload { get; init; }
@@ -13,49 +13,49 @@ internal sealed record StrongShape
 
     public required int Nodes { get; init; }
 
-    /// <summary>Nodes that may join. Without them nobody comes or goes.</summary>
+    /// <summary>Nodes that may join. Without them, membership never changes.</summary>
     public int Spares { get; init; }
 
-    /// <summary>The most members that come, go or change at once.</summary>
+    /// <summary>The maximum number of members that join, leave or change at once.</summary>
     public int EditsAtOnce { get; init; } = 1;
 
-    /// <summary>Chance of a change of the ring to replace several owners, or all.</summary>
+    /// <summary>The probability that a ring change replaces several or all replicas.</summary>
     public double ReplaceChance { get; init; }
 
-    /// <summary>True if one node is told of no ring.</summary>
+    /// <summary>True if one node never learns of new rings.</summary>
     public bool IsOneUninformed { get; init; }
 
-    /// <summary>True if the members that the cluster began with are told of no ring.</summary>
+    /// <summary>True if the founding members never learn of new rings.</summary>
     public bool AreFoundersUninformed { get; init; }
 
-    /// <summary>True if nodes that are no owners any more hand over nothing. No strong key depends on it.</summary>
+    /// <summary>True if former replicas hand off nothing. Strong keys do not depend on handoff.</summary>
     public bool HandsNothingOver { get; init; }
 
-    /// <summary>Clients begin after a time of at most so long.</summary>
+    /// <summary>The maximum delay before a client starts.</summary>
     public int StartsWithinMilliseconds { get; init; }
 
-    /// <summary>The least and the most requests of a client.</summary>
+    /// <summary>The minimum and maximum number of requests per client.</summary>
     public (int Least, int Most) Requests { get; init; } = (2, 7);
 
-    /// <summary>W and R of the ring. Strong keys need majorities, whatever others need.</summary>
+    /// <summary>The ring's W and R. Strong keys always need majorities.</summary>
     public required (int Write, int Read) Quorums { get; init; }
 
-    /// <summary>Mean time between purges, in milliseconds; 0 for never. So with the next ones.</summary>
+    /// <summary>The mean time between purges, in milliseconds; 0 for never. The following intervals use the same convention.</summary>
     public int PurgeEvery { get; init; }
 
-    /// <summary>Between nodes that give an owner what it lacks.</summary>
+    /// <summary>The mean time between handoffs to a replica.</summary>
     public int GiveEvery { get; init; }
 
-    /// <summary>Between disks that lose their rows. None does while partitions move.</summary>
+    /// <summary>The mean time between disk losses. None occurs during a partition move.</summary>
     public int LoseEvery { get; init; }
 
-    /// <summary>Between disks that are restored from a backup.</summary>
+    /// <summary>The mean time between restores from a backup.</summary>
     public int RestoreEvery { get; init; }
 
     /// <summary>How many times members are lost and the operator recovers.</summary>
     public int Recoveries { get; init; }
 
-    /// <summary>True if the registers remember so many writes from the beginning that each further writer displaces one.</summary>
+    /// <summary>True if registers start with so many remembered writes that each new writer evicts one.</summary>
     public bool IsMemoryFull { get; init; }
 
     public static StrongShape Draw(int seed)
@@ -118,7 +118,9 @@ internal sealed record StrongShape
         };
     }
 
-    /// <summary>The shape with everything in it that brings a planted mistake to light. For the rarer ones there is little else.</summary>
+    /// <summary>
+    /// Returns the shape with the features that expose a planted bug. For bugs that are hard to hit, it contains little else.
+    /// </summary>
     public StrongShape For(StrongBug bug)
     {
         var drawn = this with { Workload = StrongWorkload.Registers };

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Strong keys in a store: with its disk, and beside requests that know nothing of them.</summary>
+/// <summary>Strong keys in a store with a disk, alongside requests that are unaware of them.</summary>
 public sealed class StrongStoreTests : IRateLimiter
 {
     private static readonly ReadOnlyMemory<byte> Key = "key"u8.ToArray();
@@ -13,7 +13,7 @@ public sealed class StrongStoreTests : IRateLimiter
     private SimNode Node => _cluster["A"];
 
     [Fact]
-    public void Consent_should_be_told_when_it_is_on_disk_and_a_refusal_at_once()
+    public void Grant_should_be_sent_when_durable_and_a_rejection_immediately()
     {
         Node.Disk.IsStalled = true;
         Ask(new RegisterPrepare(Key, new Ballot(1, 7)));
@@ -53,7 +53,7 @@ public sealed class StrongStoreTests : IRateLimiter
         Assert.Equal(floor with { Stamp = 30 }, member.FloorOf(new Token(5)));
     }
 
-    /// <summary>It knows which writes have taken effect, and a client may still repeat one.</summary>
+    /// <summary>The tombstone remembers which writes took effect, and a client may still retry one.</summary>
     [Fact]
     public async Task Tombstone_should_be_purged_when_it_is_ten_minutes_old()
     {
@@ -68,9 +68,9 @@ public sealed class StrongStoreTests : IRateLimiter
         Assert.True(await purges.HasCandidatesAsync(TokenRange.All, default));
     }
 
-    /// <summary>Two deletes of one round may look alike in all that repairs compare, and only one of them was agreed on.</summary>
+    /// <summary>Two deletes from the same round can look identical to repair, although only one of them was chosen.</summary>
     [Fact]
-    public void Purge_should_remove_only_the_tombstone_that_all_owners_have()
+    public void Purge_should_remove_only_the_tombstone_that_all_replicas_have()
     {
         var held = RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 7), new Register { Revision = 3 }));
         var other = RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 8), new Register { Revision = 3 }));

@@ -3,15 +3,15 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>What the clients of a <see cref="StrongRun"/> do.</summary>
 internal enum StrongWorkload
 {
-    /// <summary>They read, write and delete, often under conditions.</summary>
+    /// <summary>Reads, writes and deletes, often conditional.</summary>
     Registers,
 
-    /// <summary>They count, and now and then somebody writes another number, or a text.</summary>
+    /// <summary>Counter increments, with an occasional put of a number or of text.</summary>
     Counters,
 
-    /// <summary>They write values that expire, and mostly read.</summary>
+    /// <summary>Mostly reads, plus writes of values that expire.</summary>
     Expiries,
 
-    /// <summary>They take leases of the keys, prolong and release them.</summary>
+    /// <summary>Acquiring, renewing and releasing leases.</summary>
     Leases,
 }

@@ -4,7 +4,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Keys that have become strong while their owners held different versions.</summary>
+/// <summary>Keys that became strong while their replicas held different versions.</summary>
 public sealed class TakeoverTests
 {
     private const int Seeds = 500;
@@ -12,8 +12,8 @@ public sealed class TakeoverTests
     private static readonly ReplicaId[] _owners = [new(1), new(2), new(3)];
 
     /// <summary>
-    /// Two owners hold the version that was acknowledged. Others, which nobody was told of, are at one owner or still on their way. One owner is away at
-    /// each request, another one each time.
+    /// Two replicas hold the acknowledged version. Unacknowledged versions exist on one replica or are still in flight. A different replica
+    /// is down for each request.
     /// </summary>
     [Fact]
     public void Reads_should_never_go_back_and_always_show_what_was_acknowledged() => Seeded.Run(Seeds, seed =>
@@ -32,7 +32,7 @@ public sealed class TakeoverTests
             switch (random.Next(6))
             {
                 case 0 or 1:
-                    // An earlier write comes late.
+                    // An earlier write arrives late.
                     var writer = random.Next(2, 5);
                     hand.Copy(_owners[random.Next(3)], key, Version((ulong)writer, $"late {writer}"));
                     break;

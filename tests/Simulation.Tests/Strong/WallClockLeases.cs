@@ -2,19 +2,19 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A planted mistake: whoever gives a lease notes by its wall clock when it ends, and the others go by theirs.</summary>
+/// <summary>A planted bug: the granting node records a lease's end by its wall clock, and other nodes compare it with their own.</summary>
 internal sealed class WallClockLeases
 {
     private readonly Dictionary<WriteId, DateTimeOffset> _ends = [];
 
-    /// <summary>A coordinator has its owners accept a register.</summary>
+    /// <summary>Called when a coordinator proposes a register.</summary>
     public void Propose(RegisterAccept accept, DateTimeOffset now)
     {
         var register = RegisterCodec.Decode(accept.Record).Register;
         if (register.Lease is { } lease) _ends.TryAdd(register.WrittenBy, now.AddMilliseconds(lease.DurationMilliseconds));
     }
 
-    /// <summary>What a coordinator makes of an owner's vote: a lease whose end has come is none.</summary>
+    /// <summary>Rewrites a replica's vote so that a lease past its end time appears released.</summary>
     public RegisterVote Judged(RegisterVote vote, DateTimeOffset now)
     {
         if (vote.Record.IsEmpty) return vote;
