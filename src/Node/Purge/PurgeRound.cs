@@ -222,6 +222,7 @@ internal sealed class PurgeRound(
                     var reason = $"{nameOf(pages[index].Member)} did not list its records ({Why(reply)})";
                     return ([], new PurgeReport(PurgeOutcome.Failed, reason));
                 }
+
                 var held = rows.Rows.Select(row => RowKey.TokenOf(row.RowKey.Span).Value).ToHashSet();
                 // The reply may be truncated. Tokens past its end are left for the next purge.
                 var known = rows.IsEnd ? ulong.MaxValue : rows.Rows.IsEmpty ? 0 : RowKey.TokenOf(rows.Rows[^1].RowKey.Span).Value;

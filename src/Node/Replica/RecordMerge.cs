@@ -70,7 +70,7 @@ internal sealed class RecordMerge
     {
         var before = held;
         var token = Token.Of(request.Key.Span);
-        if (request.Seen is not null && RefusalOf(token, request.SeenPurgeNumber) is { } old) return new WriteOutcome(null, false, old);
+        if (request.Seen is not null && RefusalOf(token, request.SeenPurgeNumber) is { } stale) return new WriteOutcome(null, false, stale);
         if (request.Seen is { } seen) held = Store(token, held, seen).Record;
         var actor = ActorOf(token);
         var written = request.Version(

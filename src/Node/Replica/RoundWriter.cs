@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -131,6 +132,7 @@ internal sealed class RoundWriter(
         catch (Exception e)
         {
             // Fail only this write. Rethrowing would restart the actor and lose the in-flight batch and all queued writes.
+            if (e is UnreachableException) port.Report("A write failed an assertion", e);
             ReplyNow(write, new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
         }
     }
