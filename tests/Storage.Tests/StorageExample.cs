@@ -7,7 +7,7 @@ internal static class StorageExample
     {
         await using LsmStore store = LsmStore.Open(directory, new StorageOptions(), LocalFileSystem.Instance);
 
-        // Rows of a batch take effect together; the task completes when they are on the disk.
+        // A batch is atomic. The task completes when the batch is on disk.
         var batch = new WriteBatch();
         batch.Put("fruit/apple"u8, "red"u8);
         batch.Put("fruit/banana"u8, "yellow"u8);
@@ -17,7 +17,7 @@ internal static class StorageExample
         ReadOnlyMemory<byte>? apple = store.Get("fruit/apple"u8);
         output.WriteLine(apple is { } value ? Encoding.UTF8.GetString(value.Span) : "no apple");
 
-        // A snapshot goes on showing its moment. A range ends before its second key; an empty one is no bound.
+        // A snapshot does not see later changes. A range excludes its end key, and an empty key means unbounded.
         using (ISnapshot snapshot = store.TakeSnapshot())
         {
             await store.DropRangeAsync("fruit/"u8.ToArray(), "fruit0"u8.ToArray());
@@ -27,7 +27,7 @@ internal static class StorageExample
         foreach (StorageRow row in store.Scan(default, default, ScanDirection.Backward))
             output.WriteLine($"{Encoding.UTF8.GetString(row.Key.Span)} now");
 
-        // A copy that opens as a store of its own; the two share the files of their tables.
+        // A checkpoint is an independent store that shares SSTables with this one through hard links.
         await store.CheckpointAsync(directory + "-copy");
 
         foreach (DamagedRange damaged in store.DamagedRanges())
