@@ -22,7 +22,7 @@ namespace AkkaKv.Protocol;
 /// Found? found = await kv.GetAsync("name");
 /// </code>
 /// </example>
-public sealed partial class AkkaKvClient : IAkkaKvClient
+public sealed class AkkaKvClient : IAkkaKvClient
 {
     private readonly ActorSystem? _owned;
     private readonly AkkaDialer _dialer;
@@ -138,6 +138,36 @@ public sealed partial class AkkaKvClient : IAkkaKvClient
     public Task<Deleted> DeleteAsync(Delete delete, CancellationToken cancellationToken = default) =>
         _requests.BeginAsync<Deleted>(delete, true, cancellationToken)!;
 
+    /// <summary>Reads several keys. The replies are in the order of the keys: <see cref="Found"/>, <see cref="NotFound"/> or a failure.</summary>
+    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
+    public Task<MultiReply> MultiGetAsync(IEnumerable<string> keys, CancellationToken cancellationToken = default) =>
+        MultiGetAsync(new MultiGet([.. keys.Select(key => new Get(key))]), cancellationToken);
+
+    /// <inheritdoc cref="MultiGetAsync(IEnumerable{string},CancellationToken)"/>
+    public Task<MultiReply> MultiGetAsync(IEnumerable<ReadOnlyMemory<byte>> keys, CancellationToken cancellationToken = default) =>
+        MultiGetAsync(new MultiGet([.. keys.Select(key => new Get(key))]), cancellationToken);
+
+    /// <inheritdoc cref="MultiGetAsync(IEnumerable{string},CancellationToken)"/>
+    public Task<MultiReply> MultiGetAsync(MultiGet gets, CancellationToken cancellationToken = default) => SendAllAsync(gets, cancellationToken);
+
+    /// <summary>
+    /// Stores several values independently: some may be stored and others not. The replies are in the order of the values: <see cref="Written"/> or a
+    /// failure.
+    /// </summary>
+    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
+    public Task<MultiReply> MultiPutAsync(IEnumerable<KeyValuePair<string, string>> values, CancellationToken cancellationToken = default) =>
+        MultiPutAsync(
+            new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]), cancellationToken);
+
+    /// <inheritdoc cref="MultiPutAsync(IEnumerable{KeyValuePair{string, string}},CancellationToken)"/>
+    public Task<MultiReply> MultiPutAsync(
+        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> values, CancellationToken cancellationToken = default) =>
+        MultiPutAsync(new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]), cancellationToken);
+
+    /// <summary>Puts and deletes several keys independently. The replies are in the order of the requests.</summary>
+    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
+    public Task<MultiReply> MultiPutAsync(MultiPut writes, CancellationToken cancellationToken = default) => SendAllAsync(writes, cancellationToken);
+
     /// <summary>Sends a request and returns its reply, also if that is a failure. Cancellation ends the wait, not the request.</summary>
     public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken = default) =>
         _requests.BeginAsync<ClientReply>(request, false, cancellationToken)!;
@@ -155,4 +185,11 @@ public sealed partial class AkkaKvClient : IAkkaKvClient
         await _dialer.CloseAsync().ConfigureAwait(false);
         if (_owned is not null) await _owned.Terminate().ConfigureAwait(false);
     }
+
+    private async Task<MultiReply> SendAllAsync(MultiRequest several, CancellationToken cancellationToken) =>
+        await _requests.SendAsync(several, cancellationToken).ConfigureAwait(false) switch
+        {
+            MultiReply replies => replies,
+            var failure => throw new AkkaKvException((RequestFailure)failure),
+        };
 }
