@@ -7,32 +7,34 @@ namespace AkkaKv.Node;
 internal static class EntryDifference
 {
     /// <summary>
-    /// Finds the tokens under which the first list has a hash that the second lacks, and the other way round. A token may be in both results. Two
-    /// keys with the same token have different hashes, so neither hides the other.
+    /// Finds the tokens for which each list has a hash that the other lacks. A token may appear in both results. Two keys with the same
+    /// token have different hashes, so neither hides the other.
     /// </summary>
-    /// <param name="far">The peer's list; its tokens ascend.</param>
-    /// <param name="near">This node's list; its tokens ascend.</param>
-    /// <param name="until">The first token to leave out; null for none.</param>
-    public static (ImmutableArray<ulong> OnlyFar, ImmutableArray<ulong> OnlyNear) Of(LeafEntries far, LeafEntries near, ulong? until)
+    /// <param name="remote">The peer's list, in token order.</param>
+    /// <param name="local">This node's list, in token order.</param>
+    /// <param name="until">The exclusive upper bound, or null.</param>
+    public static (ImmutableArray<ulong> OnlyRemote, ImmutableArray<ulong> OnlyLocal) Of(
+        LeafEntries remote, LeafEntries local, ulong? until)
     {
-        var onlyFar = ImmutableArray.CreateBuilder<ulong>();
-        var onlyNear = ImmutableArray.CreateBuilder<ulong>();
-        for (var (i, j) = (0, 0); i < far.Tokens.Length || j < near.Tokens.Length;)
+        var onlyRemote = ImmutableArray.CreateBuilder<ulong>();
+        var onlyLocal = ImmutableArray.CreateBuilder<ulong>();
+        for (var (i, j) = (0, 0); i < remote.Tokens.Length || j < local.Tokens.Length;)
         {
-            var token = Math.Min(i < far.Tokens.Length ? far.Tokens[i] : ulong.MaxValue, j < near.Tokens.Length ? near.Tokens[j] : ulong.MaxValue);
+            var token = Math.Min(
+                i < remote.Tokens.Length ? remote.Tokens[i] : ulong.MaxValue, j < local.Tokens.Length ? local.Tokens[j] : ulong.MaxValue);
             if (token >= until) break;
-            var left = Take(far, ref i, token);
-            var right = Take(near, ref j, token);
-            if (left.Except(right).Any()) onlyFar.Add(token);
-            if (right.Except(left).Any()) onlyNear.Add(token);
+            var left = Take(remote, ref i, token);
+            var right = Take(local, ref j, token);
+            if (left.Except(right).Any()) onlyRemote.Add(token);
+            if (right.Except(left).Any()) onlyLocal.Add(token);
         }
 
-        return (onlyFar.ToImmutable(), onlyNear.ToImmutable());
+        return (onlyRemote.ToImmutable(), onlyLocal.ToImmutable());
     }
 
     /// <summary>The tokens of an offer for which this node lacks an offered record.</summary>
     public static ImmutableArray<ulong> Shortfall(EntryOffer offer, LeafEntries held) =>
-        Of(new LeafEntries(offer.Tokens, offer.Hashes, IsEnd: true, 0), held, until: null).OnlyFar;
+        Of(new LeafEntries(offer.Tokens, offer.Hashes, IsEnd: true, 0), held, until: null).OnlyRemote;
 
     private static ImmutableArray<ulong> Take(LeafEntries entries, ref int at, ulong token)
     {

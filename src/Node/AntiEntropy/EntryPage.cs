@@ -4,7 +4,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Collects the tokens and hashes of rows up to a limit. All keys of a token are in the page, or none.</summary>
+/// <summary>Collects row tokens and hashes up to a limit. Keys that share a token are never split across pages.</summary>
 /// <param name="limit">The number of entries after which no further token is added.</param>
 internal sealed class EntryPage(uint limit)
 {

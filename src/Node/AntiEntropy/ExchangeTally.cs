@@ -5,10 +5,10 @@ namespace AkkaKv.Node;
 /// <summary>Counts the records and bytes of an exchange.</summary>
 internal sealed class ExchangeTally
 {
-    /// <summary>The bytes that a lane adds to a message.</summary>
-    private const int AroundBytes = 24;
+    /// <summary>The lane's framing overhead per message.</summary>
+    private const int OverheadBytes = 24;
 
-    /// <summary>Tokens under which the two sides had different records.</summary>
+    /// <summary>The number of tokens whose records differed.</summary>
     public long Differences { get; set; }
 
     public long RecordsSent { get; private set; }
@@ -19,7 +19,7 @@ internal sealed class ExchangeTally
 
     public long BytesReceived { get; private set; }
 
-    /// <summary>Counts a request and its answer; returns the bytes of both.</summary>
+    /// <summary>Counts a request and its response, and returns their total size.</summary>
     public long Count(RepairRequest request, ReplicaReply reply)
     {
         var (sent, received) = (BytesOf(request), BytesOf(reply));
@@ -43,8 +43,8 @@ internal sealed class ExchangeTally
         BytesReceived = BytesReceived,
     };
 
-    /// <summary>About the bytes of a message on a lane, without encoding it.</summary>
-    private static long BytesOf(IProtocolMessage message) => AroundBytes + message switch
+    /// <summary>Estimates a message's size on the wire without encoding it.</summary>
+    private static long BytesOf(IProtocolMessage message) => OverheadBytes + message switch
     {
         TreeQuery query => 12 + 3L * query.Nodes.Length,
         LeafQuery query => 24 + 3L * query.Leaves.Length,

@@ -2,18 +2,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The direction in which records go in an exchange.</summary>
+/// <summary>The direction in which an exchange sends records.</summary>
 internal enum ExchangeMode
 {
     /// <summary>Both directions: afterwards both nodes have the merged records.</summary>
     Both,
 
-    /// <summary>This node fetches what it lacks and sends nothing. The two hash trees are compared.</summary>
+    /// <summary>Compares the Merkle trees and fetches the records that this node lacks, without sending any.</summary>
     Pull,
 
     /// <summary>
-    /// This node offers the hashes of its records, and the peer asks for what it lacks. The hash trees are not compared: this mode is for stray
-    /// copies, which are a small part of what the peer has.
+    /// Offers this node's record hashes and sends the records that the peer requests. The Merkle trees are not compared, because this mode
+    /// is for stray copies, which are a small fraction of the peer's data.
     /// </summary>
     Give,
 }
@@ -24,10 +24,10 @@ internal enum ExchangeOutcome
     /// <summary>Nothing differed.</summary>
     Equal,
 
-    /// <summary>The records that differed were sent, and are durable where they were lacking.</summary>
+    /// <summary>The differing records were sent and are durable on the nodes that lacked them.</summary>
     Mended,
 
-    /// <summary>The exchange ended early. What was sent until then stays, so another attempt is safe and cheaper.</summary>
+    /// <summary>The exchange ended early. Records already sent are kept, so a retry is safe and cheaper.</summary>
     Failed,
 }
 
@@ -37,13 +37,13 @@ internal sealed record ExchangeReport
     /// <summary>How it ended.</summary>
     public required ExchangeOutcome Outcome { get; init; }
 
-    /// <summary>Why the exchange ended early, for people; else empty.</summary>
+    /// <summary>A human-readable reason if the exchange ended early; otherwise empty.</summary>
     public string Detail { get; init; } = "";
 
-    /// <summary>The refusal of the peer or of this node's stores that ended the exchange; else null.</summary>
+    /// <summary>The rejection from the peer or a local store that ended the exchange, or null.</summary>
     public RefusalReason? Refusal { get; init; }
 
-    /// <summary>Tokens under which the two nodes had different records.</summary>
+    /// <summary>The number of tokens whose records differed.</summary>
     public long Differences { get; init; }
 
     /// <summary>Records that were sent to the peer.</summary>
@@ -60,30 +60,32 @@ internal sealed record ExchangeReport
 }
 
 /// <summary>
-/// Compares the records of a partition at this node and at a peer, and sends what either lacks. Used by timers, repair jobs, hinted handoff and transfers.
+/// Runs anti-entropy exchanges: compares a partition with a peer and sends the records that either side lacks. Used by the periodic timer,
+/// repair jobs, hinted handoff and partition transfers.
 /// </summary>
 /// <remarks>
-/// Any number may be requested. They run one after another for each peer, and share the rate <c>akkakv.repair.bytes-per-second</c>. Two exchanges of one
-/// partition at once do no harm. Writes neither delay an exchange nor make it fail; what they change in parts already compared, the next exchange finds.
+/// Any number of exchanges may be requested. They run one at a time per peer and share the <c>akkakv.repair.bytes-per-second</c> rate
+/// limit. Concurrent exchanges of one partition are harmless. Writes neither delay nor fail an exchange. If they change a range that was
+/// already compared, the next exchange finds the difference.
 /// </remarks>
 internal interface IPartitionExchange
 {
     /// <summary>
-    /// Runs an exchange, but fails if the ring has another number of partitions than the caller knows. For callers that drop a partition
-    /// afterwards and must have handed over exactly that one.
+    /// Runs an exchange, but fails if the ring's partition count differs from the caller's. Use this before dropping a partition, to be
+    /// sure that exactly that range was handed off.
     /// </summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="partitions">The number of partitions, as the caller knows it.</param>
-    /// <param name="peer">A member. It refuses if it does not own the partition.</param>
-    /// <param name="mode">The direction in which records go.</param>
-    /// <param name="cancellation">Ends the exchange early, with a report.</param>
+    /// <param name="partitions">The partition count that the caller expects.</param>
+    /// <param name="peer">A member. It rejects the exchange if it does not own the partition.</param>
+    /// <param name="mode">The direction in which to send records.</param>
+    /// <param name="cancellation">Ends the exchange early. A report is still returned.</param>
     Task<ExchangeReport> CompareAsync(int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation) =>
         CompareAsync(partition, peer, mode, cancellation);
 
     /// <summary>Runs an exchange. If the peer or this node's stores fail, the report is <see cref="ExchangeOutcome.Failed"/>.</summary>
-    /// <param name="partition">A partition of the present ring.</param>
-    /// <param name="peer">A member. It refuses if it does not own the partition.</param>
-    /// <param name="mode">The direction in which records go.</param>
-    /// <param name="cancellation">Ends the exchange early, with a report.</param>
+    /// <param name="partition">A partition of the current ring.</param>
+    /// <param name="peer">A member. It rejects the exchange if it does not own the partition.</param>
+    /// <param name="mode">The direction in which to send records.</param>
+    /// <param name="cancellation">Ends the exchange early. A report is still returned.</param>
     Task<ExchangeReport> CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation = default);
 }

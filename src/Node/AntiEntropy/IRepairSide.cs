@@ -3,39 +3,39 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>One of the two nodes of an exchange. Both are sent the same requests; only the peer is behind a network.</summary>
+/// <summary>One of the two nodes in an exchange. Both receive the same requests, but only the peer is remote.</summary>
 internal interface IRepairSide
 {
     /// <summary>
-    /// Sends a request. Any failure, on the way or at the node, is returned as a <see cref="ReplicaRefusal"/>; only a cancellation throws.
+    /// Sends a request. Network and node failures are returned as a <see cref="ReplicaRefusal"/>; only cancellation throws.
     /// </summary>
     Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation);
 }
 
-/// <summary>What an exchange must know of the latest purge of its partition.</summary>
+/// <summary>The state of a partition's latest purge, as needed by an exchange.</summary>
 /// <param name="Number">The purge number.</param>
 /// <param name="IsOpen">True while owners are removing deleted records.</param>
 /// <param name="ExpiredBy">
-/// Versions that expired at this time or before count as deleted (milliseconds since 1970); null if this node's clock is too far off to judge.
+/// Versions that expired at or before this time (Unix milliseconds) count as deleted; null if the local clock is too skewed to tell.
 /// </param>
 internal readonly record struct PurgeView(ulong Number, bool IsOpen, long? ExpiredBy);
 
-/// <summary>This node in an exchange. It also reads single records.</summary>
+/// <summary>The local side of an exchange, which can also read individual records.</summary>
 internal interface INearSide : IRepairSide
 {
     /// <summary>The state of the latest purge of a partition, as this node knows it.</summary>
     PurgeView PurgeOf(RepairRange range);
 
-    /// <summary>Takes over what purges have left of a partition's strong keys at another owner; durable when it returns.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <summary>Adopts another owner's register floor, left by a partition's purged strong keys. Durable when it returns.</summary>
+    /// <exception cref="IOException">The floor cannot be written.</exception>
     void TakeFloor(RepairRange range, RegisterFloor floor);
 
-    /// <summary>Reads the records under row keys, in their order; null for none.</summary>
+    /// <summary>Reads the records for the row keys, in order. Missing records are null.</summary>
     /// <exception cref="RepairException">A record cannot be read.</exception>
     Task<ImmutableArray<Record?>> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation);
 }
 
-/// <summary>Ends an exchange early. The refusal goes into its report.</summary>
+/// <summary>Aborts an exchange. The rejection appears in its report.</summary>
 internal sealed class RepairException : Exception
 {
     public RepairException(ReplicaRefusal refusal)

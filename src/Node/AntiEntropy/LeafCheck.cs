@@ -10,22 +10,22 @@ namespace AkkaKv.Node;
 internal readonly record struct LeafCheckResult(bool WasDoubtful, int WrongLeaves, long BytesRead);
 
 /// <summary>
-/// Compares a block of a store's leaves with the store's rows, and corrects the leaves. Used by the slow scrub, and to build leaves anew.
+/// Verifies a block of a store's Merkle tree leaves against its rows and corrects them. Used by the background scrub and to rebuild leaves.
 /// </summary>
 internal static class LeafCheck
 {
     /// <summary>
-    /// Attempts to take a snapshot that includes the leaves' latest change. It lags for the moment between a batch's note and its publication,
-    /// much less than this takes.
+    /// The maximum number of attempts to take a snapshot that includes the latest leaf update. Snapshots lag only between a batch's leaf
+    /// update and its publication, which is far shorter than these attempts take.
     /// </summary>
-    private const int LooksLimit = 10_000;
+    private const int AttemptLimit = 10_000;
 
     /// <summary>
-    /// Checks a block while writes go on. Reads its rows on the calling thread. Null if the check must be tried again later, because a range was
-    /// dropped meanwhile or the store has stopped. One check of a store at a time.
+    /// Checks a block without stopping writes, reading its rows on the calling thread. Returns null if the check must be retried because a
+    /// range was dropped or the store has stopped. Run only one check per store at a time.
     /// </summary>
-    /// <exception cref="CorruptionException">A row of the block cannot be read; the block stays as it is.</exception>
-    /// <exception cref="InvalidDataException">A row of the block is no record; the block stays as it is.</exception>
+    /// <exception cref="CorruptionException">A row cannot be read. The block is left unchanged.</exception>
+    /// <exception cref="InvalidDataException">A row is not a valid record. The block is left unchanged.</exception>
     public static LeafCheckResult? Run(LeafTable table, int block, IStorageEngine store)
     {
         var wasDoubtful = table.IsDoubtful(block);
@@ -46,7 +46,7 @@ internal static class LeafCheck
     private static ISnapshot? SnapshotFrom(IStorageEngine store, ulong sequence)
     {
         var spin = new SpinWait();
-        for (var looks = 0; looks < LooksLimit; looks++)
+        for (var attempts = 0; attempts < AttemptLimit; attempts++)
         {
             var snapshot = store.TakeSnapshot();
             if (snapshot.Sequence >= sequence) return snapshot;
@@ -58,7 +58,7 @@ internal static class LeafCheck
         return null;
     }
 
-    /// <summary>Removes the rows' hashes from the leaves by xor. What is left is the leaves' error.</summary>
+    /// <summary>XORs the row hashes out of the leaves. Any nonzero remainder is the leaf's error.</summary>
     private static long AddRows(LeafShape shape, LeafWatch watch, ISnapshot snapshot, ulong[] leaves)
     {
         var (from, until) = shape.RowsOf(new LeafRange(watch.FirstLeaf, watch.FirstLeaf + leaves.Length));

@@ -3,34 +3,33 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Checks the leaves of one store against its rows: blocks in doubt at once, the others in turn, so slowly that one pass takes a given time.
+/// Verifies one store's Merkle tree leaves against its rows. Suspect blocks are checked immediately, and the rest round-robin at a rate
+/// that spreads one pass over the configured interval.
 /// </summary>
-/// <remarks>
-/// One thread at a time. A block whose rows cannot be read is tried again later; the damage itself is repaired by the code that reads rows.
-/// </remarks>
+/// <remarks>Not thread-safe. A block with unreadable rows is retried later; the read path repairs the corruption itself.</remarks>
 /// <param name="leaves">The leaves.</param>
 /// <param name="store">The store with the rows.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
-/// <param name="meters">Counts leaves that were wrong without being in doubt.</param>
+/// <param name="meters">Counts incorrect leaves in blocks that were not suspect.</param>
 /// <param name="time">The clock.</param>
 /// <param name="interval">The time for one pass over all blocks.</param>
 internal sealed class LeafScrub(
     LeafTable leaves, IStorageEngine store, IRateLimiter disk, NodeMeters meters, TimeProvider time, TimeSpan interval)
 {
-    /// <summary>How many blocks in doubt are checked before the leaves are made durable, so that a restart goes on there.</summary>
-    private const int BlocksBetweenKeeping = 256;
+    /// <summary>How many suspect blocks to check before persisting the leaves, so that a restart resumes from there.</summary>
+    private const int BlocksPerCheckpoint = 256;
 
-    /// <summary>The pause before a block that could not be checked is tried again.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    /// <summary>The delay before retrying a block that could not be checked.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<int, long> _failed = [];
     private long _lastPassed = time.GetTimestamp();
-    private int _sinceKept;
+    private int _sinceCheckpoint;
 
-    /// <summary>The number of leaves that were wrong without being in doubt.</summary>
+    /// <summary>The number of incorrect leaves found in blocks that were not suspect.</summary>
     public long WrongLeaves { get; private set; }
 
-    /// <summary>Checks all blocks that are in doubt, and the next of the others if it is due.</summary>
+    /// <summary>Checks all suspect blocks, and the next regular block if it is due.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested && NextBlock() is { } block)
@@ -49,16 +48,16 @@ internal sealed class LeafScrub(
                 meters.LeavesCorrected.Add(result.Value.WrongLeaves);
             }
 
-            if (result.Value.WasDoubtful && ++_sinceKept >= BlocksBetweenKeeping) Keep();
+            if (result.Value.WasDoubtful && ++_sinceCheckpoint >= BlocksPerCheckpoint) Checkpoint();
             await disk.SpendAsync(result.Value.BytesRead, cancellation).ConfigureAwait(false);
         }
 
-        if (_sinceKept > 0 && leaves.DoubtfulBlocks == 0) Keep();
+        if (_sinceCheckpoint > 0 && leaves.DoubtfulBlocks == 0) Checkpoint();
     }
 
     private int? NextBlock()
     {
-        foreach (var block in _failed.Where(failed => time.GetElapsedTime(failed.Value) > Patience).Select(failed => failed.Key).ToList())
+        foreach (var block in _failed.Where(failed => time.GetElapsedTime(failed.Value) > RetryDelay).Select(failed => failed.Key).ToList())
             _failed.Remove(block);
         if (leaves.NextDoubtful(_failed.ContainsKey) is { } doubtful) return doubtful;
         if (time.GetElapsedTime(_lastPassed) < interval / leaves.Shape.Blocks) return null;
@@ -78,9 +77,9 @@ internal sealed class LeafScrub(
         }
     }
 
-    private void Keep()
+    private void Checkpoint()
     {
-        _sinceKept = 0;
+        _sinceCheckpoint = 0;
         leaves.TryKeep();
     }
 }

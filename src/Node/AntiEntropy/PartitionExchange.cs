@@ -4,25 +4,25 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One exchange: finds the records of a partition that differ between two replicas, and brings both up to date. Plain code between two sides,
-/// without disk, network or clock of its own.
+/// One anti-entropy exchange: finds the records of a partition that differ between two replicas and brings both up to date. Has no disk,
+/// network or clock dependencies of its own.
 /// </summary>
 /// <remarks>
-/// <para>In order: compare the hashes of the highest tree nodes of the partition; for tree nodes that differ compare their children, down to the
-/// leaves; for leaves that differ compare the token and hash of every record, page by page; for tokens with different hashes fetch the peer's
-/// records, merge them, and send back what the peer lacks (<see cref="RecordRepair"/>). Records are equal if their hashes are: two records with
-/// equal vectors and different siblings differ.</para>
-/// <para>Writes go on meanwhile, so the two sides answer as of different moments. Differences that come only from that cost a few bytes and are
-/// merged like any other.</para>
-/// <para>Bounds: one request at a time, each with a limit. The tree nodes still to be compared are those along one path down, at most the
-/// children of <see cref="NodesAtOnce"/> nodes on each level, and the leaves of the partition.</para>
+/// <para>The exchange compares the partition's top Merkle tree nodes and descends into those that differ. For differing leaves, it compares
+/// every record's token and hash, page by page. For tokens with different hashes, it fetches the peer's records, merges them, and sends
+/// back what the peer lacks (<see cref="RecordRepair"/>). Records are compared by hash, so two records with equal version vectors but
+/// different siblings count as different.</para>
+/// <para>Writes continue during an exchange, so the two sides respond at different points in time. The resulting differences cost a few
+/// bytes and are merged like any other.</para>
+/// <para>One size-limited request is in flight at a time. The pending tree nodes lie along one path from the top: at most the children of
+/// <see cref="NodesAtOnce"/> nodes per level, plus the partition's leaves.</para>
 /// </remarks>
 internal sealed class PartitionExchange
 {
-    /// <summary>Tree nodes whose children are requested together: the halves of their hashes that are sent make 32 KiB.</summary>
+    /// <summary>How many tree nodes are expanded per request. The half-hashes of their children total 32 KiB.</summary>
     private const int NodesAtOnce = TreeQuery.MaximumHashes / LeafShape.FanOut;
 
-    /// <summary>For this many tree nodes or fewer the grandchildren are requested at once: the extra bytes cost less than another round trip.</summary>
+    /// <summary>Up to this many nodes, request their grandchildren directly. The extra bytes cost less than another round trip.</summary>
     private const int FewNodes = 4;
 
     /// <summary>Leaves whose records are compared together.</summary>
@@ -31,35 +31,36 @@ internal sealed class PartitionExchange
     /// <summary>Entries in a page; their tokens and hashes are 32 KiB.</summary>
     private const int EntriesAtOnce = 2048;
 
-    private readonly INearSide _near;
-    private readonly IRepairSide _far;
+    private readonly INearSide _local;
+    private readonly IRepairSide _remote;
     private readonly IRateLimiter _rateLimiter;
     private readonly RepairRange _range;
     private readonly CancellationToken _cancellation;
     private readonly ExchangeTally _tally = new();
     private readonly RecordRepair _recordRepair;
 
-    private PartitionExchange(INearSide near, IRepairSide far, IRateLimiter pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+    private PartitionExchange(
+        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
     {
-        _near = near;
-        _far = far;
-        _rateLimiter = pace;
+        _local = local;
+        _remote = remote;
+        _rateLimiter = rateLimiter;
         _range = range;
         _cancellation = cancellation;
-        _recordRepair = new RecordRepair(near, AskFarAsync, range, mode, cancellation);
+        _recordRepair = new RecordRepair(local, SendRemoteAsync, range, mode, cancellation);
     }
 
-    /// <summary>Runs an exchange to its end. Only a cancellation throws.</summary>
-    /// <param name="near">This node.</param>
-    /// <param name="far">The peer.</param>
-    /// <param name="pace">Limits the rate of bytes between the two.</param>
+    /// <summary>Runs an exchange to completion. Only cancellation throws.</summary>
+    /// <param name="local">This node.</param>
+    /// <param name="remote">The peer.</param>
+    /// <param name="rateLimiter">Limits the network rate.</param>
     /// <param name="range">The partition.</param>
-    /// <param name="mode">The direction in which records go.</param>
+    /// <param name="mode">The direction in which to send records.</param>
     /// <param name="cancellation">Ends the exchange early: <see cref="OperationCanceledException"/>.</param>
     public static async Task<ExchangeReport> RunAsync(
-        INearSide near, IRepairSide far, IRateLimiter pace, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
     {
-        var exchange = new PartitionExchange(near, far, pace, range, mode, cancellation);
+        var exchange = new PartitionExchange(local, remote, rateLimiter, range, mode, cancellation);
         try
         {
             await (mode == ExchangeMode.Give ? exchange.GiveAsync() : exchange.CompareAsync()).ConfigureAwait(false);
@@ -99,8 +100,8 @@ internal sealed class PartitionExchange
     }
 
     /// <summary>
-    /// Finds the tree nodes with different hashes, <paramref name="depth"/> levels below given ones; with depth 0, among the given ones. First
-    /// only the lower halves of the hashes are compared; below a node where these are all equal, the upper halves.
+    /// Finds the differing tree nodes <paramref name="depth"/> levels below the given ones, or among them for depth 0. Compares the lower
+    /// half of each hash first, and the upper halves only under nodes where all lower halves match.
     /// </summary>
     private async Task<ImmutableArray<uint>> DifferingAsync(int level, ImmutableArray<uint> nodes, int depth)
     {
@@ -110,24 +111,28 @@ internal sealed class PartitionExchange
         return [.. differing];
     }
 
-    /// <summary>Adds the tree nodes that differ; returns the given nodes below which none was found.</summary>
+    /// <summary>Adds the differing tree nodes to the set. Returns the given nodes under which no difference was found.</summary>
     private async Task<ImmutableArray<uint>> AddDifferingAsync(
         int level, ImmutableArray<uint> nodes, int depth, bool isUpperHalf, SortedSet<uint> differing)
     {
         var query = new TreeQuery(_range, (uint)level, nodes, (uint)depth, isUpperHalf);
-        var far = await AskFarAsync<TreeHashes>(query).ConfigureAwait(false);
-        var near = await AskNearAsync<TreeHashes>(query).ConfigureAwait(false);
+        var remote = await SendRemoteAsync<TreeHashes>(query).ConfigureAwait(false);
+        var local = await SendLocalAsync<TreeHashes>(query).ConfigureAwait(false);
         var each = TreeQuery.HashesPerNode(depth);
-        if (far.Hashes.Length != nodes.Length * each || near.Hashes.Length != far.Hashes.Length)
-            throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, $"the peer sent {far.Hashes.Length} hashes for {nodes.Length} tree nodes"));
+        if (remote.Hashes.Length != nodes.Length * each || local.Hashes.Length != remote.Hashes.Length)
+        {
+            throw new RepairException(new ReplicaRefusal(
+                RefusalReason.NotComparable, $"the peer sent {remote.Hashes.Length} hashes for {nodes.Length} tree nodes"));
+        }
+
         var unclear = ImmutableArray.CreateBuilder<uint>();
         for (var node = 0; node < nodes.Length; node++)
         {
             var found = differing.Count;
-            for (var place = 0; place < each; place++)
+            for (var index = 0; index < each; index++)
             {
-                if (far.Hashes[node * each + place] == near.Hashes[node * each + place]) continue;
-                differing.Add(depth == 0 ? nodes[node] : (uint)(nodes[node] * each + place));
+                if (remote.Hashes[node * each + index] == local.Hashes[node * each + index]) continue;
+                differing.Add(depth == 0 ? nodes[node] : (uint)(nodes[node] * each + index));
             }
 
             if (differing.Count == found && depth > 0) unclear.Add(nodes[node]);
@@ -142,13 +147,13 @@ internal sealed class PartitionExchange
         for (var isEnd = false; !isEnd;)
         {
             var query = new LeafQuery(_range, leaves, from, EntriesAtOnce);
-            var far = await AskFarAsync<LeafEntries>(query).ConfigureAwait(false);
-            var near = await AskNearAsync<LeafEntries>(query).ConfigureAwait(false);
-            isEnd = far.IsEnd && near.IsEnd;
-            var until = Math.Min(EndOf(far), EndOf(near));
+            var remote = await SendRemoteAsync<LeafEntries>(query).ConfigureAwait(false);
+            var local = await SendLocalAsync<LeafEntries>(query).ConfigureAwait(false);
+            isEnd = remote.IsEnd && local.IsEnd;
+            var until = Math.Min(EndOf(remote), EndOf(local));
             if (!isEnd && until <= from)
-                throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, "a page of records does not advance"));
-            var (wanted, offered) = EntryDifference.Of(far, near, isEnd ? null : until);
+                throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, "a page of records did not advance the cursor"));
+            var (wanted, offered) = EntryDifference.Of(remote, local, isEnd ? null : until);
             var equal = await _recordRepair.RepairAsync(wanted, offered).ConfigureAwait(false);
             _tally.Differences += wanted.Union(offered).Count() - equal;
             from = until;
@@ -166,35 +171,36 @@ internal sealed class PartitionExchange
             ImmutableArray<uint> leaves = [.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)];
             for (var (from, isEnd) = (0UL, false); !isEnd;)
             {
-                var entries = await AskNearAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
+                var entries = await SendLocalAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
                 (from, isEnd) = (entries.NextToken, entries.IsEnd);
                 if (entries.Tokens.IsEmpty) continue;
-                var wanted = await AskFarAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes)).ConfigureAwait(false);
+                var wanted = await SendRemoteAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes))
+                    .ConfigureAwait(false);
                 _tally.Differences += wanted.Tokens.Length;
                 await _recordRepair.RepairAsync([], wanted.Tokens).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task<T> AskNearAsync<T>(RepairRequest request)
-        where T : ReplicaReply => Expect<T>(await _near.AskAsync(request, _cancellation).ConfigureAwait(false));
+    private async Task<T> SendLocalAsync<T>(RepairRequest request)
+        where T : ReplicaReply => Expect<T>(await _local.AskAsync(request, _cancellation).ConfigureAwait(false));
 
-    private async Task<T> AskFarAsync<T>(RepairRequest request)
-        where T : ReplicaReply => Expect<T>(await AskFarAsync(request).ConfigureAwait(false));
+    private async Task<T> SendRemoteAsync<T>(RepairRequest request)
+        where T : ReplicaReply => Expect<T>(await SendRemoteAsync(request).ConfigureAwait(false));
 
-    private async Task<ReplicaReply> AskFarAsync(RepairRequest request)
+    private async Task<ReplicaReply> SendRemoteAsync(RepairRequest request)
     {
-        var reply = await _far.AskAsync(request, _cancellation).ConfigureAwait(false);
+        var reply = await _remote.AskAsync(request, _cancellation).ConfigureAwait(false);
         await _rateLimiter.SpendAsync(_tally.Count(request, reply), _cancellation).ConfigureAwait(false);
         return reply;
     }
 
-    /// <summary>The expected answer; any other ends the exchange.</summary>
+    /// <summary>Casts a response to the expected type. Any other response aborts the exchange.</summary>
     internal static T Expect<T>(ReplicaReply reply)
         where T : ReplicaReply => reply switch
         {
-            T answer => answer,
+            T response => response,
             ReplicaRefusal refusal => throw new RepairException(refusal),
-            _ => throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, $"the answer was a {reply.GetType().Name}")),
+            _ => throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}")),
         };
 }

@@ -4,21 +4,23 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The last step of an exchange. For tokens that differ: fetch the peer's records, merge them, store the result here if it is new here, and send
-/// it to the peer if it is new there.
+/// The last step of an exchange. For each differing token, fetches the peer's records, merges them with the local ones, and writes the
+/// result to each side that lacks it.
 /// </summary>
 /// <remarks>
-/// A record that is newer at the peer travels once, and so does one that only one side has. A record that is older at the peer is fetched in
-/// vain. Concurrent ones travel in both directions. Of a strong key, the record with the higher ballot goes to the other side, and nothing is merged. A
-/// record that cannot be read, fetched or stored is left out and does not hold up the others; <see cref="Withheld"/> says why.
+/// A record that is newer on the peer, or exists on only one side, crosses the network once. A record that is older on the peer is fetched
+/// unnecessarily. Concurrent records travel in both directions. Strong keys are not merged: the record with the higher ballot is copied to
+/// the other side. A record that cannot be read, fetched or stored is skipped without blocking the others, and <see cref="Withheld"/>
+/// reports why.
 /// </remarks>
-/// <param name="near">This node.</param>
-/// <param name="askFar">Sends a request to the peer, counted and at the limited rate.</param>
+/// <param name="local">This node.</param>
+/// <param name="sendRemote">Sends a request to the peer, with accounting and rate limiting.</param>
 /// <param name="range">The partition.</param>
-/// <param name="mode">The direction in which records go.</param>
-/// <param name="cancellation">Ends it early.</param>
+/// <param name="mode">The direction in which to send records.</param>
+/// <param name="cancellation">Cancels the repair.</param>
 internal sealed class RecordRepair(
-    INearSide near, Func<RepairRequest, Task<ReplicaReply>> askFar, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+    INearSide local, Func<RepairRequest, Task<ReplicaReply>> sendRemote, RepairRange range, ExchangeMode mode,
+    CancellationToken cancellation)
 {
     private readonly RowBundle _toStore = new();
     private readonly RowBundle _toSend = new();
@@ -27,21 +29,23 @@ internal sealed class RecordRepair(
     /// <summary>Deleted records that only one side has, during a purge. They do not count as a difference.</summary>
     private int _equalToNone;
 
-    /// <summary>How many records were left out, and why the first of them was.</summary>
+    /// <summary>How many records were skipped, and the reason for the first one.</summary>
     private int _withheld;
-    private ReplicaRefusal? _because;
+    private ReplicaRefusal? _firstError;
 
-    /// <summary>Why some records still differ; null if none was left out.</summary>
-    public ReplicaRefusal? Withheld => _withheld == 0 ? null : _because! with { Detail = $"{_withheld} records cannot be brought over; the first: {_because!.Detail}" };
+    /// <summary>Why some records still differ; null if none was skipped.</summary>
+    public ReplicaRefusal? Withheld => _withheld == 0
+        ? null
+        : _firstError! with { Detail = $"{_withheld} records could not be transferred; first error: {_firstError!.Detail}" };
 
-    /// <summary>Makes the records of tokens equal on both sides. What was sent and fetched is durable when it completes.</summary>
-    /// <param name="wanted">Tokens under which the peer has a record that this node lacks, ascending.</param>
-    /// <param name="offered">Tokens under which this node has a record that the peer lacks, ascending.</param>
-    /// <returns>How many of the tokens do not count as different, because during a purge a deleted record equals none.</returns>
+    /// <summary>Reconciles the records for the given tokens. All transferred records are durable when the task completes.</summary>
+    /// <param name="wanted">Tokens for which the peer has a record that this node lacks, ascending.</param>
+    /// <param name="offered">Tokens for which this node has a record that the peer lacks, ascending.</param>
+    /// <returns>How many tokens do not count as differences, because during a purge a tombstone equals a missing record.</returns>
     public async Task<int> RepairAsync(ImmutableArray<ulong> wanted, ImmutableArray<ulong> offered)
     {
-        // Before any record is read here, so that records are not sent with a purge number higher than the one they were read under.
-        _purge = near.PurgeOf(range);
+        // Read the purge number first, so that no record is sent with a higher number than the one it was read under.
+        _purge = local.PurgeOf(range);
         _equalToNone = 0;
         // Slices keep the set of fetched row keys small.
         ulong[] tokens = [.. wanted.Union(offered).Order()];
@@ -59,15 +63,16 @@ internal sealed class RecordRepair(
     }
 
     /// <summary>
-    /// Fetches the peer's records of tokens and merges them with this node's. Adds their row keys to <paramref name="fetched"/>, except those of records
-    /// that this node must send.
+    /// Fetches the peer's records of tokens and merges them with this node's. Adds their row keys to <paramref name="fetched"/>, except
+    /// those of records that this node must send.
     /// </summary>
     private async Task FetchAsync(ImmutableArray<ulong> tokens, HashSet<ReadOnlyMemory<byte>> fetched)
     {
         ReadOnlyMemory<byte> after = default;
         for (var isEnd = tokens.IsEmpty; !isEnd;)
         {
-            var reply = await askFar(new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes) { PurgeNumber = _purge.Number }).ConfigureAwait(false);
+            var reply = await sendRemote(
+                new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes) { PurgeNumber = _purge.Number }).ConfigureAwait(false);
             if (RowDelivery.IsOfContent(reply))
             {
                 await InHalvesAsync(tokens, (ReplicaRefusal)reply, some => FetchAsync(some, fetched)).ConfigureAwait(false);
@@ -78,8 +83,8 @@ internal sealed class RecordRepair(
             isEnd = page.IsEnd || page.Rows.IsEmpty;
             if (page.Rows.IsEmpty) break;
             after = page.Rows[^1].RowKey;
-            if (page.Rows.Any(row => !RowKey.IsRecord(row.RowKey.Span))) throw Unreadable("the peer sent a row that is no record");
-            var held = await near.ReadAsync([.. page.Rows.Select(row => row.RowKey)], cancellation).ConfigureAwait(false);
+            if (page.Rows.Any(row => !RowKey.IsRecord(row.RowKey.Span))) throw Unreadable("the peer sent a row that is not a record");
+            var held = await local.ReadAsync([.. page.Rows.Select(row => row.RowKey)], cancellation).ConfigureAwait(false);
             for (var i = 0; i < page.Rows.Length; i++)
             {
                 if (Take(page.Rows[i], held[i], page.PurgeNumber)) fetched.Add(page.Rows[i].RowKey);
@@ -90,9 +95,9 @@ internal sealed class RecordRepair(
     }
 
     /// <summary>
-    /// Handles tokens whose records could not be had together: asks again for each half, and leaves out a single record that cannot be had.
+    /// Handles a batch whose records could not be read together: retries each half, and skips a single unreadable record.
     /// </summary>
-    private async Task InHalvesAsync(ImmutableArray<ulong> tokens, ReplicaRefusal refusal, Func<ImmutableArray<ulong>, Task> ask)
+    private async Task InHalvesAsync(ImmutableArray<ulong> tokens, ReplicaRefusal refusal, Func<ImmutableArray<ulong>, Task> request)
     {
         if (tokens.Length == 1)
         {
@@ -100,16 +105,16 @@ internal sealed class RecordRepair(
             return;
         }
 
-        await ask(tokens[..(tokens.Length / 2)]).ConfigureAwait(false);
-        await ask(tokens[(tokens.Length / 2)..]).ConfigureAwait(false);
+        await request(tokens[..(tokens.Length / 2)]).ConfigureAwait(false);
+        await request(tokens[(tokens.Length / 2)..]).ConfigureAwait(false);
     }
 
     private void Withhold(ReplicaRefusal refusal)
     {
-        if (_withheld++ == 0) _because = refusal;
+        if (_withheld++ == 0) _firstError = refusal;
     }
 
-    /// <summary>Handles a record of the peer. False if this node's own record is to be sent in its place.</summary>
+    /// <summary>Handles one of the peer's records. Returns false if the local record should be sent to the peer instead.</summary>
     private bool Take(ReplicaRow row, Record? held, ulong purgeNumber)
     {
         Record theirs;
@@ -128,7 +133,8 @@ internal sealed class RecordRepair(
             return true;
         }
 
-        if (held is not null && (RegisterCodec.RankOf(theirs), RegisterCodec.RankOf(held)) is var (theirRank, ownRank) && theirRank != ownRank)
+        if (held is not null && (RegisterCodec.RankOf(theirs), RegisterCodec.RankOf(held)) is var (theirRank, ownRank)
+            && theirRank != ownRank)
         {
             // If the key is ordinary again, the side with the older register may have ordinary writes that the other lacks.
             if (theirRank > ownRank || (theirRank > 0 && !held.Vector.Descends(theirs.Vector))) _toStore.Add(row, purgeNumber);
@@ -144,7 +150,7 @@ internal sealed class RecordRepair(
         return true;
     }
 
-    /// <summary>True if a record must not be sent to a side that has none: during a purge the owners remove deleted records one after the other.</summary>
+    /// <summary>True if a record must not be sent to a side that lacks it, because that owner may have just purged it.</summary>
     private bool IsBeingPurged(Record record) => _purge.IsOpen && record.IsGone(_purge.ExpiredBy);
 
     /// <summary>Sends this node's records of tokens, except those that were merged with the peer's.</summary>
@@ -153,7 +159,8 @@ internal sealed class RecordRepair(
         ReadOnlyMemory<byte> after = default;
         for (var isEnd = tokens.IsEmpty; !isEnd;)
         {
-            var reply = await near.AskAsync(new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes), cancellation).ConfigureAwait(false);
+            var reply = await local.AskAsync(new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes), cancellation)
+                .ConfigureAwait(false);
             if (RowDelivery.IsOfContent(reply))
             {
                 await InHalvesAsync(tokens, (ReplicaRefusal)reply, some => SendOthersAsync(some, merged)).ConfigureAwait(false);
@@ -165,8 +172,8 @@ internal sealed class RecordRepair(
             if (!page.Rows.IsEmpty) after = page.Rows[^1].RowKey;
             foreach (var row in page.Rows.Where(row => !merged.Contains(row.RowKey)))
             {
-                // In the mode Give the peer asks for records of which it may have other versions. Otherwise a record that was not fetched from it
-                // is one that it lacks.
+                // In Give mode, the peer may hold other versions of the records that it requests. In other modes, a record that was not
+                // fetched from the peer is missing there.
                 if (mode == ExchangeMode.Both && _purge.IsOpen && IsBeingPurged(RecordCodec.Decode(row.Record)))
                 {
                     _equalToNone++;
@@ -183,19 +190,19 @@ internal sealed class RecordRepair(
     {
         if (_toStore.IsEmpty) return;
         PartitionExchange.Expect<ReplicaStored>(await RowDelivery.SendAsync(
-            _toStore.Take(range), push => near.AskAsync(push, cancellation), (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
+            _toStore.Take(range), push => local.AskAsync(push, cancellation), (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
     }
 
     private async Task SendAsync()
     {
         if (_toSend.IsEmpty) return;
         PartitionExchange.Expect<ReplicaStored>(await RowDelivery.SendAsync(
-            _toSend.Take(range), askFar, (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
+            _toSend.Take(range), sendRemote, (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
     }
 
     private static RepairException Unreadable(string detail) => new(new ReplicaRefusal(RefusalReason.Unreadable, detail));
 
-    /// <summary>Compares row keys by content. The token at the beginning is a hash already.</summary>
+    /// <summary>Compares row keys by content. The leading token is already a hash.</summary>
     private sealed class RowKeys : IEqualityComparer<ReadOnlyMemory<byte>>
     {
         public static RowKeys Instance { get; } = new();
@@ -214,7 +221,7 @@ internal sealed class RecordRepair(
 
         public bool IsEmpty => _rows.Count == 0;
 
-        /// <summary>True if the message is about as long as a full answer. Only a single large record can make it much longer.</summary>
+        /// <summary>True if the message has reached the response size limit. Only a single large record can exceed it by much.</summary>
         public bool IsFull => _bytes >= RecordQuery.MaximumLimitBytes || _rows.Count == RecordPush.MaximumRows;
 
         public void Add(ReplicaRow row, ulong purgeNumber)

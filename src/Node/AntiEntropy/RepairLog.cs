@@ -8,12 +8,12 @@ namespace AkkaKv.Node;
 /// <param name="Peer">The peer.</param>
 /// <param name="EndedAt">When the exchange ended, by the physical clock.</param>
 /// <param name="Report">Its result.</param>
-/// <param name="WholeAt">When an exchange of the partition last ran to its end; null if none has since the node started.</param>
-/// <param name="ComparedWith">The owners with which one has.</param>
+/// <param name="WholeAt">When an exchange of the partition last completed; null if none has since the node started.</param>
+/// <param name="ComparedWith">The owners with which an exchange has completed.</param>
 internal sealed record RepairStamp(
     ReplicaId Peer, DateTimeOffset EndedAt, ExchangeReport Report, DateTimeOffset? WholeAt, ImmutableHashSet<ReplicaId> ComparedWith);
 
-/// <summary>The latest exchange of each partition, and totals, since the node started. Any thread.</summary>
+/// <summary>Each partition's latest exchange, and totals since the node started. Thread-safe.</summary>
 /// <param name="time">The clock.</param>
 internal sealed class RepairLog(TimeProvider time)
 {
@@ -23,7 +23,7 @@ internal sealed class RepairLog(TimeProvider time)
     private readonly Lock _gate = new();
     private volatile Ring? _ring;
 
-    /// <summary>Exchanges that began under older rings count no more.</summary>
+    /// <summary>Exchanges that began under an older ring epoch are ignored.</summary>
     private long _countsFrom;
     private volatile ExchangeReport _totals = new() { Outcome = ExchangeOutcome.Equal };
     private long _exchanges;
@@ -31,7 +31,10 @@ internal sealed class RepairLog(TimeProvider time)
     /// <summary>The partitions to compare: those that this node owns together with others.</summary>
     public IReadOnlyCollection<int> Owned => _owned;
 
-    /// <summary>Seconds since the partition that has waited longest was compared, or since the start if it never was. 0 if there is none.</summary>
+    /// <summary>
+    /// Seconds since the least recently compared partition was compared, or since startup if it never was. 0 if there are no partitions to
+    /// compare.
+    /// </summary>
     public double OldestSeconds => _owned.Count == 0
         ? 0
         : Math.Max(0, (time.GetUtcNow() - _owned.Min(partition => Of(partition)?.WholeAt ?? _startedAt)).TotalSeconds);
@@ -45,8 +48,8 @@ internal sealed class RepairLog(TimeProvider time)
     public RepairStamp? Of(int partition) => _stamps.GetValueOrDefault(partition);
 
     /// <summary>
-    /// True if this node must compare a partition with more owners before its keys can become strong. A majority of the owners must hold whatever one
-    /// of them holds, and each of them shares what it has.
+    /// True if this node must compare a partition with more owners before its keys can become strong. Every owner must share its data with
+    /// enough others that a majority holds it.
     /// </summary>
     public bool Lacks(int partition) =>
         _ring is { } ring && (Of(partition)?.ComparedWith.Count ?? 0) < Math.Max(1, (ring.OwnerIdsOf(partition).Length - 1) / 2);
@@ -54,7 +57,7 @@ internal sealed class RepairLog(TimeProvider time)
     /// <summary>True once this node has compared each partition with enough owners, under the ring of an epoch or a later one.</summary>
     public bool IsWholeSince(long ringEpoch) => Interlocked.Read(ref _countsFrom) >= ringEpoch && !_owned.Any(Lacks);
 
-    /// <summary>Uses the partitions of a new ring. While keys become strong, all of them must be compared anew.</summary>
+    /// <summary>Switches to a new ring. While keys are becoming strong, all partitions must be compared again.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="self">This node's replica.</param>
     public void Use(Ring ring, ReplicaId self)

@@ -3,19 +3,19 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Chooses the partition that a node compares next, and the peer. Each owner compares with the next one in the list of owners, the last with the
-/// first. So all owners are compared without a leader.
+/// Chooses the next partition and peer for anti-entropy. Each owner compares with the next one in the owner list, wrapping around, so all
+/// owners are covered without a leader.
 /// </summary>
 internal static class RepairPlan
 {
-    /// <summary>The pause before a failed exchange is tried again; other partitions go first.</summary>
+    /// <summary>The delay before retrying a failed exchange. Other partitions go first.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>The partition that has waited longest, and a peer; null if none is due, or no owner of a due one can be reached.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="self">This node's replica.</param>
     /// <param name="log">The partitions to compare, and when each was compared.</param>
-    /// <param name="isReachable">Whether a replica can be asked now.</param>
+    /// <param name="isReachable">Whether a replica is currently reachable.</param>
     /// <param name="now">The physical time.</param>
     /// <param name="interval">The time after which a partition is due again.</param>
     public static (int Partition, ReplicaId Peer)? Next(
@@ -32,7 +32,8 @@ internal static class RepairPlan
             var isDone = !lacks && IsWithin(stamp?.WholeAt, interval);
             var hasFailed = stamp is { Report.Outcome: ExchangeOutcome.Failed } && IsWithin(stamp.EndedAt, retryAfter);
             if (last >= oldest || isDone || hasFailed) continue;
-            if (PeerOf(ring, partition, self, replica => isReachable(replica) && !(lacks && stamp?.ComparedWith.Contains(replica) == true)) is not { } peer) continue;
+            bool IsEligible(ReplicaId replica) => isReachable(replica) && !(lacks && stamp?.ComparedWith.Contains(replica) == true);
+            if (PeerOf(ring, partition, self, IsEligible) is not { } peer) continue;
             (next, oldest) = ((partition, peer), last);
         }
 
@@ -42,15 +43,15 @@ internal static class RepairPlan
         bool IsWithin(DateTimeOffset? moment, TimeSpan span) => moment > now - span && moment <= now;
     }
 
-    /// <summary>The next owner in the list that is able.</summary>
-    private static ReplicaId? PeerOf(Ring ring, int partition, ReplicaId self, Func<ReplicaId, bool> isAble)
+    /// <summary>The next eligible owner in the list.</summary>
+    private static ReplicaId? PeerOf(Ring ring, int partition, ReplicaId self, Func<ReplicaId, bool> isEligible)
     {
         var owners = ring.OwnerIdsOf(partition);
-        var place = owners.IndexOf(self);
-        for (var step = 1; place >= 0 && step < owners.Length; step++)
+        var index = owners.IndexOf(self);
+        for (var step = 1; index >= 0 && step < owners.Length; step++)
         {
-            var peer = owners[(place + step) % owners.Length];
-            if (isAble(peer)) return peer;
+            var peer = owners[(index + step) % owners.Length];
+            if (isEligible(peer)) return peer;
         }
 
         return null;

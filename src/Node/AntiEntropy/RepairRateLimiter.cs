@@ -1,17 +1,17 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A rate in bytes per second, shared by all that use it. Each caller waits until the bytes spent before are paid for. So no burst is longer than
-/// one message, and after a pause the first caller does not wait.
+/// A shared rate limit in bytes per second. Each caller waits until all bytes spent so far are within the rate. Idle time earns no credit,
+/// so bursts are limited to one message.
 /// </summary>
-/// <param name="bytesPerSecond">From 1; <see cref="long.MaxValue"/> for no limit.</param>
+/// <param name="bytesPerSecond">At least 1; <see cref="long.MaxValue"/> for no limit.</param>
 /// <param name="time">The clock.</param>
 internal sealed class RepairRateLimiter(long bytesPerSecond, TimeProvider time) : IRateLimiter
 {
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
 
-    /// <summary>When all bytes that were spent are paid for.</summary>
+    /// <summary>The time at which all bytes spent so far are within the rate.</summary>
     private TimeSpan _paid;
 
     /// <inheritdoc/>
@@ -27,7 +27,7 @@ internal sealed class RepairRateLimiter(long bytesPerSecond, TimeProvider time) 
             wait = _paid - now;
         }
 
-        // Waits that are shorter than a timer's tick add up until they are long enough.
+        // Waits shorter than the timer resolution accumulate until they are long enough.
         return wait < TimeSpan.FromMilliseconds(10) ? ValueTask.CompletedTask : new ValueTask(Task.Delay(wait, time, cancellation));
     }
 }

@@ -7,20 +7,20 @@ namespace AkkaKv.Node;
 internal interface IRecordWriter
 {
     /// <summary>
-    /// Stores a record. Answered by <see cref="ReplicaStored"/> when it is durable, or <see cref="ReplicaRefusal"/>; only a cancellation throws.
+    /// Stores a record. Returns <see cref="ReplicaStored"/> once it is durable, or <see cref="ReplicaRefusal"/>. Only cancellation throws.
     /// </summary>
     /// <param name="store">The record.</param>
-    /// <param name="ringEpoch">The ring under which it was sent; the record is refused if the owners have changed since.</param>
-    /// <param name="cancellation">The caller no longer waits.</param>
+    /// <param name="ringEpoch">The sender's ring epoch. The record is rejected if the owners have changed since then.</param>
+    /// <param name="cancellation">Stops the wait.</param>
     Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation);
 }
 
-/// <summary>Answers the requests of exchanges from this node's hash tree and rows: those of peers, and this node's own.</summary>
+/// <summary>Serves local and remote anti-entropy requests from this node's Merkle tree and rows.</summary>
 /// <remarks>
-/// Reads the disk on the calling thread, and completes only when the rate for reading allows it. Does not check that this node owns the
-/// partition; the code that receives a peer's request does.
+/// Reads the disk on the calling thread and completes only when the read rate limit allows. Does not check that this node owns the
+/// partition; the code that receives a peer's request does that.
 /// </remarks>
-/// <param name="tree">The hash tree; null if the node has none.</param>
+/// <param name="tree">The Merkle tree; null if the node has none.</param>
 /// <param name="rows">The node's rows.</param>
 /// <param name="writer">Stores records.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
@@ -29,13 +29,15 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
 
-    /// <summary>Versions that expired at this time or before count as deleted; null if this node's clock is too far off to judge.</summary>
+    /// <summary>Versions that expired at or before this time count as deleted; null if the local clock is too skewed to tell.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
 
-    /// <summary>Answers the requests of purges; null if nothing is purged.</summary>
+    /// <summary>Serves purge requests; null if nothing is purged.</summary>
     public PurgeServer? Purger { get; init; }
 
-    /// <summary>Settles strong keys of which a promise forbids this node to store another owner's record; null if no key is strong.</summary>
+    /// <summary>
+    /// Settles strong keys when a promise prevents this node from storing another owner's record; null if no key is strong.
+    /// </summary>
     public IRegisterSettler? Settler { get; init; }
 
     /// <inheritdoc/>
@@ -49,14 +51,15 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     public void TakeFloor(RepairRange range, RegisterFloor floor) => Purges.RaiseFloor(TokenRange.Of(range), floor);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) => AskAsync(request, long.MaxValue, cancellation);
+    public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
+        AskAsync(request, long.MaxValue, cancellation);
 
-    /// <summary>Answers a request of another node, made under the ring with that epoch.</summary>
+    /// <summary>Serves a request that another node made under the given ring epoch.</summary>
     public async Task<ReplicaReply> AskAsync(RepairRequest request, long ringEpoch, CancellationToken cancellation)
     {
         try
         {
-            if (Fault(request) is { } fault) return new ReplicaRefusal(RefusalReason.NotComparable, fault);
+            if (Validate(request) is { } error) return new ReplicaRefusal(RefusalReason.NotComparable, error);
             return request switch
             {
                 TreeQuery query => Hashes(query),
@@ -67,7 +70,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
                 EntryOffer offer => await LackingAsync(offer, cancellation).ConfigureAwait(false),
                 PurgeRequest purge when Purger is { } purger => await purger.AnswerAsync(purge, cancellation).ConfigureAwait(false),
                 PurgeNumbersQuery => new PurgeNumbers(Purges.Encoded),
-                _ => new ReplicaRefusal(RefusalReason.NotComparable, $"a {request.GetType().Name} has no answer"),
+                _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unsupported request {request.GetType().Name}"),
             };
         }
         catch (RegisterNotSettledException e)
@@ -96,33 +99,33 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             rows.Get(rowKey) is { } bytes ? RecordCodec.Decode(bytes) : null;
     }
 
-    /// <summary>What is wrong with a request; null if it is valid.</summary>
-    private static string? Fault(RepairRequest request)
+    /// <summary>Returns the reason that a request is invalid, or null if it is valid.</summary>
+    private static string? Validate(RepairRequest request)
     {
         var range = request.Range;
         if (range.LeafBits > LeafShape.SliceBits || range.FromLeaf >= range.UntilLeaf || range.UntilLeaf > 1u << (int)range.LeafBits)
-            return $"[{range.FromLeaf}, {range.UntilLeaf}) of 2^{range.LeafBits} leaves is no partition";
+            return $"leaf range [{range.FromLeaf}, {range.UntilLeaf}) of 2^{range.LeafBits} is not a valid partition";
         return request switch
         {
             LeafQuery { Limit: 0 or > LeafQuery.MaximumLimit } query =>
-                $"{query.Limit} entries are asked for, not 1 to {LeafQuery.MaximumLimit}",
+                $"the entry limit must be from 1 to {LeafQuery.MaximumLimit}, not {query.Limit}",
             LeafQuery query when query.Leaves.Length > LeafQuery.MaximumLeaves || !IsWithin(query.Leaves, 0, range) =>
-                "the leaves are too many, or not of the partition",
+                "too many leaves, or leaves outside the partition",
             RecordQuery query when query.Tokens.Length > RecordQuery.MaximumTokens || query.LimitBytes > RecordQuery.MaximumLimitBytes =>
-                "the request is over its limit",
+                "the request exceeds the size limit",
             RecordPush push when push.Rows.Length > RecordPush.MaximumRows || push.Rows.Any(row => !IsOf(range, row)) =>
-                "the rows are too many, or not of the partition",
-            TransferQuery { LimitBytes: > RecordQuery.MaximumLimitBytes } => "the request is over its limit",
-            PurgeList { Limit: 0 or > LeafQuery.MaximumLimit } => "the request is over its limit",
+                "too many rows, or rows outside the partition",
+            TransferQuery { LimitBytes: > RecordQuery.MaximumLimitBytes } => "the request exceeds the size limit",
+            PurgeList { Limit: 0 or > LeafQuery.MaximumLimit } => "the request exceeds the size limit",
             PurgeRemove remove when remove.Tokens.Length != remove.Hashes.Length || remove.Tokens.Length > PurgeRemove.MaximumRecords =>
-                "the numbers of tokens and hashes differ, or are too high",
-            PurgePrune prune when prune.Keys.Length > PurgePrune.MaximumKeys => "the keys are too many",
-            EntryOffer offer when offer.Tokens.Length != offer.Hashes.Length => "the numbers of tokens and hashes differ",
+                "the token and hash counts differ or exceed the limit",
+            PurgePrune prune when prune.Keys.Length > PurgePrune.MaximumKeys => "too many keys",
+            EntryOffer offer when offer.Tokens.Length != offer.Hashes.Length => "the token and hash counts differ",
             _ => null,
         };
     }
 
-    /// <summary>True if the tree nodes ascend and belong to the partition entirely.</summary>
+    /// <summary>True if the tree nodes are in ascending order and lie entirely within the partition.</summary>
     private static bool IsWithin(ImmutableArray<uint> nodes, int level, RepairRange range)
     {
         for (var i = 0; i < nodes.Length; i++)
@@ -141,30 +144,30 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
 
     private ReplicaReply Hashes(TreeQuery query)
     {
-        if (tree is null) return new ReplicaRefusal(RefusalReason.TreeNotReady, "this node keeps no trees");
+        if (tree is null) return new ReplicaRefusal(RefusalReason.TreeNotReady, "this node has no Merkle tree");
         if (query.Range.LeafBits != tree.Shape.LeafBits)
         {
             return new ReplicaRefusal(
-                RefusalReason.NotComparable, $"this node's trees have 2^{tree.Shape.LeafBits} leaves, not 2^{query.Range.LeafBits}");
+                RefusalReason.NotComparable, $"this node's Merkle tree has 2^{tree.Shape.LeafBits} leaves, not 2^{query.Range.LeafBits}");
         }
 
         if (query.Depth > Math.Min(TreeQuery.MaximumDepth, query.Level) || query.Level > tree.Shape.TopLevel
             || query.Nodes.Length > TreeQuery.MaximumHashes / TreeQuery.HashesPerNode((int)query.Depth)
             || !IsWithin(query.Nodes, (int)query.Level, query.Range))
         {
-            return new ReplicaRefusal(RefusalReason.NotComparable, "the nodes are too many, or not of the partition");
+            return new ReplicaRefusal(RefusalReason.NotComparable, "too many tree nodes, or tree nodes outside the partition");
         }
 
         if (!tree.IsWhole(new LeafRange((int)query.Range.FromLeaf, (int)query.Range.UntilLeaf)))
-            return new ReplicaRefusal(RefusalReason.TreeNotReady, "the tree of the partition is being built");
+            return new ReplicaRefusal(RefusalReason.TreeNotReady, "the partition's Merkle tree is still being built");
         var each = TreeQuery.HashesPerNode((int)query.Depth);
         var hashes = ImmutableArray.CreateBuilder<uint>(query.Nodes.Length * each);
         foreach (var node in query.Nodes)
         {
-            for (var place = 0; place < each; place++)
+            for (var index = 0; index < each; index++)
             {
-                var hash = tree.HashOf((int)(query.Level - query.Depth), query.Depth == 0 ? (int)node : (int)node * each + place);
-                var isUpperHalf = query.Depth == 0 ? place == 1 : query.IsUpperHalf;
+                var hash = tree.HashOf((int)(query.Level - query.Depth), query.Depth == 0 ? (int)node : (int)node * each + index);
+                var isUpperHalf = query.Depth == 0 ? index == 1 : query.IsUpperHalf;
                 hashes.Add((uint)(isUpperHalf ? hash >> 32 : hash));
             }
         }
@@ -243,37 +246,42 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         }
 
         await disk.SpendAsync(bytes, cancellation).ConfigureAwait(false);
-        return new ReplicaRows(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber, Floor = Purges.FloorOf(TokenRange.Of(query.Range)) };
+        return new ReplicaRows(found.ToImmutable(), isEnd)
+        {
+            PurgeNumber = purgeNumber,
+            Floor = Purges.FloorOf(TokenRange.Of(query.Range)),
+        };
     }
 
     /// <summary>
-    /// The purge number under which rows are read from now on. It is at least the caller's, which refuses records read under an older one.
+    /// The purge number to read rows under. It is raised to at least the caller's, because the caller rejects records read under an older
+    /// one.
     /// </summary>
-    private ulong NumberAtRead(RepairRange range, ulong askersNumber)
+    private ulong NumberAtRead(RepairRange range, ulong callersNumber)
     {
         var partition = TokenRange.Of(range);
-        if (askersNumber > Purges.Of(partition).Number) Purges.Adopt(partition, askersNumber);
+        if (callersNumber > Purges.Of(partition).Number) Purges.Adopt(partition, callersNumber);
         return Purges.Of(partition).Number;
     }
 
     private async Task<ReplicaReply> StoreAsync(RecordPush push, long ringEpoch, CancellationToken cancellation)
     {
-        // A node that pulls a partition adopts its purge number with the first rows.
+        // A node that receives a partition adopts its purge number with the first rows.
         var partition = TokenRange.Of(push.Range);
         if (push.PurgeNumber > Purges.Of(partition).Number) Purges.Adopt(partition, push.PurgeNumber);
-        var replies = await Task.WhenAll(push.Rows.Select(
-            row => writer.StoreAsync(new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = push.PurgeNumber }, ringEpoch, cancellation)))
+        var replies = await Task.WhenAll(push.Rows.Select(row => writer.StoreAsync(
+            new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = push.PurgeNumber }, ringEpoch, cancellation)))
             .ConfigureAwait(false);
         if (Settler is { } settler && replies.Any(IsForbidden))
         {
-            await settler.SettleAsync([.. push.Rows.Where((_, place) => IsForbidden(replies[place])).Select(row => RowKey.KeyOf(row.RowKey))], cancellation)
-                .ConfigureAwait(false);
+            var forbidden = push.Rows.Where((_, index) => IsForbidden(replies[index])).Select(row => RowKey.KeyOf(row.RowKey));
+            await settler.SettleAsync([.. forbidden], cancellation).ConfigureAwait(false);
             replies = [.. replies.Where(reply => !IsForbidden(reply))];
         }
 
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) ?? new ReplicaStored();
 
-        // Of a strong key, by a promise (RoundWriter).
+        // A promise on a strong key has blocked the write (RoundWriter).
         static bool IsForbidden(ReplicaReply reply) => reply is ReplicaRefusal { Reason: RefusalReason.Changed };
     }
 

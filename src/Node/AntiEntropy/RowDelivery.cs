@@ -2,24 +2,25 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Sends rows in such a way that one that cannot be delivered does not hold up the others.</summary>
+/// <summary>Sends rows so that an undeliverable row does not block the others.</summary>
 /// <remarks>
-/// A push that is refused because of its content is sent in halves, down to single rows: one bad row among n costs about 2 log n pushes. Any
-/// other refusal concerns all rows and ends the delivery.
+/// A push that is rejected because of its content is bisected down to single rows, so one bad row among n costs about 2 log n pushes. Any
+/// other rejection applies to all rows and ends the delivery.
 /// </remarks>
 internal static class RowDelivery
 {
     /// <summary>
-    /// True if a replica refused because of the records and not because of its own state: they are too large for a lane, would make too many
-    /// siblings, or are damaged.
+    /// True if a replica rejected the records because of their content rather than its own state: they are too large for a lane, would
+    /// create too many siblings, or are corrupt.
     /// </summary>
-    public static bool IsOfContent(ReplicaReply reply) => reply is ReplicaRefusal { Reason: RefusalReason.Unreadable or RefusalReason.TooManySiblings };
+    public static bool IsOfContent(ReplicaReply reply) =>
+        reply is ReplicaRefusal { Reason: RefusalReason.Unreadable or RefusalReason.TooManySiblings };
 
     /// <summary>Delivers all rows that can be delivered.</summary>
     /// <param name="push">The rows.</param>
     /// <param name="send">Sends some of the rows.</param>
-    /// <param name="withhold">Called with each row that was refused, and the refusal.</param>
-    /// <returns><see cref="ReplicaStored"/>, or the answer that ended the delivery.</returns>
+    /// <param name="withhold">Called with each rejected row and its rejection.</param>
+    /// <returns><see cref="ReplicaStored"/>, or the response that ended the delivery.</returns>
     public static async Task<ReplicaReply> SendAsync(
         RecordPush push, Func<RecordPush, Task<ReplicaReply>> send, Action<ReplicaRow, ReplicaRefusal> withhold)
     {
@@ -33,6 +34,8 @@ internal static class RowDelivery
 
         var half = push.Rows.Length / 2;
         var first = await SendAsync(push with { Rows = push.Rows[..half] }, send, withhold).ConfigureAwait(false);
-        return first is ReplicaStored ? await SendAsync(push with { Rows = push.Rows[half..] }, send, withhold).ConfigureAwait(false) : first;
+        return first is ReplicaStored
+            ? await SendAsync(push with { Rows = push.Rows[half..] }, send, withhold).ConfigureAwait(false)
+            : first;
     }
 }

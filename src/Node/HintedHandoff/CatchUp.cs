@@ -5,27 +5,27 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Tells whether this node may lack writes that other nodes took. That is so if another member holds hints for it, or has not said whether it
-/// does since this node started or since the lane from that member was opened again. A write without a context then reads from R replicas first.
+/// Tracks whether this node may be missing writes that other nodes accepted. It may be if another member holds hints for it, or has not
+/// reported since this node started or the member's lane reopened. In that case, a write without a context reads from R replicas first.
 /// </summary>
-/// <remarks>Every member reports the partitions for which it holds hints (<see cref="HintReport"/>). Any thread.</remarks>
-/// <param name="isRestart">True if other nodes may have taken writes while this one was away; false for a directory that was never used.</param>
+/// <remarks>Every member reports the partitions for which it holds hints (<see cref="HintReport"/>). Thread-safe.</remarks>
+/// <param name="isRestart">True if other nodes may have accepted writes while this one was down; false for a new data directory.</param>
 internal sealed class CatchUp(bool isRestart)
 {
     private static readonly HintReport Nothing = new(default, 0);
 
     private readonly ConcurrentDictionary<ReplicaId, HintReport?> _reports = new();
-    private volatile bool _isWhole = true;
+    private volatile bool _isCaughtUp = true;
     private bool _isRestart = isRestart;
     private readonly Lock _gate = new();
 
     /// <summary>The number of members that have not reported yet.</summary>
     public int Unheard => _reports.Count(report => report.Value is null);
 
-    /// <summary>True if this node may lack writes of a token.</summary>
+    /// <summary>True if this node may be missing writes for a token.</summary>
     public bool IsBehind(Token token)
     {
-        if (_isWhole) return false;
+        if (_isCaughtUp) return false;
         foreach (var (_, report) in _reports)
         {
             if (report is null || Holds(report, token)) return true;
@@ -35,10 +35,10 @@ internal sealed class CatchUp(bool isRestart)
     }
 
     /// <summary>True if one of the reachable members holds hints for this node, or has not reported yet.</summary>
-    public bool LacksFrom(Func<ReplicaId, bool> isThere) =>
-        !_isWhole && _reports.Any(report => isThere(report.Key) && (report.Value is null || HoldsAny(report.Value)));
+    public bool LacksFrom(Func<ReplicaId, bool> isReachable) =>
+        !_isCaughtUp && _reports.Any(report => isReachable(report.Key) && (report.Value is null || HoldsAny(report.Value)));
 
-    /// <summary>Uses the other members of a new ring.</summary>
+    /// <summary>Sets the other members after a ring change.</summary>
     public void Use(IEnumerable<ReplicaId> others)
     {
         lock (_gate)
@@ -46,7 +46,7 @@ internal sealed class CatchUp(bool isRestart)
             var members = others.ToImmutableHashSet();
             foreach (var gone in _reports.Keys.Where(member => !members.Contains(member))) _reports.TryRemove(gone, out _);
             foreach (var member in members) _reports.TryAdd(member, _isRestart ? null : Nothing);
-            Judge();
+            Update();
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class CatchUp(bool isRestart)
         lock (_gate)
         {
             if (_reports.ContainsKey(member)) _reports[member] = null;
-            Judge();
+            Update();
         }
     }
 
@@ -66,22 +66,22 @@ internal sealed class CatchUp(bool isRestart)
         lock (_gate)
         {
             if (_reports.ContainsKey(member)) _reports[member] = report;
-            Judge();
+            Update();
         }
     }
 
-    /// <summary>This node was away: every member must report again.</summary>
+    /// <summary>This node was unreachable, so every member must report again.</summary>
     public void Restart()
     {
         lock (_gate)
         {
             _isRestart = true;
             foreach (var member in _reports.Keys) _reports[member] = null;
-            Judge();
+            Update();
         }
     }
 
-    private void Judge() => _isWhole = _reports.Values.All(report => report is not null && !HoldsAny(report));
+    private void Update() => _isCaughtUp = _reports.Values.All(report => report is not null && !HoldsAny(report));
 
     private static bool HoldsAny(HintReport report) => report.Partitions.Span.ContainsAnyExcept((byte)0);
 
@@ -92,7 +92,7 @@ internal sealed class CatchUp(bool isRestart)
         return partition / 8 < report.Partitions.Length && (report.Partitions.Span[partition / 8] >> (partition % 8) & 1) != 0;
     }
 
-    /// <summary>The report to a member for which this node holds hints in these partitions.</summary>
+    /// <summary>Builds the report for a member that has hints in the given partitions.</summary>
     public static HintReport ReportOf(IReadOnlyList<int> partitions, int count)
     {
         if (partitions.Count == 0) return new HintReport(default, count);

@@ -1,8 +1,8 @@
 namespace AkkaKv.Node;
 
-/// <summary>The size of the next push to one target, and the pause after a failure. One thread at a time.</summary>
-/// <param name="maximumBytes">The most bytes in a push.</param>
-/// <param name="backOff">The shortest pause after a failure, in milliseconds. It doubles with each further failure, up to 64 times.</param>
+/// <summary>The size of the next push to one target, and the backoff after a failure. Not thread-safe.</summary>
+/// <param name="maximumBytes">The maximum size of a push.</param>
+/// <param name="backOff">The initial backoff, in milliseconds. It doubles with each failure, up to 64 times this value.</param>
 internal sealed class HandoffWindow(int maximumBytes, long backOff)
 {
     private const int LeastRows = 8;
@@ -12,7 +12,7 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
 
     private int _failures;
 
-    /// <summary>The most records in a push.</summary>
+    /// <summary>The maximum number of records in a push.</summary>
     public int Rows { get; private set; } = 4 * LeastRows;
 
     /// <summary>A push ends with the record that reaches this size.</summary>
@@ -29,9 +29,9 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
         Bytes = Math.Min(maximumBytes, 2 * Bytes);
     }
 
-    /// <summary>The target has refused a push, or has not answered in time.</summary>
+    /// <summary>The target rejected a push or timed out.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
-    /// <param name="chance">A random number from 0 to 1, so that nodes that wait for the same target do not all return at once.</param>
+    /// <param name="chance">Jitter from 0 to 1, so that nodes waiting for the same target do not all retry at once.</param>
     public void Failed(long now, double chance)
     {
         Rows = Math.Max(LeastRows, Rows / 2);

@@ -4,13 +4,14 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>The stray copies and ranges of hints in a node's stores. Reads the disk on the calling thread.</summary>
-/// <param name="stores">The node's stores; the low bits of a token choose one. Ranges of hints are in the first.</param>
+/// <summary>The stray copies and hint ranges in a node's stores. Reads the disk on the calling thread.</summary>
+/// <param name="stores">The node's stores, selected by a token's low bits. Hint ranges are kept in the first store.</param>
 /// <param name="self">This node.</param>
-/// <param name="ask">Sends a request to a replica, here to this node's own.</param>
+/// <param name="send">Sends a request to a replica; used only for the local one.</param>
 /// <param name="settleStores">Waits until everything that the stores have accepted is durable.</param>
 internal sealed class StoredCopies(
-    ImmutableArray<IStorageEngine> stores, ReplicaId self, AskReplica ask, Func<CancellationToken, Task<ReplicaReply>> settleStores) : ICopySide
+    ImmutableArray<IStorageEngine> stores, ReplicaId self, AskReplica send,
+    Func<CancellationToken, Task<ReplicaReply>> settleStores) : ICopySide
 {
     /// <inheritdoc/>
     public bool HoldsAny(TokenRange range) => Records(stores, range).Any();
@@ -26,11 +27,12 @@ internal sealed class StoredCopies(
     /// <inheritdoc/>
     public async Task<ReplicaRefusal?> DropHintsAsync(ReplicaId target, HintedRange range)
     {
-        // Hints that were made before the range may not be on disk yet.
+        // Hints that were created before the range may not be on disk yet.
         if (await settleStores(default).ConfigureAwait(false) is ReplicaRefusal refusal) return refusal;
         var from = RowKey.After(HintRow.First(target, range.First));
         var until = HintRow.EndOf(target, range.Last);
-        foreach (var store in stores.Where(store => store.Scan(from, until).Any())) await store.DropRangeAsync(from, until).ConfigureAwait(false);
+        foreach (var store in stores.Where(store => store.Scan(from, until).Any()))
+            await store.DropRangeAsync(from, until).ConfigureAwait(false);
         return null;
     }
 
@@ -49,7 +51,7 @@ internal sealed class StoredCopies(
     public Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation) => settleStores(cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation) => ask(self, settle, cancellation);
+    public Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation) => send(self, settle, cancellation);
 
     private static IEnumerable<StorageRow> Records(ImmutableArray<IStorageEngine> stores, TokenRange range) =>
         StoreScan.Of(stores, RowKey.First(range.First), RowKey.EndOf(range.Last)).Where(row => RowKey.IsRecord(row.Key.Span));

@@ -5,15 +5,17 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>The hints in a node's stores. Reads the disk on the calling thread.</summary>
-/// <param name="stores">The node's stores; the low bits of a token choose one.</param>
-/// <param name="settle">Sends a request to the store of the key.</param>
-internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<SettleHint, CancellationToken, Task<ReplicaReply>> settle) : IHintSide
+/// <param name="stores">The node's stores, selected by a token's low bits.</param>
+/// <param name="settle">Sends a request to the key's store.</param>
+internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<SettleHint, CancellationToken, Task<ReplicaReply>> settle)
+    : IHintSide
 {
     private readonly StoreRows _records = new(stores);
 
     /// <inheritdoc/>
     public Task<HintPage> ReadAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld, CancellationToken cancellation)
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld,
+        CancellationToken cancellation)
     {
         try
         {
@@ -28,16 +30,18 @@ internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<Se
     /// <inheritdoc/>
     public Task<ReplicaReply> SettleAsync(SettleHint settled, CancellationToken cancellation) => settle(settled, cancellation);
 
-    private HintPage Read(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld)
+    private HintPage Read(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld)
     {
         var hints = ImmutableArray.CreateBuilder<HintedRecord>();
         var bytes = 0;
         foreach (var row in StoreScan.Of(stores, from, until))
         {
-            if (!HintRow.TryRead(row.Key, out _, out var token, out var key) || key.IsEmpty || !HintRow.TryReadValue(row.Value.Span, out var hint)) continue;
+            if (!HintRow.TryRead(row.Key, out _, out var token, out var key) || key.IsEmpty) continue;
+            if (!HintRow.TryReadValue(row.Value.Span, out var hint)) continue;
             if (isWithheld(token)) continue;
             if (hints.Count == limitRows || bytes >= limitBytes) return new HintPage(hints.ToImmutable(), row.Key);
-            // After the hint, so that the record is at least as new as the hint.
+            // Read the record after the hint, so that it is at least as new as the hint.
             var hinted = ReadRecord(key, hint);
             hints.Add(hinted);
             bytes += key.Length + hinted.Record.Length;
@@ -55,7 +59,7 @@ internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<Se
         }
         catch (Exception e) when (e is InvalidDataException or StorageException or IOException)
         {
-            return new HintedRecord(key, hint.RecordHash, 0, default) { Fault = e.Message };
+            return new HintedRecord(key, hint.RecordHash, 0, default) { Error = e.Message };
         }
     }
 }

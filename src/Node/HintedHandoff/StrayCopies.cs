@@ -10,24 +10,24 @@ internal interface ICopySnapshot : IDisposable
     IEnumerable<(ReadOnlyMemory<byte> Key, ulong Hash)> Records(TokenRange range);
 }
 
-/// <summary>Reads and removes a node's stray copies and ranges of hints.</summary>
+/// <summary>Reads and removes a node's stray copies and hint ranges.</summary>
 internal interface ICopySide
 {
     /// <summary>True if the node has a record in a range. Reads the disk on the calling thread.</summary>
     bool HoldsAny(TokenRange range);
 
-    /// <summary>Stores a range of hints; durable when it completes.</summary>
+    /// <summary>Stores a hint range; durable when it completes.</summary>
     Task WriteRangeAsync(ReplicaId target, HintedRange range);
 
-    /// <summary>Removes the single hints in a range. Null on success; after a refusal some may be left.</summary>
+    /// <summary>Removes the individual hints in a range. Returns null on success. After a rejection, some may remain.</summary>
     Task<ReplicaRefusal?> DropHintsAsync(ReplicaId target, HintedRange range);
 
-    /// <summary>Removes a range of hints; durable when it completes.</summary>
+    /// <summary>Removes a hint range; durable when it completes.</summary>
     Task RemoveRangeAsync(ReplicaId target, HintedRange range);
 
     ICopySnapshot TakeSnapshot();
 
-    /// <summary>Waits until everything that the stores have accepted is durable: <see cref="ReplicaStored"/>, or a refusal.</summary>
+    /// <summary>Waits until all accepted writes are durable. Returns <see cref="ReplicaStored"/> or a rejection.</summary>
     Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation);
 
     /// <summary>Removes a stray copy if nothing needs it: <see cref="ReplicaStored"/> when that is durable.</summary>
@@ -35,20 +35,20 @@ internal interface ICopySide
 }
 
 /// <summary>
-/// Hands over stray copies, a partition at a time: those that belong to a range of hints, and those for which there is no hint at all. An
-/// exchange in one direction sends the owners what they lack, then the copies are removed. Plain code between two sides.
+/// Hands off stray copies one partition at a time, both those covered by a hint range and those with no hint. A one-way exchange sends the
+/// owners their missing records, and the copies are then removed. Has no disk or network dependencies of its own.
 /// </summary>
 /// <remarks>
-/// <para>A copy is removed only if it is the same as before the exchange began and nothing else needs it. So a copy that is stored meanwhile
-/// stays, and no row needs to say when it was written.</para>
-/// <para>A range of hints is settled in these steps: new writes that the target misses get single hints again; writes that are being committed at
-/// that moment are waited for; the exchange offers all of this node's records in the partition; the copies are removed; then the range.</para>
+/// <para>A copy is removed only if it is unchanged since the exchange began and nothing else needs it. Copies stored in the meantime
+/// therefore stay, and rows need no write timestamp.</para>
+/// <para>A hint range is settled in five steps: resume storing individual hints for new writes that the target misses, wait for commits in
+/// flight, offer all local records of the partition in an exchange, remove the copies, and remove the range.</para>
 /// </remarks>
 /// <param name="hints">The node's hints.</param>
 /// <param name="self">This node.</param>
 /// <param name="side">Its rows.</param>
 /// <param name="exchange">Runs exchanges.</param>
-/// <param name="time">The clock, for the time at which a range is made.</param>
+/// <param name="time">The clock that timestamps new ranges.</param>
 internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide side, IPartitionExchange exchange, TimeProvider time)
 {
     /// <summary>How many copies are removed together.</summary>
@@ -61,8 +61,8 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     public bool HoldsAny(Ring ring, int partition) => !IsWriter(ring, partition) && side.HoldsAny(ring.RangeOf(partition));
 
     /// <summary>
-    /// Sends the owners of a partition what they lack of this node's stray copies, then removes the copies that no hint needs. Null on success;
-    /// copies that arrived meanwhile stay.
+    /// Sends a partition's owners the stray copies that they lack, then removes the copies that no hint needs. Copies that arrived in the
+    /// meantime stay. Returns null on success.
     /// </summary>
     public async Task<ReplicaRefusal?> HandOffAsync(Ring ring, int partition, CancellationToken cancellation)
     {
@@ -70,7 +70,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         return await GiveAndRemoveAsync(ring, partition, ring.WriterIdsOf(partition), () => { }, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Replaces the hints of one target and partition by a range: those that take most bytes.</summary>
+    /// <summary>Collapses the largest group of hints, by target and partition, into a hint range.</summary>
     /// <returns>False if there are no hints that could be replaced now.</returns>
     public async Task<bool> CollapseAsync(Ring ring)
     {
@@ -80,9 +80,9 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         if (!hints.TryClaim(target, range)) return false;
         try
         {
-            // A range that could not be settled covers later writes too, and may be longer than a partition of today.
+            // An unsettled range also covers later writes, and may span more than one current partition.
             var made = hints.RangesOf(target).FirstOrDefault(held => held.First <= range.First && held.Last >= range.Last, range);
-            // Durable before the single hints go, because it says all that they say.
+            // The range subsumes the individual hints, so it must be durable before they are removed.
             if (made == range) await side.WriteRangeAsync(target, made).ConfigureAwait(false);
             hints.Collapse(target, made);
             // Hints that could not be removed now are removed before the range is settled.
@@ -96,7 +96,8 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     }
 
     /// <summary>
-    /// Settles the ranges of a target. Null if none is left. A range with a record that cannot be delivered stays and does not hold up the others.
+    /// Settles a target's hint ranges. Returns null if none remains. A range with an undeliverable record stays without blocking the
+    /// others.
     /// </summary>
     public async Task<ReplicaRefusal?> SettleRangesAsync(Ring ring, ReplicaId target, CancellationToken cancellation)
     {
@@ -115,10 +116,10 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
 
     private async Task<ReplicaRefusal?> SettleAsync(Ring ring, ReplicaId target, HintedRange range, CancellationToken cancellation)
     {
-        if (!hints.TryClaim(target, range)) return new ReplicaRefusal(RefusalReason.Overloaded, "the range is still being made");
+        if (!hints.TryClaim(target, range)) return new ReplicaRefusal(RefusalReason.Overloaded, "the hint range is still being created");
         try
         {
-            // If the range is gone, a longer one has replaced it, which is settled in its turn.
+            // If the range is gone, a larger one has replaced it and will be settled separately.
             return hints.RangesOf(target).Contains(range) ? await GiveAsync(ring, target, range, cancellation).ConfigureAwait(false) : null;
         }
         finally
@@ -129,7 +130,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
 
     private async Task<ReplicaRefusal?> GiveAsync(Ring ring, ReplicaId target, HintedRange range, CancellationToken cancellation)
     {
-        // Single hints can be left after a crash or a failure. The range says all that they say.
+        // A crash or failure can leave individual hints behind. The range subsumes them.
         hints.Collapse(target, range);
         if (await side.DropHintsAsync(target, range).ConfigureAwait(false) is { } notDropped) return notDropped;
         hints.BeginSettling(target, range);
@@ -138,12 +139,13 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         {
             if (await side.SettleStoresAsync(cancellation).ConfigureAwait(false) is ReplicaRefusal notSettled) return notSettled;
 
-            // The range may be from a time when the ring had another number of partitions.
+            // The range may date from a ring with a different partition count.
             for (var partition = ring.PartitionOf(range.First); partition <= ring.PartitionOf(range.Last); partition++)
             {
                 var recipients = HintRecipients.Of(ring, partition, target, self);
                 var isLast = partition == ring.PartitionOf(range.Last);
-                var refusal = await GiveAndRemoveAsync(ring, partition, recipients, () => Given(isLast), cancellation).ConfigureAwait(false);
+                var refusal = await GiveAndRemoveAsync(ring, partition, recipients, () => Given(isLast), cancellation)
+                    .ConfigureAwait(false);
                 if (refusal is not null) return refusal;
             }
 
@@ -169,11 +171,14 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         using var before = side.TakeSnapshot();
         foreach (var recipient in recipients)
         {
-            var report = await exchange.CompareAsync(partition, ring.Document.Partitions.Length, recipient, ExchangeMode.Give, cancellation).ConfigureAwait(false);
-            if (report.Outcome == ExchangeOutcome.Failed) return new ReplicaRefusal(report.Refusal ?? RefusalReason.Unreachable, report.Detail);
+            var report = await exchange.CompareAsync(partition, ring.Document.Partitions.Length, recipient, ExchangeMode.Give, cancellation)
+                .ConfigureAwait(false);
+            if (report.Outcome == ExchangeOutcome.Failed)
+                return new ReplicaRefusal(report.Refusal ?? RefusalReason.Unreachable, report.Detail);
         }
 
-        if (HintRecipients.HaveChanged(ring, partition, NewestRing())) return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
+        if (HintRecipients.HaveChanged(ring, partition, NewestRing()))
+            return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
         given();
         return IsWriter(ring, partition) ? null : await RemoveAsync(ring.RangeOf(partition), before, cancellation).ConfigureAwait(false);
     }

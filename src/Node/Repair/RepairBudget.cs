@@ -1,24 +1,24 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Limits how many repair jobs of the cluster work at a time; the most urgent go first. A place is a lease that its job renews by asking again.
-/// Time comes in as an argument.
+/// Limits how many repair jobs run concurrently in the cluster, most urgent first. Each slot is a lease that the job renews by repeating
+/// its request. The caller supplies the time.
 /// </summary>
 /// <remarks>
-/// After a restart on another node the budget does not know which jobs are at work. It gives out no places until the leases given before must
-/// have ended, except to a job that says that it holds one.
+/// After restarting on another node, the budget does not know which jobs are running. Until all earlier leases have expired, it grants
+/// slots only to jobs that report already holding one.
 /// </remarks>
-internal sealed class RepairBudget(int places, long leaseMilliseconds, long begunAt)
+internal sealed class RepairBudget(int slots, long leaseMilliseconds, long begunAt)
 {
     private readonly Dictionary<int, long> _leases = [];
-    private readonly Dictionary<int, (long Urgency, long AskedAt)> _waiting = [];
+    private readonly Dictionary<int, (long Urgency, long RequestedAt)> _waiting = [];
 
     public int Taken => _leases.Count;
 
-    /// <summary>A job asks for a place or renews the one it has. True if it has one now.</summary>
+    /// <summary>Requests or renews a job's slot. Returns true if the job now holds one.</summary>
     /// <param name="partition">The job's partition.</param>
     /// <param name="urgency">Jobs with a lower number go first.</param>
-    /// <param name="isHolder">True if the job was given a place and has not returned it.</param>
+    /// <param name="isHolder">True if the job was granted a slot and has not released it.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public bool Ask(int partition, long urgency, bool isHolder, long now)
     {
@@ -27,21 +27,21 @@ internal sealed class RepairBudget(int places, long leaseMilliseconds, long begu
             if (until <= now) _leases.Remove(holder);
         }
 
-        // A job that has stopped asking no longer waits.
+        // Drop waiting jobs that have stopped repeating their request.
         foreach (var (caller, waiting) in _waiting.ToList())
         {
-            if (now - waiting.AskedAt >= leaseMilliseconds) _waiting.Remove(caller);
+            if (now - waiting.RequestedAt >= leaseMilliseconds) _waiting.Remove(caller);
         }
 
         var isWarmingUp = now - begunAt < leaseMilliseconds;
-        if (_leases.ContainsKey(partition) || (isHolder && (isWarmingUp || _leases.Count < places))) return Give(partition, now);
+        if (_leases.ContainsKey(partition) || (isHolder && (isWarmingUp || _leases.Count < slots))) return Give(partition, now);
         _waiting[partition] = (urgency, now);
         var isFirst = _waiting.Count(other => other.Key != partition && IsBefore(other.Value.Urgency, other.Key, urgency, partition))
-            < places - _leases.Count;
+            < slots - _leases.Count;
         return !isWarmingUp && isFirst && Give(partition, now);
     }
 
-    /// <summary>A job returns its place.</summary>
+    /// <summary>Releases a job's slot.</summary>
     public void Return(int partition)
     {
         _leases.Remove(partition);

@@ -7,7 +7,7 @@ using Wire = AkkaKv.Protocol.RepairWire;
 
 namespace AkkaKv.Node;
 
-/// <summary>Serializes the messages of repair and the state of its jobs as protobuf (repair.proto).</summary>
+/// <summary>Serializes repair messages and job state as protobuf (repair.proto).</summary>
 internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string Job = "J";
@@ -37,14 +37,15 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
         PlaceReturned => Returned,
         PurgeOrder => Purge,
         PurgeDone => Purged,
-        _ => throw new SerializationException($"{o.GetType()} is not a message of repair."),
+        _ => throw new SerializationException($"{o.GetType()} is not a repair message."),
     };
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => (obj switch
     {
         RepairJob job => ToWire(job),
-        RepairOrder order => new Wire.Order { Partition = order.Partition, Verb = (int)order.Verb, HintedRange = ToWire(order.HintedRange) },
+        RepairOrder order =>
+            new Wire.Order { Partition = order.Partition, Verb = (int)order.Verb, HintedRange = ToWire(order.HintedRange) },
         RepairShown shown => ToWire(shown),
         ExchangeOrder order => new Wire.ExchangeOrder { Number = order.Number, Partition = order.Partition, Peer = order.Peer.Value },
         ExchangeDone done => new Wire.ExchangeDone
@@ -68,7 +69,7 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
             Removed = done.Report.Removed,
         },
         PlaceReturned returned => (IMessage)new Wire.TokenReturn { Partition = returned.Partition },
-        _ => throw new SerializationException($"{obj.GetType()} is not a message of repair."),
+        _ => throw new SerializationException($"{obj.GetType()} is not a repair message."),
     }).ToByteArray();
 
     /// <inheritdoc/>
@@ -87,15 +88,17 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
                 Wanted => Wire.TokenRequest.Parser.ParseFrom(bytes) is var wanted
                     ? new PlaceWanted(wanted.Partition, wanted.Urgency, wanted.IsHolder) : null!,
                 Granted => new PlaceGranted(Wire.TokenGrant.Parser.ParseFrom(bytes).Partition),
-                Purge => Wire.PurgeOrder.Parser.ParseFrom(bytes) is var purge ? new PurgeOrder(purge.Number, purge.Partition, FromWire(purge.Run)) : null!,
+                Purge => Wire.PurgeOrder.Parser.ParseFrom(bytes) is var purge
+                    ? new PurgeOrder(purge.Number, purge.Partition, FromWire(purge.Run))
+                    : null!,
                 Purged => FromWire(Wire.PurgeDone.Parser.ParseFrom(bytes)),
                 Returned => new PlaceReturned(Wire.TokenReturn.Parser.ParseFrom(bytes).Partition),
-                _ => throw new SerializationException($"'{manifest}' names no message of repair."),
+                _ => throw new SerializationException($"'{manifest}' is not a repair message manifest."),
             };
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new SerializationException($"A message of repair was refused: {e.Message}", e);
+            throw new SerializationException($"Invalid repair message: {e.Message}", e);
         }
     }
 
@@ -158,7 +161,7 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
     };
 
     private static PurgeRun FromWire(Wire.PurgeRun? run) => run is null
-        ? throw new SerializationException("A message of repair was refused: it names no purge.")
+        ? throw new SerializationException("Invalid repair message: the purge is missing.")
         : new PurgeRun(run.Number, run.Id, (PurgePhase)run.Phase, run.StartedAt)
         {
             RingDigest = run.RingDigest,

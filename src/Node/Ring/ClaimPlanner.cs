@@ -4,20 +4,17 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Assigns the owners of all partitions. Each partition gets N distinct nodes in every data centre, on distinct racks if there are enough.
-/// Each node gets partitions in proportion to its weight, and as few partitions as possible move from their present owners. Pure and
-/// deterministic.
+/// Assigns owners to all partitions. Each partition gets N distinct nodes in every data center, on distinct racks if there are enough. Each
+/// node gets partitions in proportion to its weight, and as few partitions as possible move. Pure and deterministic.
 /// </summary>
 /// <remarks>
-/// Consistent hashing with random virtual nodes distributes partitions by chance, which loads some nodes a fifth above the mean. Equal
-/// partitions that are assigned by count are exact (Dynamo, section 6.2, strategy 3). Data centres are independent: each has its own
-/// targets (<see cref="ClaimTargets"/>) and its own assignment (<see cref="ClaimDeal"/>).
+/// Consistent hashing with random virtual nodes leaves some nodes about 20% above the mean load. Assigning equal-sized partitions by count
+/// is exact (Dynamo, section 6.2, strategy 3). Data centers are independent: each has its own targets (<see cref="ClaimTargets"/>) and its
+/// own assignment (<see cref="ClaimDeal"/>).
 /// </remarks>
 internal static class ClaimPlanner
 {
-    /// <summary>
-    /// The number of replicas (N) in every data centre that has members: the common one, unless the data centre has a number of its own.
-    /// </summary>
+    /// <summary>The replica count (N) for every data center with members: its own setting if it has one, otherwise the default.</summary>
     public static ImmutableArray<DataCenterReplicas> ReplicasOf(
         IEnumerable<RingMember> members, int replicas, IReadOnlyDictionary<string, int> byDataCenter) =>
     [
@@ -26,32 +23,32 @@ internal static class ClaimPlanner
     ];
 
     /// <summary>
-    /// The owners of each partition: those of the first data centre in order of preference, then those of the next, and so on.
+    /// The owners of each partition: those of the first data center in order of preference, then those of the next, and so on.
     /// </summary>
-    /// <param name="members">The ring's members, in its order. Members that leave or are gone get no partitions.</param>
+    /// <param name="members">The ring's members, in ring order. Leaving and removed members get no partitions.</param>
     /// <param name="partitions">The number of partitions (Q).</param>
     /// <param name="replicas">
-    /// N of each data centre. Throws <see cref="ArgumentException"/> if <see cref="PlacementError.Of"/> finds a fault.
+    /// N for each data center. Throws <see cref="ArgumentException"/> if <see cref="PlacementError.Of"/> returns an error.
     /// </param>
-    /// <param name="previous">The present owners of the same partitions, which are kept where possible; null if there are none.</param>
-    /// <returns>For each partition, places in <paramref name="members"/>.</returns>
+    /// <param name="previous">The current owners, which are kept where possible; null for a new ring.</param>
+    /// <returns>For each partition, indexes into <paramref name="members"/>.</returns>
     public static ImmutableArray<ImmutableArray<int>> Claim(
         IReadOnlyList<RingMember> members, int partitions, ImmutableArray<DataCenterReplicas> replicas,
         IReadOnlyList<ImmutableArray<int>>? previous = null)
     {
-        if (PlacementError.Of(members, replicas) is { } fault) throw new ArgumentException(fault.Message, nameof(members));
+        if (PlacementError.Of(members, replicas) is { } error) throw new ArgumentException(error.Message, nameof(members));
         if (previous is not null && previous.Count != partitions)
-            throw new ArgumentException($"There were {previous.Count} partitions, and there are to be {partitions}.", nameof(previous));
+            throw new ArgumentException($"Expected previous owners for {partitions} partitions, got {previous.Count}.", nameof(previous));
         var owners = new ImmutableArray<int>.Builder[partitions];
         for (var partition = 0; partition < partitions; partition++) owners[partition] = ImmutableArray.CreateBuilder<int>();
         foreach (var dataCenter in replicas)
         {
             var nodes = NodesOf(members, dataCenter.Name);
-            var placeOf = new Dictionary<int, int>();
-            for (var node = 0; node < nodes.Count; node++) placeOf[nodes[node].Place] = node;
+            var indexOf = new Dictionary<int, int>();
+            for (var node = 0; node < nodes.Count; node++) indexOf[nodes[node].Place] = node;
             IReadOnlyList<int> Kept(int partition) => previous is null
                 ? []
-                : [.. previous[partition].Where(placeOf.ContainsKey).Select(place => placeOf[place])];
+                : [.. previous[partition].Where(indexOf.ContainsKey).Select(index => indexOf[index])];
 
             var dealt = new ClaimDeal(nodes, dataCenter.Replicas, [.. Enumerable.Range(0, partitions).Select(Kept)]).Run();
             for (var partition = 0; partition < partitions; partition++)
@@ -71,8 +68,8 @@ internal static class ClaimPlanner
         return
         [
             .. Enumerable.Range(0, members.Count)
-                .Where(place => members[place].TakesShare && members[place].DataCenter == dataCenter)
-                .Select(place => new ClaimNode(place, racks.IndexOf(members[place].Rack), members[place].Weight)),
+                .Where(index => members[index].TakesShare && members[index].DataCenter == dataCenter)
+                .Select(index => new ClaimNode(index, racks.IndexOf(members[index].Rack), members[index].Weight)),
         ];
     }
 }

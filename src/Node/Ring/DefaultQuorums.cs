@@ -1,15 +1,15 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The ring's W and R, scaled for lists of owners with another length than N. Such lists exist while there are too few nodes, and while the
-/// number of replicas changes.
+/// The ring's W and R, scaled for owner lists whose length differs from N. Such lists exist while there are too few nodes and while the
+/// replica count is changing.
 /// </summary>
 /// <remarks>
-/// Majorities stay majorities. Other quorums keep their number, but a shorter list never needs more than all of its owners. If W + R > N
-/// holds for the ring, a longer list needs one more for each additional owner. So W + R > N then holds for every list, and reads also meet
-/// writes that were made with the number of replicas before (<see cref="MayFollow"/>).
+/// Majorities stay majorities. Other quorums keep their size, capped at the list length. If the ring has W + R > N, each extra owner in a
+/// longer list raises the quorum by one. W + R > N then holds for every list, and reads also overlap writes made under the previous replica
+/// count (<see cref="MayFollow"/>).
 /// </remarks>
-/// <param name="Replicas">N, the largest of all data centres.</param>
+/// <param name="Replicas">The largest N of any data center.</param>
 /// <param name="Write">W for a list of N owners.</param>
 /// <param name="Read">R for a list of N owners.</param>
 internal readonly record struct DefaultQuorums(int Replicas, int Write, int Read)
@@ -18,16 +18,16 @@ internal readonly record struct DefaultQuorums(int Replicas, int Write, int Read
 
     private bool AreMajorities => Write == Read && Write == Majority(Replicas);
 
-    /// <summary>Scales W or R for a list of owners.</summary>
+    /// <summary>Scales W or R for an owner list.</summary>
     public int Of(int quorum, int owners) =>
         AreMajorities && quorum == Write ? Majority(owners)
         : owners <= Replicas || !IsStrict ? Math.Min(quorum, owners)
         : Math.Min(owners, quorum + owners - Replicas);
 
-    /// <summary>The greater of W and R for a list of owners.</summary>
+    /// <summary>The greater of W and R for an owner list.</summary>
     public int MostOf(int owners) => Math.Max(Of(Write, owners), Of(Read, owners));
 
-    /// <summary>The quorums of a ring with another N that give the same guarantees.</summary>
+    /// <summary>The quorums that give the same guarantees for a different N.</summary>
     public DefaultQuorums For(int replicas)
     {
         if (AreMajorities) return new DefaultQuorums(replicas, Majority(replicas), Majority(replicas));
@@ -37,8 +37,8 @@ internal readonly record struct DefaultQuorums(int Replicas, int Write, int Read
     }
 
     /// <summary>
-    /// True if these quorums may replace others while the lists keep their length: reads with either one meet writes with the other. This
-    /// holds for every change of N by one.
+    /// True if these quorums can safely replace the previous ones while the lists keep their length: reads under either overlap writes
+    /// under the other. This always holds when N changes by one.
     /// </summary>
     public bool MayFollow(DefaultQuorums before, int owners)
     {
@@ -48,8 +48,8 @@ internal readonly record struct DefaultQuorums(int Replicas, int Write, int Read
     }
 
     /// <summary>
-    /// True if the remaining owners of a list that becomes shorter must first pull what the others have. Otherwise an acknowledged write
-    /// could be on too few of them. If one of several owners goes, majorities still meet.
+    /// True if the remaining owners of a shrinking list must first stream from the others, because an acknowledged write could otherwise
+    /// remain on too few of them. Majorities still intersect if just one of several owners leaves.
     /// </summary>
     public bool MustGather(int before, int after) => after < before && IsStrict
         && (after == 1 || before - after > 1 || (!AreMajorities && Math.Min(Write, Of(Write, before)) - 1 + Of(Read, after) <= after));

@@ -6,11 +6,11 @@ using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
 
-/// <summary>The most advanced state in which a peer's data directory was seen.</summary>
-/// <param name="Starts">How often a node was started with the directory.</param>
-/// <param name="Process">The id of the process that reported this; 0 if it reported none.</param>
+/// <summary>The most advanced state observed for a peer's data directory.</summary>
+/// <param name="Starts">How many times a node has started with the directory.</param>
+/// <param name="Process">The ID of the process that reported this; 0 if it reported none.</param>
 /// <param name="Stores">The highest synced sequence number of each store.</param>
-/// <param name="GoneStores">The ids of stores that were replaced by new ones.</param>
+/// <param name="GoneStores">The IDs of stores that were replaced by new ones.</param>
 internal sealed record PeerMemory(ulong Starts, ulong Process, ImmutableArray<StoreProgress> Stores, ImmutableHashSet<ulong> GoneStores)
 {
     /// <summary>The features that the peer reported last.</summary>
@@ -18,15 +18,15 @@ internal sealed record PeerMemory(ulong Starts, ulong Process, ImmutableArray<St
 }
 
 /// <summary>
-/// Remembers how far the data directory of every peer had come. So a node recognises a peer that returns with older data: from a backup, a
-/// copy, or a disk that has lost synced writes.
+/// Records how far each peer's data directory has advanced, so that a node can detect a peer that returns with older data: from a backup, a
+/// copy, or a disk that lost synced writes.
 /// </summary>
 /// <remarks>
-/// <para>Only <b>synced</b> sequence numbers are remembered, because a power loss may legitimately take the rest. A remembered number that
-/// is too low only detects less, so the file may be up to <see cref="SaveInterval"/> old. A number that is too high would accuse a healthy
-/// disk, and cannot occur.</para>
-/// <para>Each store has a random id. A store that was lost and rebuilt begins at 0 under a new id, which is not a step back. The old id is
-/// remembered as gone, so a disk from before the loss is recognised too.</para>
+/// <para>Only <b>synced</b> sequence numbers are recorded, because unsynced writes may legitimately vanish in a power loss. A number that
+/// is too low only weakens detection, so the file may lag by up to <see cref="SaveInterval"/>. A number that is too high would flag a
+/// healthy disk, but cannot occur.</para>
+/// <para>Each store has a random ID. A rebuilt store restarts at 0 under a new ID, which is not a rollback. The old ID is recorded as
+/// retired, so a disk from before the rebuild is also detected.</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
 internal sealed class PeerMemories
@@ -36,7 +36,7 @@ internal sealed class PeerMemories
     /// <summary>The file is written at most this often.</summary>
     public static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The limit for remembered gone stores of each peer. Beyond it, the lowest ids are forgotten.</summary>
+    /// <summary>The maximum number of retired store IDs per peer. Beyond it, the lowest IDs are dropped.</summary>
     private const int GoneLimit = 64;
 
     private readonly Lock _gate = new();
@@ -49,9 +49,7 @@ internal sealed class PeerMemories
     private bool _isChanged;
     private long _savedAt;
 
-    /// <summary>
-    /// Reads the file in a data directory. A missing or damaged file counts as empty, which only means that older data is not recognised.
-    /// </summary>
+    /// <summary>Loads the file from a data directory. A missing or corrupt file is treated as empty, so rollbacks go undetected.</summary>
     public PeerMemories(IFileSystem files, string directory, TimeProvider time)
     {
         _files = files;
@@ -66,21 +64,22 @@ internal sealed class PeerMemories
             foreach (var peer in kept.Peers)
             {
                 _peers[new ReplicaId(peer.Replica)] = new PeerMemory(
-                    peer.Starts, peer.Process, [.. peer.Stores.Select(store => new StoreProgress(store.Store, store.Synced))], [.. peer.GoneStores])
+                    peer.Starts, peer.Process, [.. peer.Stores.Select(store => new StoreProgress(store.Store, store.Synced))],
+                    [.. peer.GoneStores])
                 {
                     Features = [.. peer.Features.Select(feature => (NodeFeature)feature)],
                 };
             }
         }
-        catch (Exception damage) when (damage is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
         {
             _isChanged = true;
         }
     }
 
     /// <summary>
-    /// Sets the generation of the current ring. An operator who restores the whole cluster from a backup starts a new generation.
-    /// Everything that was remembered before is void then.
+    /// Sets the current ring's generation. Restoring the whole cluster from a backup starts a new generation, which invalidates everything
+    /// recorded so far.
     /// </summary>
     public void Use(int generation)
     {
@@ -93,34 +92,33 @@ internal sealed class PeerMemories
         }
     }
 
-    /// <summary>What is remembered of a peer; null if nothing is.</summary>
+    /// <summary>The recorded state of a peer, or null.</summary>
     public PeerMemory? Of(ReplicaId peer)
     {
         lock (_gate) return _peers.GetValueOrDefault(peer);
     }
 
-    /// <summary>Judges whether the data directory of a peer that connects can be the one that was seen before.</summary>
+    /// <summary>Checks a connecting peer's data directory against its recorded state.</summary>
     /// <param name="hello">The peer's handshake.</param>
-    /// <param name="reason">Why not, as text for people.</param>
-    /// <returns>
-    /// <see cref="LaneVerdict.None"/> if it can. <see cref="LaneVerdict.Outdated"/> if its data is older.
-    /// <see cref="LaneVerdict.Repeated"/> if another process was seen with the same start of the directory; the caller must find out
-    /// whether that process is alive.
+    /// <param name="reason">A human-readable reason if the check fails.</param>
+    /// <returns><see cref="LaneVerdict.None"/> if it is consistent. <see cref="LaneVerdict.Outdated"/> if its data is older.
+    /// <see cref="LaneVerdict.Repeated"/> if another process reported the same start count; the caller must then determine whether that
+    /// process is alive.
     /// </returns>
     public LaneVerdict Judge(LaneHello hello, out string reason)
     {
         reason = "";
-        // Handshakes of one process may arrive out of order. One process has only one disk, so they need no judgement.
+        // Handshakes from one process may arrive out of order. A process has only one disk, so they need no check.
         if (Of(hello.Replica) is not { } memory || (hello.Process != 0 && hello.Process == memory.Process)) return LaneVerdict.None;
         if (hello.Starts < memory.Starts)
         {
-            reason = $"its data directory has been started {hello.Starts} times, and was seen at its start {memory.Starts}";
+            reason = $"its data directory has start count {hello.Starts}, but previously reported {memory.Starts}";
             return LaneVerdict.Outdated;
         }
 
         if (hello.Starts == memory.Starts && hello.Process != 0 && memory.Process != 0)
         {
-            reason = $"another process was seen with start {hello.Starts} of the same data directory";
+            reason = $"another process reported the same data directory with the same start count ({hello.Starts})";
             return LaneVerdict.Repeated;
         }
 
@@ -128,13 +126,13 @@ internal sealed class PeerMemories
         {
             if (memory.GoneStores.Contains(store.Store))
             {
-                reason = "one of its stores was lost and has been replaced since";
+                reason = "it contains a store that was lost and has since been replaced";
                 return LaneVerdict.Outdated;
             }
 
             if (memory.Stores.FirstOrDefault(known => known.Store == store.Store) is { } before && store.Synced < before.Synced)
             {
-                reason = $"one of its stores ends at row {store.Synced}, and was seen synced up to row {before.Synced}";
+                reason = $"one of its stores ends at sequence number {store.Synced}, but had previously synced up to {before.Synced}";
                 return LaneVerdict.Outdated;
             }
         }
@@ -142,7 +140,10 @@ internal sealed class PeerMemories
         return LaneVerdict.None;
     }
 
-    /// <summary>Remembers what a peer reports. REQUIRES: <see cref="Judge"/> has no objection.</summary>
+    /// <summary>
+    /// Records a peer's handshake. Call this only after the handshake has been accepted (see <see cref="Judge"/>). That cannot be asserted
+    /// here, because the recorded state may have changed since the check.
+    /// </summary>
     public void Note(LaneHello hello)
     {
         if (hello.Replica == default || hello.Starts == 0) return;
@@ -150,7 +151,7 @@ internal sealed class PeerMemories
         {
             var before = _peers.GetValueOrDefault(hello.Replica) ?? new PeerMemory(0, 0, [], []);
             if (hello.Starts < before.Starts) return;
-            // Peers of older releases report no stores. What was remembered before then stays.
+            // Older releases report no stores, so keep the recorded ones.
             var stores = hello.Stores.IsEmpty ? before.Stores : [.. hello.Stores.Select(Furthest)];
             var gone = before.GoneStores.Union(before.Stores.Select(store => store.Store).Except(stores.Select(store => store.Store)));
             if (gone.Count > GoneLimit) gone = [.. gone.Order().Skip(gone.Count - GoneLimit)];
@@ -160,14 +161,16 @@ internal sealed class PeerMemories
             _isChanged = true;
 
             StoreProgress Furthest(StoreProgress store) =>
-                before.Stores.FirstOrDefault(known => known.Store == store.Store) is { } known && known.Synced > store.Synced ? known : store;
+                before.Stores.FirstOrDefault(known => known.Store == store.Store) is { } known && known.Synced > store.Synced
+                    ? known
+                    : store;
         }
     }
 
     /// <summary>True if the file should be written now.</summary>
     public bool IsSaveDue => Volatile.Read(ref _isChanged) && _time.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SaveInterval;
 
-    /// <summary>Writes the file if anything has changed. If the disk refuses, a later call tries again.</summary>
+    /// <summary>Writes the file if anything has changed. After an I/O error, a later call retries.</summary>
     public void Save()
     {
         if (!_saving.TryEnter()) return;

@@ -3,22 +3,22 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The number of acknowledgements that a group of owners must give.</summary>
-/// <param name="DataCenter">The data centre of the owners; empty if the group spans all data centres, or the ring has only one.</param>
+/// <summary>The number of acknowledgments that a group of owners must give.</summary>
+/// <param name="DataCenter">The data center of the owners; empty if the group spans all data centers, or the ring has only one.</param>
 /// <param name="Owners">The owners that count.</param>
-/// <param name="Required">How many of them must answer. If this is greater than their number, the group can never be met.</param>
+/// <param name="Required">How many of them must respond. If this exceeds the number of owners, the group can never be met.</param>
 internal sealed record QuorumGroup(string DataCenter, ImmutableArray<ReplicaId> Owners, int Required)
 {
     /// <summary>How many of the owners satisfy a condition.</summary>
     public int Count(Func<ReplicaId, bool> condition)
     {
-        // Each write comes by here, and LINQ would create an enumerator for it.
+        // This runs for every write, and LINQ would allocate an enumerator.
         var count = 0;
         foreach (var owner in Owners) count += condition(owner) ? 1 : 0;
         return count;
     }
 
-    /// <summary>True if an answer of a stand-in from a data centre counts for this group.</summary>
+    /// <summary>True if a response from a fallback node in the given data center counts toward this group.</summary>
     public bool TakesFallbackOf(string dataCenter) => DataCenter.Length == 0 || DataCenter == dataCenter;
 }
 
@@ -32,22 +32,22 @@ internal readonly record struct GroupCount(QuorumGroup Group, int Count)
 }
 
 /// <summary>
-/// What a consistency level requires of the owners of one key: for each of one or more groups, a number of answers. All groups must be met.
-/// A node counts once in every group that it belongs to.
+/// What a consistency level requires of a key's owners: a number of responses from each of one or more groups. All groups must be met. A
+/// node counts once in every group that it belongs to.
 /// </summary>
 /// <remarks>
-/// <para>A number, <c>one</c>, <c>local-quorum</c> and the default require one group: the owners in the coordinator's data centre.
-/// <c>quorum</c> and <c>all</c> require one group of all owners. <c>each-quorum</c> requires one group for each data centre. If the
-/// coordinator's data centre has no owners yet, the owners of all other data centres count instead.</para>
-/// <para>The default is the ring's W or R. If a partition's list has another length than N, <see cref="DefaultQuorums"/> scales them, so
-/// that W + R > N holds there too.</para>
-/// <para>While a partition moves, a write must meet the requirement for the old and for the new owners, so it has twice the groups. A read
-/// only asks the owners that answer reads. While the number of replicas changes, a number that only the longer of the two lists can meet
-/// requires all owners of the shorter one.</para>
+/// <para>A number, <c>one</c>, <c>local-quorum</c> and the default use one group: the owners in the coordinator's data center.
+/// <c>quorum</c> and <c>all</c> use one group of all owners. <c>each-quorum</c> uses one group per data center. If the coordinator's data
+/// center has no owners yet, the owners in all other data centers count instead.</para>
+/// <para>The default is the ring's W or R. If the length of a partition's owner list differs from N, <see cref="DefaultQuorums"/> scales
+/// them so that W + R > N still holds.</para>
+/// <para>While a partition is moving, a write must meet the requirement for both the old and the new owners, so it has twice as many
+/// groups. A read uses only the owners that serve reads. While the replica count is changing, a number that only the longer list can meet
+/// requires all owners in the shorter one.</para>
 /// </remarks>
 internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<QuorumGroup> Groups)
 {
-    /// <summary>False if a group requires more answers than it has owners.</summary>
+    /// <summary>False if a group requires more responses than it has owners.</summary>
     public bool CanBeMet { get; } = Groups.All(group => group.Required <= group.Owners.Length);
 
     /// <summary>The requirement of a consistency level for a partition.</summary>
@@ -55,23 +55,28 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
     /// <param name="partition">The partition.</param>
     /// <param name="level">The consistency level.</param>
     /// <param name="byDefault">The ring's W or R, for requests that do not name a level.</param>
-    /// <param name="near">The coordinator's data centre (<see cref="Ring.DataCenterOf(ReplicaId)"/>).</param>
+    /// <param name="localDataCenter">The coordinator's data center (<see cref="Ring.DataCenterOf(ReplicaId)"/>).</param>
     /// <param name="isWrite">True for a write: during a move it needs a quorum of the old and of the new owners.</param>
-    public static QuorumRequirement Of(Ring ring, int partition, Consistency level, int byDefault, string near, bool isWrite = false)
+    public static QuorumRequirement Of(
+        Ring ring, int partition, Consistency level, int byDefault, string localDataCenter, bool isWrite = false)
     {
-        var place = ring.PartitionAt(partition);
-        if (!isWrite || place.Phase == MovePhase.None) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
-        var old = ring.MembersAt(place.Owners);
-        if (place.Phase == MovePhase.Moved && StrongOwners.NeedsRecovery(ring.Document, place))
+        var entry = ring.PartitionAt(partition);
+        if (!isWrite || entry.Phase == MovePhase.None) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
+        var old = ring.MembersAt(entry.Owners);
+        if (entry.Phase == MovePhase.Moved && StrongOwners.NeedsRecovery(ring.Document, entry))
         {
-            // Only strong keys keep this move open. Old owners get ordinary writes for reads under an older ring, which lost ones cannot serve.
+            // Only strong keys keep this move open. Old owners receive ordinary writes so that they can serve reads under an older ring,
+            // which lost owners cannot do.
             old = old.RemoveAll(owner => !owner.IsPresent);
             if (old.Length < ring.Document.ReadQuorum) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
         }
 
-        var groups = Groups(old).AddRange(Groups(ring.MembersAt(place.Next)));
-        var isShorter = groups.Any(group => group.Required > group.Owners.Length) && groups.Any(group => group.Required <= group.Owners.Length);
-        return new QuorumRequirement(level, isShorter ? [.. groups.Select(group => group with { Required = Math.Min(group.Required, group.Owners.Length) })] : groups);
+        var groups = Groups(old).AddRange(Groups(ring.MembersAt(entry.Next)));
+        var isShorter = groups.Any(group => group.Required > group.Owners.Length)
+            && groups.Any(group => group.Required <= group.Owners.Length);
+        return new QuorumRequirement(level, isShorter
+            ? [.. groups.Select(group => group with { Required = Math.Min(group.Required, group.Owners.Length) })]
+            : groups);
 
         ImmutableArray<QuorumGroup> Groups(ImmutableArray<RingMember> owners)
         {
@@ -79,14 +84,17 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
             {
                 _ when level == Consistency.Quorum => [Of("", owners, Majority)],
                 _ when level == Consistency.All => [Of("", owners, count => count)],
-                _ when level == Consistency.EachQuorum => [.. ring.DataCenters.Select(name => Of(name, ring.In(owners, name), Majority)).Where(group => !group.Owners.IsEmpty)],
-                _ when level == Consistency.LocalQuorum => [Near(Majority)],
-                _ when level == Consistency.Default => [Near(count => ring.Quorums.Of(byDefault, count))],
-                _ => [Near(_ => level.Code)],
+                _ when level == Consistency.EachQuorum =>
+                    [.. ring.DataCenters.Select(name => Of(name, ring.In(owners, name), Majority)).Where(group => !group.Owners.IsEmpty)],
+                _ when level == Consistency.LocalQuorum => [Local(Majority)],
+                _ when level == Consistency.Default => [Local(count => ring.Quorums.Of(byDefault, count))],
+                _ => [Local(_ => level.Code)],
             };
 
-            QuorumGroup Near(Func<int, int> required) =>
-                ring.In(owners, near) is { IsEmpty: false } here ? Of(near, here, required) : Of("", owners, required);
+            QuorumGroup Local(Func<int, int> required) =>
+                ring.In(owners, localDataCenter) is { IsEmpty: false } here
+                    ? Of(localDataCenter, here, required)
+                    : Of("", owners, required);
         }
     }
 
@@ -95,17 +103,17 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
     /// </summary>
     public static QuorumRequirement OfStrongKeys(Ring ring, int partition)
     {
-        var place = ring.PartitionAt(partition);
+        var entry = ring.PartitionAt(partition);
         QuorumGroup[] groups =
         [
-            Of("", ring.MembersAt(place.Owners), Majority),
-            Of("", ring.MembersAt(place.Next), Majority),
-            Of("", ring.MembersAt(place.Survivors).RemoveAll(survivor => !survivor.IsPresent), count => count),
+            Of("", ring.MembersAt(entry.Owners), Majority),
+            Of("", ring.MembersAt(entry.Next), Majority),
+            Of("", ring.MembersAt(entry.Survivors).RemoveAll(survivor => !survivor.IsPresent), count => count),
         ];
         return new QuorumRequirement(Consistency.Quorum, [.. groups.Where(group => !group.Owners.IsEmpty)]);
     }
 
-    /// <summary>The group that lacks the most answers, given a function that counts the answers of each group.</summary>
+    /// <summary>The group that is furthest from its quorum, given a function that counts each group's responses.</summary>
     public GroupCount Weakest(Func<QuorumGroup, int> count)
     {
         var weakest = new GroupCount(Groups[0], count(Groups[0]));
@@ -125,11 +133,11 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
         return weakest.Shortfall > 0 ? NotEnough(weakest) : null;
     }
 
-    /// <summary>The error for a group that has too few answers, and no more to expect.</summary>
+    /// <summary>The error for a group that has too few responses and none outstanding.</summary>
     public NotEnoughReplicas NotEnough(GroupCount weakest) =>
         new(weakest.Group.Required, weakest.Count) { Level = Level, DataCenter = weakest.Group.DataCenter };
 
-    /// <summary>The error for a group that had too few answers at the deadline.</summary>
+    /// <summary>The error for a group that had too few responses at the deadline.</summary>
     public RequestTimeout TimedOut(GroupCount weakest) =>
         new(weakest.Count, weakest.Group.Required) { Level = Level, DataCenter = weakest.Group.DataCenter };
 

@@ -8,18 +8,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A list of owners that one or more partitions have in common.</summary>
+/// <summary>An owner list that one or more partitions have in common.</summary>
 /// <param name="Owners">The owners, in order of preference.</param>
 /// <param name="Partitions">The number of partitions that have exactly this list.</param>
 internal sealed record OwnerList(ImmutableArray<RingMember> Owners, int Partitions);
 
 /// <summary>
-/// A decided <see cref="RingDocument"/>, indexed for requests: the partition of a token, its owners, the nodes that can stand in for them,
-/// and the names of replicas. Immutable. There is one object for each ring epoch.
+/// A decided <see cref="RingDocument"/>, indexed for request routing: a token's partition, its owners and fallback nodes, and replica
+/// names. Immutable, with one instance per ring epoch.
 /// </summary>
 /// <remarks>
-/// While a partition moves, "owners" means the nodes that answer reads: the old owners, until the new ones have all data
-/// (<see cref="MovePhase"/>). Writes go to the old and the new owners (<see cref="WriterIdsOf"/>) and need a quorum of each.
+/// While a partition is moving, "owners" means the nodes that serve reads: the old owners, until the new ones have all data
+/// (<see cref="MovePhase"/>). Writes go to both the old and the new owners (<see cref="WriterIdsOf"/>) and need a quorum of each.
 /// </remarks>
 internal sealed class Ring
 {
@@ -29,28 +29,28 @@ internal sealed class Ring
     private readonly ImmutableArray<ImmutableArray<ReplicaId>> _writerIds;
     private readonly QuorumRequirement?[] _majorities;
 
-    // Requirements that were asked for before. There are at most two for each partition, data centre and consistency level that the ring
-    // can meet.
-    private readonly ConcurrentDictionary<(int Partition, Consistency Level, int ByDefault, string Near, bool IsWrite), QuorumRequirement> _requirements = new();
+    // Cached requirements: at most two for each partition, data center and consistency level that the ring can meet.
+    private readonly ConcurrentDictionary<
+        (int Partition, Consistency Level, int ByDefault, string DataCenter, bool IsWrite), QuorumRequirement> _requirements = new();
 
-    // Stand-ins that were asked for before. The walk visits many partitions, and while a node is down every write needs the result.
-    private readonly ConcurrentDictionary<(int Partition, string Near), ImmutableArray<RingMember>> _fallbacks = new();
+    // Cached fallback nodes. Finding them visits many partitions, and every write needs them while a node is down.
+    private readonly ConcurrentDictionary<(int Partition, string DataCenter), ImmutableArray<RingMember>> _fallbacks = new();
     private readonly Dictionary<ReplicaId, RingMember> _members;
     private readonly Dictionary<ReplicaId, string> _names;
     private readonly Dictionary<ReplicaId, int> _partitionsOf = [];
 
-    /// <summary>The number of copies of all partitions.</summary>
+    /// <summary>The total number of partition replicas.</summary>
     private readonly int _copies;
 
-    /// <summary>Indexes a document. Throws <see cref="InvalidDataException"/> if the document contradicts itself.</summary>
+    /// <summary>Indexes a document. Throws <see cref="InvalidDataException"/> if the document is inconsistent.</summary>
     public Ring(RingDocument document)
     {
         Validate(document);
         Document = document;
         _majorities = new QuorumRequirement?[document.Partitions.Length];
         _shift = 64 - BitOperations.Log2((uint)document.Partitions.Length);
-        // Many partitions share one list of owners, so each distinct list is created once.
-        var lists = new Dictionary<ImmutableArray<int>, OwnerList>(PlacesComparer.Instance);
+        // Many partitions share one owner list, so each distinct list is created once.
+        var lists = new Dictionary<ImmutableArray<int>, OwnerList>(IndexesComparer.Instance);
         foreach (var partition in document.Partitions)
         {
             ref var list = ref CollectionsMarshal.GetValueRefOrAddDefault(lists, partition.Readers, out _);
@@ -59,16 +59,17 @@ internal sealed class Ring
 
         OwnerLists = [.. lists.Values];
         var idsOf = lists.ToDictionary(
-            list => list.Key, list => list.Value.Owners.Select(owner => owner.ReplicaId).ToImmutableArray(), PlacesComparer.Instance);
+            list => list.Key, list => list.Value.Owners.Select(owner => owner.ReplicaId).ToImmutableArray(), IndexesComparer.Instance);
         _owners = [.. document.Partitions.Select(partition => lists[partition.Readers].Owners)];
         _ownerIds = [.. document.Partitions.Select(partition => idsOf[partition.Readers])];
-        _writerIds = [.. document.Partitions.Select((partition, place) => partition.Phase == MovePhase.None
-            ? _ownerIds[place]
-            : [.. _ownerIds[place].Concat(partition.Holders.Select(holder => document.Members[holder].ReplicaId)).Distinct()])];
+        _writerIds = [.. document.Partitions.Select((partition, index) => partition.Phase == MovePhase.None
+            ? _ownerIds[index]
+            : [.. _ownerIds[index].Concat(partition.Holders.Select(holder => document.Members[holder].ReplicaId)).Distinct()])];
         foreach (var list in OwnerLists)
         {
             _copies += list.Owners.Length * list.Partitions;
-            foreach (var owner in list.Owners) _partitionsOf[owner.ReplicaId] = _partitionsOf.GetValueOrDefault(owner.ReplicaId) + list.Partitions;
+            foreach (var owner in list.Owners)
+                _partitionsOf[owner.ReplicaId] = _partitionsOf.GetValueOrDefault(owner.ReplicaId) + list.Partitions;
         }
 
         _members = document.Members.ToDictionary(member => member.ReplicaId);
@@ -91,7 +92,7 @@ internal sealed class Ring
     public ConflictPolicies Conflicts { get; }
 
     /// <summary>
-    /// Every distinct list of owners, with the number of its partitions. A condition over all partitions need only be checked for these.
+    /// Every distinct owner list, with the number of its partitions. A condition over all partitions need only be checked for these.
     /// </summary>
     public ImmutableArray<OwnerList> OwnerLists { get; }
 
@@ -99,20 +100,20 @@ internal sealed class Ring
     public ContextSeal Seal { get; }
 
     /// <summary>
-    /// The names of the data centres, in the order of the lists of owners; a single empty name if the ring has only one data centre.
+    /// The names of the data centers, in the order of the owner lists; a single empty name if the ring has only one data center.
     /// </summary>
     public ImmutableArray<string> DataCenters { get; }
 
-    /// <summary>W and R of requests that do not name them.</summary>
+    /// <summary>The default W and R.</summary>
     public DefaultQuorums Quorums { get; }
 
     /// <summary>The ring epoch.</summary>
     public long Epoch => Document.Epoch;
 
-    /// <summary>The members that can receive requests: also those that own no partition yet, or none any more.</summary>
+    /// <summary>The members that can receive requests, including those that currently own no partition.</summary>
     public IEnumerable<RingMember> Members => Document.Members.Where(member => member.IsPresent);
 
-    /// <summary>True while any partition moves to other owners.</summary>
+    /// <summary>True while any partition is moving to other owners.</summary>
     public bool IsMoving => Document.Partitions.Any(partition => partition.Phase != MovePhase.None);
 
     public int PartitionOf(Token token) => _shift == 64 ? 0 : (int)(token.Value >> _shift);
@@ -124,9 +125,9 @@ internal sealed class Ring
         new Token(partition == Document.Partitions.Length - 1 ? ulong.MaxValue : StartOf(partition + 1).Value - 1));
 
     /// <summary>
-    /// A hash over the replica ids of all members and of the partition's owners, old and new, independent of their order. The node that
-    /// sends the commands of a purge and the node that receives them must agree on both sets. Otherwise one of them could take a node for
-    /// an owner that is none, and nobody would ask that node for stray copies.
+    /// An order-independent hash of the replica IDs of all members and of the partition's old and new owners. The sender and the receiver
+    /// of a purge command must agree on both sets. Otherwise one of them could mistake a node for an owner, and that node would never be
+    /// checked for stray copies.
     /// </summary>
     public ulong PurgeDigestOf(int partition)
     {
@@ -148,78 +149,79 @@ internal sealed class Ring
     /// <summary>The owners of a token, in order of preference.</summary>
     public ImmutableArray<RingMember> OwnersOf(Token token) => _owners[PartitionOf(token)];
 
-    /// <summary>The replica ids of a partition's owners, in order of preference.</summary>
+    /// <summary>The replica IDs of a partition's owners, in order of preference.</summary>
     public ImmutableArray<ReplicaId> OwnerIdsOf(int partition) => _ownerIds[partition];
 
     /// <summary>
-    /// The replica ids of all nodes that receive a partition's writes: its owners first, then those on the other side of a move.
+    /// The replica IDs of all nodes that receive a partition's writes: its owners first, then those on the other side of a move.
     /// </summary>
     public ImmutableArray<ReplicaId> WriterIdsOf(int partition) => _writerIds[partition];
 
     /// <summary>The entry of a partition in the ring document: its owners, and the phase of its move.</summary>
     public Partition PartitionAt(int partition) => Document.Partitions[partition];
 
-    /// <summary>The members at given places of the document's list.</summary>
-    public ImmutableArray<RingMember> MembersAt(ImmutableArray<int> places) => [.. places.Select(place => Document.Members[place])];
+    /// <summary>The members at the given indexes in the document's list.</summary>
+    public ImmutableArray<RingMember> MembersAt(ImmutableArray<int> indexes) => [.. indexes.Select(index => Document.Members[index])];
 
     /// <summary>The number of owners that a consistency level requires for a partition.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="level">The consistency level.</param>
     /// <param name="byDefault">The ring's W or R, for requests that do not name a level.</param>
-    /// <param name="near">The coordinator's data centre (<see cref="DataCenterOf(ReplicaId)"/>).</param>
+    /// <param name="localDataCenter">The coordinator's data center (<see cref="DataCenterOf(ReplicaId)"/>).</param>
     /// <param name="isWrite">True for a write: during a move it needs a quorum of the old and of the new owners.</param>
-    public QuorumRequirement RequirementOf(int partition, Consistency level, int byDefault, string near, bool isWrite = false)
+    public QuorumRequirement RequirementOf(int partition, Consistency level, int byDefault, string localDataCenter, bool isWrite = false)
     {
-        // No data centre has so many replicas, so the request will be refused. Such results are not cached, because clients may send any
+        // No data center has this many replicas, so the request will be rejected. Do not cache the result, because clients can send any
         // number.
-        if (level.Code > Document.Replicas) return QuorumRequirement.Of(this, partition, level, byDefault, near, isWrite);
-        var key = (partition, level, byDefault, near, isWrite);
+        if (level.Code > Document.Replicas) return QuorumRequirement.Of(this, partition, level, byDefault, localDataCenter, isWrite);
+        var key = (partition, level, byDefault, localDataCenter, isWrite);
         return _requirements.TryGetValue(key, out var known)
             ? known
-            : _requirements.GetOrAdd(key, QuorumRequirement.Of(this, partition, level, byDefault, near, isWrite));
+            : _requirements.GetOrAdd(key, QuorumRequirement.Of(this, partition, level, byDefault, localDataCenter, isWrite));
     }
 
-    /// <summary>The owners of a partition in one data centre, in order of preference.</summary>
+    /// <summary>The owners of a partition in one data center, in order of preference.</summary>
     public ImmutableArray<RingMember> OwnersIn(int partition, string dataCenter) => In(_owners[partition], dataCenter);
 
-    /// <summary>Filters members by data centre. Returns all of them if the ring has only one data centre.</summary>
+    /// <summary>Filters members by data center. Returns all of them if the ring has only one data center.</summary>
     public ImmutableArray<RingMember> In(ImmutableArray<RingMember> members, string dataCenter) =>
         Document.DataCenters.IsEmpty ? members : [.. members.Where(member => member.DataCenter == dataCenter)];
 
-    /// <summary>The number of replicas (N) in a data centre.</summary>
+    /// <summary>The number of replicas (N) in a data center.</summary>
     public int ReplicasIn(string dataCenter) => Document.DataCenters.IsEmpty
         ? Document.Replicas
-        : WishedIn(dataCenter);
+        : ConfiguredIn(dataCenter);
 
-    private int WishedIn(string dataCenter) => Document.DataCenters.FirstOrDefault(wished => wished.Name == dataCenter) switch
+    private int ConfiguredIn(string dataCenter) => Document.DataCenters.FirstOrDefault(desired => desired.Name == dataCenter) switch
     {
         null => 0,
         // The nodes of a data center that is being retired serve requests until they have left.
         { Replicas: 0 } => Quorums.Replicas,
-        var wished => wished.Replicas,
+        var desired => desired.Replicas,
     };
 
-    /// <summary>The data centre of a member, for consistency levels and stand-ins; empty if the ring has only one.</summary>
+    /// <summary>A member's data center, for consistency levels and fallback selection; empty if the ring has only one.</summary>
     public string DataCenterOf(RingMember member) => Document.DataCenters.IsEmpty ? "" : member.DataCenter;
 
-    /// <summary>The data centre of a replica; the first one if the replica is not a member.</summary>
+    /// <summary>The data center of a replica; the first one if the replica is not a member.</summary>
     public string DataCenterOf(ReplicaId replica) => MemberOf(replica) is { } member ? DataCenterOf(member) : DataCenters[0];
 
     /// <summary>
-    /// The nodes that can stand in for owners, in order of preference. They follow from a clockwise walk over the owners of the next
-    /// partitions. Nodes of the near data centre come first, and within a data centre those on the racks that hold the fewest copies of the
-    /// partition. No old or new owner is among them.
+    /// A partition's fallback nodes in order of preference, found by walking clockwise over the owners of the following partitions. Nodes
+    /// in the local data center come first. Within a data center, racks with the fewest replicas of the partition come first. Old and new
+    /// owners are excluded.
     /// </summary>
-    public ImmutableArray<RingMember> FallbacksOf(int partition, string near) => _fallbacks.TryGetValue((partition, near), out var known)
+    public ImmutableArray<RingMember> FallbacksOf(int partition, string localDataCenter) =>
+        _fallbacks.TryGetValue((partition, localDataCenter), out var known)
         ? known
-        : _fallbacks.GetOrAdd((partition, near), [.. Fallbacks(partition, near)]);
+        : _fallbacks.GetOrAdd((partition, localDataCenter), [.. Fallbacks(partition, localDataCenter)]);
 
-    private IEnumerable<RingMember> Fallbacks(int partition, string near)
+    private IEnumerable<RingMember> Fallbacks(int partition, string localDataCenter)
     {
         var walk = Walk(partition);
         var taken = new Dictionary<(string, string), int>();
         foreach (var owner in _owners[partition]) Take(owner);
-        foreach (var dataCenter in DataCenters.OrderByDescending(name => name == near))
+        foreach (var dataCenter in DataCenters.OrderByDescending(name => name == localDataCenter))
         {
             var left = walk.Where(member => DataCenterOf(member) == dataCenter).ToList();
             while (left.Count > 0)
@@ -236,7 +238,7 @@ internal sealed class Ring
         static (string, string) RackOf(RingMember member) => (member.DataCenter, member.Rack);
     }
 
-    /// <summary>The member with a replica id; null if there is none or it was removed.</summary>
+    /// <summary>The member with a replica ID; null if there is none or it was removed.</summary>
     public RingMember? MemberOf(ReplicaId replica) =>
         _members.TryGetValue(replica, out var member) && member.IsPresent ? member : null;
 
@@ -244,8 +246,8 @@ internal sealed class Ring
     public RingMemberState? StateOf(ReplicaId replica) => _members.TryGetValue(replica, out var member) ? member.State : null;
 
     /// <summary>
-    /// True if the latest member with a name has left the ring. Its process may be started again, as Kubernetes does with every pod that
-    /// ends. The node then has a new replica id, and joins only with an operator's consent.
+    /// True if the most recent member with this name has left the ring. Its process may be restarted, as Kubernetes does whenever a pod
+    /// exits. The node then has a new replica ID and joins only with an operator's approval.
     /// </summary>
     public bool HasLeft(string name) => Document.Members.LastOrDefault(member => member.Name == name) is { State: RingMemberState.Removed };
 
@@ -256,9 +258,7 @@ internal sealed class Ring
         return there.Count > 0 && there.All(member => !member.IsPresent);
     }
 
-    /// <summary>
-    /// The name under which a replica is shown: the member's own, with a suffix if another replica has or had the same name.
-    /// </summary>
+    /// <summary>A replica's display name: the member's name, with a suffix if another replica has or had the same name.</summary>
     public string NameOf(ReplicaId replica) => _names.TryGetValue(replica, out var name) ? name : replica.ToString();
 
     /// <summary><see cref="NameOf"/> as a delegate that is allocated only once.</summary>
@@ -267,7 +267,7 @@ internal sealed class Ring
     /// <summary><see cref="DataCenterOf(RingMember)"/> as a delegate that is allocated only once.</summary>
     public Func<RingMember, string> DataCenterOfMember { get; }
 
-    /// <summary>Orders the entries of vectors by the names of their replicas, then by dot epoch.</summary>
+    /// <summary>Orders version vector entries by replica name, then by dot epoch.</summary>
     public Comparison<VectorEntry> ByName { get; }
 
     /// <summary>The share of all replicas that a member owns, 0 to 1.</summary>
@@ -304,43 +304,44 @@ internal sealed class Ring
         if (partitions == 0 || !BitOperations.IsPow2(partitions))
             throw new InvalidDataException($"The ring has {partitions} partitions, which is not a power of two.");
         if (document.PartitionsWanted != 0 && (!BitOperations.IsPow2(document.PartitionsWanted) || document.PartitionsWanted >= partitions))
-            throw new InvalidDataException($"A ring of {partitions} partitions cannot become one of {document.PartitionsWanted}.");
+            throw new InvalidDataException($"A ring cannot merge {partitions} partitions into {document.PartitionsWanted}.");
         foreach (var partition in document.Partitions)
         {
             if (partition.Next.IsEmpty != (partition.Phase == MovePhase.None) || !Enum.IsDefined(partition.Phase))
-                throw new InvalidDataException($"A partition is in the phase {partition.Phase} of a move to {string.Join(',', partition.Next)}.");
-            if (partition.Holders.Any(place => place < 0 || place >= document.Members.Length))
+                throw new InvalidDataException($"Invalid move phase {partition.Phase} for owners [{string.Join(',', partition.Next)}].");
+            if (partition.Holders.Any(index => index < 0 || index >= document.Members.Length))
                 throw new InvalidDataException($"A partition has an owner outside the list of {document.Members.Length} members.");
             if (!partition.Survivors.IsEmpty && partition.Phase != MovePhase.Pending)
                 throw new InvalidDataException("A partition lists survivors of a recovery, but has no pending move.");
             if (partition.Owners.IsEmpty || partition.Owners.Distinct().Count() != partition.Owners.Length)
-                throw new InvalidDataException($"A partition has the owners {string.Join(',', partition.Owners)}, not distinct ones.");
-            // The list of owners before a move may have another length, because N has changed or some of them are lost.
+                throw new InvalidDataException($"A partition has missing or duplicate owners: [{string.Join(',', partition.Owners)}].");
+            // The owner list from before a move may have a different length, because N has changed or some owners are lost.
             Validate(document, partition.Target);
         }
     }
 
     private static void Validate(RingDocument document, ImmutableArray<int> owners)
     {
-        // With this feature, the lists decide how many owners there are, whatever the document's N.
+        // With this feature, the lists determine the owner count, regardless of the document's N.
         if (document.Features.Contains(NodeFeature.WantedReplicas) && !owners.IsEmpty && owners.Distinct().Count() == owners.Length) return;
         if (owners.Length != document.Replicas || owners.Distinct().Count() != owners.Length)
-            throw new InvalidDataException($"A partition has the owners {string.Join(',', owners)}, not {document.Replicas} distinct ones.");
+            throw new InvalidDataException($"Expected {document.Replicas} distinct partition owners, found [{string.Join(',', owners)}].");
         foreach (var dataCenter in document.DataCenters)
         {
-            var count = owners.Count(place => document.Members[place].DataCenter == dataCenter.Name);
+            var count = owners.Count(index => document.Members[index].DataCenter == dataCenter.Name);
             if (count != dataCenter.Replicas)
-                throw new InvalidDataException($"A partition has {count} owners in data centre {dataCenter.Name}, not {dataCenter.Replicas}.");
+                throw new InvalidDataException(
+                    $"A partition has {count} owners in data center {dataCenter.Name}, not {dataCenter.Replicas}.");
         }
     }
 
-    /// <summary>Compares lists of places by content.</summary>
-    private sealed class PlacesComparer : IEqualityComparer<ImmutableArray<int>>
+    /// <summary>Compares lists of member indexes by value.</summary>
+    private sealed class IndexesComparer : IEqualityComparer<ImmutableArray<int>>
     {
-        public static PlacesComparer Instance { get; } = new();
+        public static IndexesComparer Instance { get; } = new();
 
         public bool Equals(ImmutableArray<int> left, ImmutableArray<int> right) => left.AsSpan().SequenceEqual(right.AsSpan());
 
-        public int GetHashCode(ImmutableArray<int> places) => (int)XxHash3.HashToUInt64(MemoryMarshal.AsBytes(places.AsSpan()));
+        public int GetHashCode(ImmutableArray<int> indexes) => (int)XxHash3.HashToUInt64(MemoryMarshal.AsBytes(indexes.AsSpan()));
     }
 }

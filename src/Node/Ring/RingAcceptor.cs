@@ -3,13 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The acceptor of single-decree Paxos (Lamport, "Paxos Made Simple", 2001): one member's vote on the next ring. Pure. The caller must make
-/// its state durable before it sends an answer.
+/// The acceptor of single-decree Paxos (Lamport, "Paxos Made Simple", 2001): one member's vote on the next ring. Pure. The caller must
+/// persist the acceptor's state before sending a response.
 /// </summary>
-/// <remarks>
-/// Invariant: after a promise, the acceptor accepts nothing with a lower ballot. This must also hold after a restart, so the state is
-/// durable first.
-/// </remarks>
+/// <remarks>Invariant: after a promise, the acceptor rejects all lower ballots. Persisting first makes this hold across restarts.</remarks>
 internal sealed class RingAcceptor
 {
     private readonly ulong _self;
@@ -33,7 +30,7 @@ internal sealed class RingAcceptor
     public byte[] AcceptedRing { get; private set; }
 
     /// <summary>Handles phase 1.</summary>
-    /// <returns>The answer to send once the state is durable.</returns>
+    /// <returns>The response to send once the state is durable.</returns>
     public IControlMessage Prepare(RingPrepare prepare)
     {
         if (prepare.Ballot < Promised) return new RingReject(prepare.Ballot, _self, Promised);
@@ -42,7 +39,7 @@ internal sealed class RingAcceptor
     }
 
     /// <summary>Handles phase 2.</summary>
-    /// <returns>The answer to send once the state is durable.</returns>
+    /// <returns>The response to send once the state is durable.</returns>
     public IControlMessage Accept(RingAccept accept)
     {
         if (accept.Ballot < Promised) return new RingReject(accept.Ballot, _self, Promised);

@@ -7,9 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>Creates the first ring from the nodes that are present.</summary>
 internal static class RingFounding
 {
-    /// <summary>Creates a ring of epoch 1 with a new cluster id.</summary>
-    /// <param name="cards">The nodes, in any order, with distinct names and replica ids.</param>
-    /// <param name="settings">Q, N, W and R. Throws <see cref="ArgumentException"/> if <see cref="Validate"/> finds a fault.</param>
+    /// <summary>Creates a ring of epoch 1 with a new cluster ID.</summary>
+    /// <param name="cards">The nodes, in any order, with distinct names and replica IDs.</param>
+    /// <param name="settings">Q, N, W and R. Throws <see cref="ArgumentException"/> if <see cref="Validate"/> returns an error.</param>
     public static RingDocument Found(IEnumerable<MemberCard> cards, ClusterSettings settings)
     {
         var members = MembersOf(cards);
@@ -21,7 +21,7 @@ internal static class RingFounding
             Members = members,
             Partitions = [.. ClaimPlanner.Claim(members, settings.Partitions, replicas).Select(owners => new Partition(owners, 1))],
             Replicas = replicas.Sum(dataCenter => dataCenter.Replicas),
-            // A ring with one data centre keeps the format of older releases, which has no list of them.
+            // A single-data-center ring keeps the format of older releases, which has no data center list.
             DataCenters = replicas.Length > 1 ? replicas : [],
             WriteQuorum = settings.WriteQuorum,
             ReadQuorum = settings.ReadQuorum,
@@ -35,7 +35,8 @@ internal static class RingFounding
     {
         var members = MembersOf(cards);
         var replicas = ReplicasOf(members, settings);
-        return PlacementError.Of(members, replicas) ?? RingTooLarge.Of(settings.Partitions, replicas.Sum(dataCenter => dataCenter.Replicas));
+        return PlacementError.Of(members, replicas)
+            ?? RingTooLarge.Of(settings.Partitions, replicas.Sum(dataCenter => dataCenter.Replicas));
     }
 
     /// <summary>Warnings for the operator about the placement of these nodes.</summary>

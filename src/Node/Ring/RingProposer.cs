@@ -3,13 +3,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The proposer of single-decree Paxos, for one attempt to decide a ring. Pure: it returns the messages for all voters, and receives their
-/// answers.
+/// The proposer of single-decree Paxos, for one attempt to decide a ring. Pure: it consumes the voters' responses and returns the messages
+/// to broadcast.
 /// </summary>
 /// <remarks>
-/// If a voter has accepted a ring earlier, this proposer proposes that ring instead of its own, because it may have been decided. The first
-/// ring needs every voter, because nobody else knows who the voters are. Later rings need a majority of the members of the ring that they
-/// replace.
+/// If a voter has already accepted a ring, the proposer adopts that ring instead of its own, because it may have been decided. The first
+/// ring needs every voter, because there is no agreed set of voters yet. Later rings need a majority of the previous ring's members.
 /// </remarks>
 internal sealed class RingProposer
 {
@@ -20,11 +19,14 @@ internal sealed class RingProposer
     private byte[]? _found;
     private byte[]? _proposal;
 
-    /// <summary>Creates an attempt. REQUIRES: this node has not used the ballot before.</summary>
-    public RingProposer(Ballot ballot, byte[] wished, int required)
+    /// <summary>
+    /// Creates an attempt. The caller must never reuse a ballot, even after a restart; only its durable state can ensure that.
+    /// </summary>
+    public RingProposer(Ballot ballot, byte[] desired, int required)
     {
+        Invariant.Assert(ballot.Round > 0);
         Ballot = ballot;
-        Wished = wished;
+        Desired = desired;
         _required = required;
     }
 
@@ -32,7 +34,7 @@ internal sealed class RingProposer
     public Ballot Ballot { get; }
 
     /// <summary>The ring to propose unless a voter has accepted another one.</summary>
-    public byte[] Wished { get; }
+    public byte[] Desired { get; }
 
     /// <summary>The decided ring; null until then.</summary>
     public byte[]? Decided { get; private set; }
@@ -43,11 +45,11 @@ internal sealed class RingProposer
     /// <summary>Returns the first message for all voters.</summary>
     public RingPrepare Begin() => new(Ballot);
 
-    /// <summary>Handles a voter's answer.</summary>
+    /// <summary>Handles a voter's response.</summary>
     /// <returns>The next message for all voters; null if there is none yet.</returns>
-    public IControlMessage? Take(IControlMessage answer)
+    public IControlMessage? Take(IControlMessage response)
     {
-        switch (answer)
+        switch (response)
         {
             case RingPromise promise when promise.Ballot == Ballot && _proposal is null:
                 if (promise.Accepted > _highestAccepted)
@@ -57,7 +59,7 @@ internal sealed class RingProposer
                 }
 
                 if (!_promises.Add(promise.Replica) || _promises.Count < _required) return null;
-                _proposal = _found ?? Wished;
+                _proposal = _found ?? Desired;
                 return new RingAccept(Ballot, _proposal);
 
             case RingAccepted accepted when accepted.Ballot == Ballot && _proposal is not null && Decided is null:

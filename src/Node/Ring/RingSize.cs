@@ -6,13 +6,13 @@ namespace AkkaKv.Node;
 internal static class RingSize
 {
     /// <summary>
-    /// The limit for every ring: <c>akka.remote.dot-netty.tcp.maximum-frame-size</c> of the reference configuration, less some room for the
+    /// The limit for every ring: the reference configuration's <c>akka.remote.dot-netty.tcp.maximum-frame-size</c>, minus headroom for the
     /// envelope.
     /// </summary>
     public const int MaximumBytes = 15 * 1024 * 1024;
 
     /// <summary>
-    /// The limit for nodes without <see cref="NodeFeature.LargeRings"/>: they accept 128,000 bytes, less some room for epochs that grow.
+    /// The limit for nodes without <see cref="NodeFeature.LargeRings"/>: 128,000 bytes, minus headroom for growing epochs.
     /// </summary>
     private const int SmallBytes = 100_000;
 
@@ -25,7 +25,8 @@ internal static class RingSize
     /// <summary>Marks a ring with <see cref="NodeFeature.LargeRings"/> if older releases would not accept its size.</summary>
     public static RingDocument Marked(RingDocument ring)
     {
-        var most = MostOf(ring.Partitions.Length, ring.Replicas) + 200L * ring.Members.Length + ring.ConflictRules.Sum(rule => rule.Prefix.Length + 10L);
+        var most = MostOf(ring.Partitions.Length, ring.Replicas) + 200L * ring.Members.Length
+            + ring.ConflictRules.Sum(rule => rule.Prefix.Length + 10L);
         return most <= SmallBytes || RingCodec.Encode(ring).Length <= SmallBytes ? ring : ring.Needing(NodeFeature.LargeRings);
     }
 }

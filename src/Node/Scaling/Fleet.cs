@@ -3,17 +3,19 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The next step that makes the provider's nodes and the ring's members the same. The autoscaler decides nothing new before that.</summary>
+/// <summary>
+/// The next step in reconciling the provider's nodes with the ring. The autoscaler makes no new decision until they match.
+/// </summary>
 internal abstract record FleetStep
 {
-    /// <summary>Nothing to do: ring and provider agree, and no partition moves.</summary>
+    /// <summary>Nothing to do: ring and provider agree, and no partition is moving.</summary>
     internal sealed record Ready : FleetStep;
 
     /// <summary>Wait for a change that completes by itself.</summary>
-    /// <param name="Reason">What is waited for, as a clause.</param>
+    /// <param name="Reason">A clause that describes what is pending.</param>
     internal sealed record Wait(string Reason) : FleetStep;
 
-    /// <summary>Let nodes into the ring that were started and wait outside of it.</summary>
+    /// <summary>Add started nodes that are waiting to join the ring.</summary>
     /// <param name="Cards">The nodes.</param>
     internal sealed record Join(ImmutableArray<MemberCard> Cards) : FleetStep;
 
@@ -23,12 +25,12 @@ internal abstract record FleetStep
 }
 
 /// <summary>
-/// Compares the ring with the nodes that a provider runs. The next step follows from their present state alone, so an autoscaler that starts on
-/// another node continues where the last one stopped.
+/// Compares the ring with the nodes that a provider runs. The next step depends only on their current state, so an autoscaler that starts
+/// on another node continues where the previous one stopped.
 /// </summary>
 /// <remarks>
-/// One thing cannot be seen from that state: whether a node whose name has left the ring before was started to come back, or has only just left.
-/// The autoscaler remembers it. If it does not know, it assumes that the node has left and stops it; at worst the node is started again.
+/// That state does not show whether a node whose name was removed from the ring has just left or was started to rejoin. The autoscaler
+/// remembers this. If it does not know, it assumes that the node has left and stops it. At worst, the node is started again.
 /// </remarks>
 internal static class Fleet
 {
@@ -38,22 +40,28 @@ internal static class Fleet
     /// <param name="nameOf">The names of the provider's nodes, by number.</param>
     /// <param name="outside">Nodes that run and are not in the ring.</param>
     /// <param name="wanted">How many nodes this autoscaler has decided on; null if it has not decided yet.</param>
-    public static FleetStep Next(RingDocument ring, int count, Func<int, string> nameOf, IReadOnlyCollection<MemberCard> outside, int? wanted)
+    public static FleetStep Next(
+        RingDocument ring, int count, Func<int, string> nameOf, IReadOnlyCollection<MemberCard> outside, int? wanted)
     {
         var last = count > 0 ? nameOf(count - 1) : "";
-        if (count > 0 && count > (wanted ?? 0) && LatestOf(ring, last) is { State: RingMemberState.Removed }) return new FleetStep.Stop(last);
+        if (count > 0 && count > (wanted ?? 0) && LatestOf(ring, last) is { State: RingMemberState.Removed })
+            return new FleetStep.Stop(last);
 
         var absent = Enumerable.Range(0, count).Where(number => LatestOf(ring, nameOf(number)) is not { IsPresent: true }).ToList();
-        var comers = absent
+        var joiners = absent
             .Where(number => number < wanted || LatestOf(ring, nameOf(number)) is null)
             .Select(number => outside.LastOrDefault(card => card.Name == nameOf(number)))
             .OfType<MemberCard>().ToImmutableArray();
-        if (comers.Length > 0) return new FleetStep.Join(comers);
-        if (absent.Count > 0) return new FleetStep.Wait($"{string.Join(", ", absent.Select(nameOf))} {(absent.Count == 1 ? "is" : "are")} not in the ring yet");
+        if (joiners.Length > 0) return new FleetStep.Join(joiners);
+        var names = string.Join(", ", absent.Select(nameOf));
+        if (absent.Count > 0) return new FleetStep.Wait($"{names} {(absent.Count == 1 ? "is" : "are")} not in the ring yet");
 
-        var settling = ring.Members.FirstOrDefault(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
+        var settling = ring.Members.FirstOrDefault(
+            member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
         if (settling is not null) return new FleetStep.Wait($"{settling.Name} is {settling.State.ToString().ToLowerInvariant()}");
-        return ring.Partitions.Any(partition => partition.Phase != MovePhase.None) ? new FleetStep.Wait("partitions move") : new FleetStep.Ready();
+        return ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
+            ? new FleetStep.Wait("partitions are moving")
+            : new FleetStep.Ready();
     }
 
     /// <summary>The latest member with a name. Earlier ones have left the ring.</summary>

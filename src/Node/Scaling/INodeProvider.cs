@@ -1,30 +1,30 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Starts and stops nodes. They are numbered from 0 without gaps, and the one with the highest number is always stopped first, as in a
-/// StatefulSet of Kubernetes.
+/// Starts and stops nodes. As in a Kubernetes StatefulSet, nodes are numbered consecutively from 0, and the highest-numbered node is
+/// stopped first.
 /// </summary>
-/// <remarks>A provider knows nothing of the ring: its caller lets a node leave the ring before it has the node stopped.</remarks>
+/// <remarks>A provider is unaware of the ring. The caller must remove a node from the ring before stopping it.</remarks>
 internal interface INodeProvider : IDisposable
 {
     /// <summary>The name under which a node joins the ring.</summary>
     string NameOf(int number);
 
-    /// <summary>How many nodes the provider is told to run, whether or not they run already.</summary>
+    /// <summary>The desired node count, which may differ from the number currently running.</summary>
     Task<int> CountAsync(CancellationToken cancellation);
 
     /// <summary>
-    /// Changes the number of nodes. Throws if it has been changed meanwhile. Returns as soon as the provider has the new number; the nodes start
-    /// and stop later.
+    /// Changes the desired node count, or throws if it was changed concurrently. Returns once the provider has accepted the new count;
+    /// nodes start and stop later.
     /// </summary>
     /// <param name="from">The number that <see cref="CountAsync"/> returned.</param>
     /// <param name="to">The new number.</param>
-    /// <param name="reason">The reason, for people.</param>
-    /// <param name="cancellation">Ends the attempt.</param>
+    /// <param name="reason">A human-readable reason.</param>
+    /// <param name="cancellation">Cancels the request.</param>
     Task ChangeAsync(int from, int to, string reason, CancellationToken cancellation);
 }
 
-/// <summary>A provider could not do what it was asked for. The autoscaler tries again later.</summary>
+/// <summary>A provider request failed. The autoscaler retries later.</summary>
 internal sealed class NodeProviderException : Exception
 {
     public NodeProviderException(string message)

@@ -6,8 +6,8 @@ using k8s.Autorest;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Runs nodes as the pods of a StatefulSet, by its number of replicas. Kubernetes stops the pod with the highest number first, and the nodes have
-/// the names of their pods (docker/kubernetes).
+/// Scales a StatefulSet by setting its replica count. Kubernetes stops the highest-numbered pod first, and each node is named after its pod
+/// (docker/kubernetes).
 /// </summary>
 internal sealed class KubernetesNodeProvider : INodeProvider
 {
@@ -15,7 +15,7 @@ internal sealed class KubernetesNodeProvider : INodeProvider
     private readonly string _namespace;
     private readonly string _set;
 
-    /// <summary>Connects to the API server at the URL of the settings, or else to the one of the cluster in which this pod runs.</summary>
+    /// <summary>Connects to the configured API server URL, or uses the in-cluster configuration if none is set.</summary>
     public KubernetesNodeProvider(KubernetesProviderSettings settings)
     {
         var configuration = settings.Url.Length > 0
@@ -30,38 +30,45 @@ internal sealed class KubernetesNodeProvider : INodeProvider
     public string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"{_set}-{number}");
 
     /// <inheritdoc/>
-    public Task<int> CountAsync(CancellationToken cancellation) => AskAsync(async () =>
-        (await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation).ConfigureAwait(false)).Spec.Replicas ?? 0);
+    public Task<int> CountAsync(CancellationToken cancellation) => CallAsync(async () =>
+    {
+        var scale = await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation)
+            .ConfigureAwait(false);
+        return scale.Spec.Replicas ?? 0;
+    });
 
     /// <inheritdoc/>
-    public Task ChangeAsync(int from, int to, string reason, CancellationToken cancellation) => AskAsync(async () =>
+    public Task ChangeAsync(int from, int to, string reason, CancellationToken cancellation) => CallAsync(async () =>
     {
-        var scale = await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation).ConfigureAwait(false);
+        var scale = await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation)
+            .ConfigureAwait(false);
         if (scale.Spec.Replicas != from)
-            throw new NodeProviderException($"StatefulSet '{_set}' has {scale.Spec.Replicas} replicas by now, not {from}");
-        // Replaced with the version that was read, so that another change made meanwhile wins.
+            throw new NodeProviderException($"StatefulSet '{_set}' now has {scale.Spec.Replicas} replicas instead of {from}");
+        // The update carries the resource version that was read, so a concurrent change wins.
         scale.Spec.Replicas = to;
-        await _client.AppsV1.ReplaceNamespacedStatefulSetScaleAsync(scale, _set, _namespace, cancellationToken: cancellation).ConfigureAwait(false);
+        await _client.AppsV1.ReplaceNamespacedStatefulSetScaleAsync(scale, _set, _namespace, cancellationToken: cancellation)
+            .ConfigureAwait(false);
         return to;
     });
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
 
-    private async Task<int> AskAsync(Func<Task<int>> ask)
+    private async Task<int> CallAsync(Func<Task<int>> call)
     {
         try
         {
-            return await ask().ConfigureAwait(false);
+            return await call().ConfigureAwait(false);
         }
-        catch (HttpOperationException refused)
+        catch (HttpOperationException error)
         {
-            throw new NodeProviderException(refused.Response.StatusCode switch
+            throw new NodeProviderException(error.Response.StatusCode switch
             {
                 HttpStatusCode.NotFound => $"there is no StatefulSet '{_set}' in namespace '{_namespace}' (akkakv.autoscale.kubernetes)",
-                HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized => $"the API server does not allow it: {refused.Response.Content} (docker/kubernetes/base/rbac.yaml)",
+                HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized =>
+                    $"the API server denied access: {error.Response.Content} (see docker/kubernetes/base/rbac.yaml)",
                 HttpStatusCode.Conflict => $"StatefulSet '{_set}' was changed by another client at the same time",
-                var status => $"the API server says {(int)status}: {refused.Response.Content}",
+                var status => $"the API server returned {(int)status}: {error.Response.Content}",
             });
         }
     }

@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Runs nodes as processes of <c>akkakv dev --autoscale</c>. That command starts and stops them, and takes requests over HTTP, on the loopback
-/// interface and with a token that it has written to the nodes' configuration.
+/// Scales a cluster run by <c>akkakv dev --autoscale</c>. That command starts and stops the node processes. It accepts HTTP requests on the
+/// loopback interface, authenticated by a token that it writes to the nodes' configuration.
 /// </summary>
 internal sealed class LocalNodeProvider : INodeProvider
 {
@@ -29,8 +29,8 @@ internal sealed class LocalNodeProvider : INodeProvider
     /// <inheritdoc/>
     public async Task<int> CountAsync(CancellationToken cancellation)
     {
-        using var answer = await _http.GetAsync(_nodes, cancellation).ConfigureAwait(false);
-        var body = await BodyAsync(answer, cancellation).ConfigureAwait(false);
+        using var response = await _http.GetAsync(_nodes, cancellation).ConfigureAwait(false);
+        var body = await BodyAsync(response, cancellation).ConfigureAwait(false);
         using var json = JsonDocument.Parse(body);
         return json.RootElement.GetProperty("nodes").GetInt32();
     }
@@ -39,16 +39,18 @@ internal sealed class LocalNodeProvider : INodeProvider
     public async Task ChangeAsync(int from, int to, string reason, CancellationToken cancellation)
     {
         var target = string.Create(CultureInfo.InvariantCulture, $"?from={from}&to={to}&reason={Uri.EscapeDataString(reason)}");
-        using var answer = await _http.PutAsync(new Uri(_nodes, target), null, cancellation).ConfigureAwait(false);
-        await BodyAsync(answer, cancellation).ConfigureAwait(false);
+        using var response = await _http.PutAsync(new Uri(_nodes, target), null, cancellation).ConfigureAwait(false);
+        await BodyAsync(response, cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private static async Task<string> BodyAsync(HttpResponseMessage answer, CancellationToken cancellation)
+    private static async Task<string> BodyAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        var body = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
-        return answer.IsSuccessStatusCode ? body : throw new NodeProviderException($"`akkakv dev` says {(int)answer.StatusCode}: {body}");
+        var body = await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
+        return response.IsSuccessStatusCode
+            ? body
+            : throw new NodeProviderException($"'akkakv dev' returned {(int)response.StatusCode}: {body}");
     }
 }

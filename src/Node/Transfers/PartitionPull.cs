@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The progress of pulling one partition, which survives a restart.</summary>
+/// <summary>The progress of one partition transfer, which survives restarts.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Epoch">The ring in which the partition's move began. A later move starts from the beginning.</param>
+/// <param name="Epoch">The ring epoch in which the move began. A later move starts from the beginning.</param>
 /// <param name="Done">The sources that were read to their end.</param>
-/// <param name="Source">The source that is being read; the default for none.</param>
-/// <param name="After">The last row key of the source that is durable here; empty before the first.</param>
-/// <param name="Bytes">Bytes pulled.</param>
+/// <param name="Source">The source being read, or the default value.</param>
+/// <param name="After">The last row key from that source that is durable locally; initially empty.</param>
+/// <param name="Bytes">Bytes received.</param>
 internal sealed record PullProgress(
     int Partition, long Epoch, IReadOnlyList<ReplicaId> Done, ReplicaId Source, ReadOnlyMemory<byte> After, long Bytes)
 {
@@ -20,37 +20,39 @@ internal sealed record PullProgress(
 }
 
 /// <summary>
-/// Pulls one partition to its new owner: all rows of each source in turn, page by page in the order of their tokens, merged with the rows that
-/// are here already.
+/// Streams one partition to its new owner. Reads each source in turn, page by page in token order, and merges the rows with the local ones.
 /// </summary>
 /// <remarks>
-/// <para>No write is missed behind the cursor. A source answers only once it has the ring with the move, and from then on refuses writes whose
-/// coordinator does not know of the move (<see cref="RingFence"/>). So earlier writes are in the pages, and later ones are sent to the new owner as
-/// well. Therefore the source needs no snapshot, and a pull can go on after any pause. The cursor passes a row only when the row is durable here.</para>
-/// <para>One request is under way at a time, for a page of at most 48 KiB, which yields to client traffic on the lane. Up to
-/// <see cref="PagesAtOnce"/> earlier pages become durable meanwhile and share their syncs. With small rows there are fewer pages, because a client's
-/// write waits in the store for everything that came before it.</para>
-/// <para>A strong key is also settled before the cursor passes it: its owners, old and new ones, agree on it under the ring with the move. From then on
-/// nothing of an older ring can change it, and the new owners hold what the old ones have agreed on. The keys are those of the pages and not of the rows
-/// here, because a promise may keep a row from being stored. What purges have left of strong keys comes with the pages.</para>
-/// <para>A row that cannot be stored here does not hold up the others. It stays with the old owner, which sends every owner what it lacks before
-/// it drops the partition, and keeps the partition while a row cannot be sent.</para>
-/// <para>Runs once; after a failure a new one goes on from the stored progress.</para>
+/// <para>No write is missed behind the cursor. A source responds only once it has the ring that contains the move, and from then on rejects
+/// writes whose coordinator is unaware of the move (<see cref="RingFence"/>). Earlier writes are therefore in the pages, and later writes
+/// also go to the new owner. The source needs no snapshot, and a transfer can resume after any pause. The cursor advances past a row only
+/// once the row is durable locally.</para>
+/// <para>One request is in flight at a time, for a page of at most 48 KiB, and it yields to client traffic on the lane. Meanwhile, up to
+/// <see cref="PagesAtOnce"/> earlier pages are being stored and share their fsyncs. Fewer pages are allowed when rows are small, because a
+/// client write queues in the store behind all earlier rows.</para>
+/// <para>A strong key is also settled before the cursor passes it: its old and new owners reach consensus on it under the ring that
+/// contains the move. After that, no request from an older ring can change it, and the new owners hold whatever the old ones committed. The
+/// keys come from the pages rather than the local rows, because a promise may prevent a row from being stored. The pages also carry the
+/// register floor left by purged strong keys.</para>
+/// <para>A row that cannot be stored locally does not block the others. It stays on the old owner, which sends every owner its missing rows
+/// before dropping the partition, and keeps the partition as long as any row cannot be sent.</para>
+/// <para>Each instance runs once. After a failure, a new instance resumes from the saved progress.</para>
 /// </remarks>
-/// <param name="progress">Where to begin.</param>
-/// <param name="ask">Sends a request to a source.</param>
-/// <param name="near">Stores rows at this node.</param>
+/// <param name="progress">Where to start.</param>
+/// <param name="send">Sends a request to a source.</param>
+/// <param name="local">Stores rows locally.</param>
 /// <param name="settler">Settles strong keys.</param>
-/// <param name="pace">Limits the rate of pulled bytes.</param>
+/// <param name="rateLimiter">Limits the transfer rate.</param>
 /// <param name="range">The partition.</param>
-/// <param name="keep">Stores the progress now and then; durable when it returns.</param>
+/// <param name="checkpoint">Checkpoints the progress; durable when it returns.</param>
 internal sealed class PartitionPull(
-    PullProgress progress, AskReplica ask, INearSide near, IRegisterSettler settler, IRateLimiter pace, RepairRange range, Action<PullProgress> keep)
+    PullProgress progress, AskReplica send, INearSide local, IRegisterSettler settler, IRateLimiter rateLimiter, RepairRange range,
+    Action<PullProgress> checkpoint)
 {
-    /// <summary>How many bytes are pulled between two stored cursors; after a restart they are pulled again.</summary>
-    private const long KeepEveryBytes = 8 * 1024 * 1024;
+    /// <summary>Bytes between checkpoints. Data received after the last checkpoint is transferred again after a restart.</summary>
+    private const long CheckpointBytes = 8 * 1024 * 1024;
 
-    /// <summary>The most pages that are being stored at a time.</summary>
+    /// <summary>The maximum number of pages being stored at a time.</summary>
     private const int PagesAtOnce = 8;
 
     /// <summary>The next page waits while this many rows are being stored.</summary>
@@ -59,18 +61,18 @@ internal sealed class PartitionPull(
     /// <summary>Pages that are being stored, in order.</summary>
     private readonly Queue<StoredPage> _storing = new();
     private PullProgress _progress = progress;
-    private long _kept = progress.Bytes;
+    private long _checkpointed = progress.Bytes;
 
     private readonly record struct StoredPage(Task<ReplicaReply> Reply, ImmutableArray<ReplicaRow> Rows, long Bytes);
 
     private bool IsStoringEnough => _storing.Count == PagesAtOnce || _storing.Sum(page => page.Rows.Length) >= RowsAtOnce;
 
     /// <summary>
-    /// Pulls until every source was read. If one cannot be read, stores the progress and throws <see cref="RepairException"/>; or
+    /// Streams from every source. On failure, saves the progress and throws <see cref="RepairException"/> if a source cannot be read, or
     /// <see cref="RegisterNotSettledException"/> if a strong key cannot be settled.
     /// </summary>
     /// <param name="sources">All sources.</param>
-    /// <param name="cancellation">Ends it early.</param>
+    /// <param name="cancellation">Cancels the transfer.</param>
     public async Task<PullProgress> RunAsync(IReadOnlyList<ReplicaId> sources, CancellationToken cancellation)
     {
         try
@@ -86,11 +88,11 @@ internal sealed class PartitionPull(
         }
         finally
         {
-            keep(_progress);
+            checkpoint(_progress);
         }
     }
 
-    /// <summary>Pulls the rows of a source after the cursor. The next page is requested while earlier ones are being stored.</summary>
+    /// <summary>Streams a source's rows after the cursor. Requests the next page while earlier ones are being stored.</summary>
     private async Task PullAsync(ReplicaId source, CancellationToken cancellation)
     {
         Task<ReplicaReply>? next = AskAsync(source, _progress.After, cancellation);
@@ -105,22 +107,23 @@ internal sealed class PartitionPull(
             }
 
             cancellation.ThrowIfCancellationRequested();
-            near.TakeFloor(range, page.Floor);
+            local.TakeFloor(range, page.Floor);
             next = page.IsEnd || page.Rows.IsEmpty ? null : AskAsync(source, page.Rows[^1].RowKey, cancellation);
             if (page.Rows.IsEmpty) break;
             while (IsStoringEnough) await FinishPageAsync(cancellation).ConfigureAwait(false);
             var bytes = page.Rows.Sum(row => (long)row.RowKey.Length + row.Record.Length);
             var push = new RecordPush(range, page.Rows) { PurgeNumber = page.PurgeNumber };
-            _storing.Enqueue(new StoredPage(RowDelivery.SendAsync(push, some => near.AskAsync(some, cancellation), (_, _) => { }), page.Rows, bytes));
-            await pace.SpendAsync(bytes, cancellation).ConfigureAwait(false);
+            _storing.Enqueue(
+                new StoredPage(RowDelivery.SendAsync(push, some => local.AskAsync(some, cancellation), (_, _) => { }), page.Rows, bytes));
+            await rateLimiter.SpendAsync(bytes, cancellation).ConfigureAwait(false);
         }
 
         while (_storing.Count > 0) await FinishPageAsync(cancellation).ConfigureAwait(false);
     }
 
-    private Task<ReplicaReply> AskAsync(ReplicaId source, ReadOnlyMemory<byte> after, CancellationToken cancellation) => ask(
+    private Task<ReplicaReply> AskAsync(ReplicaId source, ReadOnlyMemory<byte> after, CancellationToken cancellation) => send(
         source,
-        new TransferQuery(range, after, RecordQuery.MaximumLimitBytes, _progress.Epoch) { PurgeNumber = near.PurgeOf(range).Number },
+        new TransferQuery(range, after, RecordQuery.MaximumLimitBytes, _progress.Epoch) { PurgeNumber = local.PurgeOf(range).Number },
         cancellation);
 
     /// <summary>Waits until the oldest page is durable and its strong keys are settled, then moves the cursor past it.</summary>
@@ -130,15 +133,15 @@ internal sealed class PartitionPull(
         if (await page.Reply.ConfigureAwait(false) is var reply and not ReplicaStored) throw FailureOf(reply);
         if (RegisterCodec.KeysIn(page.Rows) is { Count: > 0 } strong) await settler.SettleAsync(strong, cancellation).ConfigureAwait(false);
         _progress = _progress with { After = page.Rows[^1].RowKey, Bytes = _progress.Bytes + page.Bytes };
-        if (_progress.Bytes - _kept < KeepEveryBytes) return;
-        _kept = _progress.Bytes;
-        keep(_progress);
+        if (_progress.Bytes - _checkpointed < CheckpointBytes) return;
+        _checkpointed = _progress.Bytes;
+        checkpoint(_progress);
     }
 
     private static RepairException FailureOf(ReplicaReply reply) => new(reply switch
     {
         ReplicaRefusal refusal => refusal,
-        ReplicaRows => new ReplicaRefusal(RefusalReason.Unreadable, "the source sent a row that is no record"),
-        _ => new ReplicaRefusal(RefusalReason.NotComparable, $"a {reply.GetType().Name} is no answer"),
+        ReplicaRows => new ReplicaRefusal(RefusalReason.Unreadable, "the source sent a row that is not a record"),
+        _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}"),
     });
 }

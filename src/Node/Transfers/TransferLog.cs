@@ -6,8 +6,8 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The progress of this node's pulls, on disk: the file <c>transfers</c>, a <see cref="CheckedFile"/> around TransferState of
-/// <c>akkakv.proto</c>. Any thread.
+/// Persists the progress of this node's incoming transfers in the file <c>transfers</c>, a <see cref="CheckedFile"/> that wraps the
+/// TransferState message from <c>akkakv.proto</c>. Thread-safe.
 /// </summary>
 internal sealed class TransferLog
 {
@@ -33,7 +33,7 @@ internal sealed class TransferLog
         }
     }
 
-    /// <summary>All pulls with stored progress.</summary>
+    /// <summary>All transfers with saved progress.</summary>
     public IReadOnlyList<PullProgress> Pulls
     {
         get
@@ -42,13 +42,13 @@ internal sealed class TransferLog
         }
     }
 
-    /// <summary>The progress of a pull; its beginning if nothing is stored.</summary>
+    /// <summary>A transfer's saved progress, or its initial state if none is saved.</summary>
     public PullProgress Of(int partition, long epoch)
     {
         lock (_gate) return _pulls.GetValueOrDefault((partition, epoch)) ?? PullProgress.Begin(partition, epoch);
     }
 
-    /// <summary>Stores the progress of a pull. Durable when it returns.</summary>
+    /// <summary>Saves a transfer's progress. Durable when it returns.</summary>
     public void Keep(PullProgress progress)
     {
         lock (_gate)
@@ -58,7 +58,7 @@ internal sealed class TransferLog
         }
     }
 
-    /// <summary>Forgets the pulls of all other moves, which are over. Durable when it returns.</summary>
+    /// <summary>Discards the progress of all other moves, which have ended. Durable when it returns.</summary>
     public void KeepOnly(IReadOnlySet<(int Partition, long Epoch)> moves)
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Carries the frames of a lane as Akka messages, to a node that does not accept lane connections.</summary>
+/// <summary>Carries a lane's frames as Akka messages, for nodes whose lane port cannot be used.</summary>
 /// <param name="greeter">The actor that receives the node's messages.</param>
 /// <param name="node">The node's actor for this lane.</param>
 /// <param name="session">The lane's session.</param>

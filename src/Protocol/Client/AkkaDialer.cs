@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Sends hellos to nodes over Akka.Remote, because an <see cref="AkkaKvClient"/> knows nodes by their Akka addresses. Frames then go over a
-/// connection of their own if the node accepts one, else as Akka messages.
+/// Performs the lane handshake over Akka.Remote, because an <see cref="AkkaKvClient"/> knows only the nodes' Akka addresses. Frames then
+/// use a dedicated connection if the node accepts one, and Akka messages otherwise.
 /// </summary>
 internal sealed class AkkaDialer : INodeDialer
 {
@@ -12,11 +12,11 @@ internal sealed class AkkaDialer : INodeDialer
     private readonly PeerTls? _tls;
     private readonly string _scheme;
 
-    /// <summary>A dialer that uses an actor system with remoting.</summary>
+    /// <summary>Creates a dialer for an actor system that has remoting enabled.</summary>
     public AkkaDialer(ActorSystem system, PeerTls? tls)
     {
         _tls = tls;
-        // The scheme differs with TLS, which both ends must use, or neither.
+        // The scheme depends on TLS, so both ends must use the same setting.
         _scheme = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol;
         _greeter = system.ActorOf(Props.Create(() => new GreeterActor()));
     }
@@ -30,19 +30,20 @@ internal sealed class AkkaDialer : INodeDialer
     {
         var greeting = new Greeting($"{_scheme}://akkakv@{address}/user/akkakv/clients", hello);
         _greeter.Tell(greeting);
-        (LaneWelcome Welcome, IActorRef Node) answer;
-        using (cancellationToken.UnsafeRegister(_ => _greeter.Tell(new GivenUp(greeting)), null)) answer = await greeting.Welcomed.Task.ConfigureAwait(false);
+        (LaneWelcome Welcome, IActorRef Node) response;
+        using (cancellationToken.UnsafeRegister(_ => _greeter.Tell(new GivenUp(greeting)), null))
+            response = await greeting.Welcomed.Task.ConfigureAwait(false);
 
-        // In the application's own actor system, this client does not know the certificate, so it cannot open a TLS connection itself.
+        // In an application's own actor system, the client has no access to the certificate and cannot open a TLS connection itself.
         var isTrusted = _tls is not null || !_scheme.Contains("ssl", StringComparison.Ordinal);
-        if (answer.Welcome.Self.TakesConnections && isTrusted)
+        if (response.Welcome.Self.TakesConnections && isTrusted)
         {
             var host = address[..address.LastIndexOf(':')];
             try
             {
-                return (
-                    await LaneConnection.ConnectAsync(host, answer.Welcome.Self.LanePort, _tls?.ToConnect(host), hello, loop, cancellationToken).ConfigureAwait(false),
-                    answer.Welcome);
+                var connection = await LaneConnection.ConnectAsync(
+                    host, response.Welcome.Self.LanePort, _tls?.ToConnect(host), hello, loop, cancellationToken).ConfigureAwait(false);
+                return (connection, response.Welcome);
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
@@ -50,7 +51,7 @@ internal sealed class AkkaDialer : INodeDialer
             }
         }
 
-        return (new AkkaConnection(_greeter, answer.Node, hello.Session), answer.Welcome);
+        return (new AkkaConnection(_greeter, response.Node, hello.Session), response.Welcome);
     }
 
     /// <summary>Stops the actor, and with it all traffic over Akka.</summary>

@@ -5,15 +5,17 @@ using Akka.Configuration;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// A client for applications outside the cluster, over Akka.Remote. It gets the ring from any node, and sends requests straight to the owners of
-/// their keys. If a node is lost, refuses, or does not answer, the client sends the request to the next node. It marks such a write as a retry, so
-/// that it takes effect once. Thread-safe.
+/// A client that connects to a cluster from the outside over Akka.Remote. It fetches the ring from any node and sends each request directly
+/// to a replica of its key. If that node is down, rejects the request or does not respond, the client retries on the next node. Retried
+/// writes are deduplicated and take effect once. This class is thread-safe.
 /// </summary>
 /// <remarks>
-/// Arguments are copied before a call returns. The client bounds how many requests are with nodes
-/// (<see cref="AkkaKvClientOptions.RequestsInFlight"/>), and how many wait for their turn (<see cref="AkkaKvClientOptions.RequestsWaiting"/>).
-/// Callers that await their answers are slowed down; beyond the second bound, requests fail with <see cref="Overloaded"/>. Cancellation ends the
-/// wait, not the request: a cancelled write may still take effect.
+/// <para>Arguments are copied before a call returns. The client limits the number of requests in flight
+/// (<see cref="AkkaKvClientOptions.RequestsInFlight"/>) and the number queued (<see cref="AkkaKvClientOptions.RequestsWaiting"/>). Queuing
+/// applies backpressure to callers, and requests fail with <see cref="Overloaded"/> once the queue is full. Cancellation stops the wait but
+/// not the request, so a canceled write may still take effect.</para>
+/// <para>The client splits multi-key requests, sends each key directly to one of its replicas, and retries each key independently. Keys for
+/// the same node share frames. The limits of <see cref="MultiRequest"/> apply to the request, but the response size is unlimited.</para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -32,7 +34,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
 
     private AkkaKvClient(ActorSystem system, ActorSystem? owned, IReadOnlyList<string> contacts, AkkaKvClientOptions options)
     {
-        if (contacts.Count == 0) throw new ArgumentException("Name at least one node as host:port.", nameof(contacts));
+        if (contacts.Count == 0) throw new ArgumentException("Specify at least one node as host:port.", nameof(contacts));
         _owned = owned;
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsInFlight, 1, nameof(options));
         ArgumentOutOfRangeException.ThrowIfNegative(options.RequestsWaiting, nameof(options));
@@ -44,14 +46,14 @@ public sealed class AkkaKvClient : IAkkaKvClient
         system.RegisterOnTermination(_loop.Close);
     }
 
-    /// <summary>A client with its own actor system, on a free port of the loopback interface.</summary>
-    /// <param name="contacts">The addresses of some nodes, as host:port with the Akka port.</param>
+    /// <summary>Creates a client with its own actor system, which listens on a free loopback port.</summary>
+    /// <param name="contacts">One or more node addresses in host:port form, using the Akka port.</param>
     public static AkkaKvClient Connect(params string[] contacts) => Connect(contacts, new AkkaKvClientOptions());
 
-    /// <summary>A client with its own actor system.</summary>
-    /// <param name="contacts">The addresses of some nodes, as host:port with the Akka port.</param>
-    /// <param name="options">Timeouts, bounds and TLS.</param>
-    /// <param name="host">The address at which nodes reach this process.</param>
+    /// <summary>Creates a client with its own actor system.</summary>
+    /// <param name="contacts">One or more node addresses in host:port form, using the Akka port.</param>
+    /// <param name="options">Timeouts, limits and TLS settings.</param>
+    /// <param name="host">The address at which nodes can reach this process.</param>
     public static AkkaKvClient Connect(IReadOnlyList<string> contacts, AkkaKvClientOptions options, string host = "127.0.0.1")
     {
         var config = ConfigurationFactory.ParseString($$"""
@@ -86,30 +88,31 @@ public sealed class AkkaKvClient : IAkkaKvClient
         }
     }
 
-    /// <summary>A client in an existing actor system, which must have remoting. Disposing the client leaves the actor system running.</summary>
-    /// <param name="system">The actor system.</param>
-    /// <param name="contacts">The addresses of some nodes, as host:port with the Akka port.</param>
-    /// <param name="options">Timeouts and bounds; null for the defaults.</param>
+    /// <summary>Creates a client in an existing actor system. Disposing the client leaves the actor system running.</summary>
+    /// <param name="system">The actor system, which must have remoting enabled.</param>
+    /// <param name="contacts">One or more node addresses in host:port form, using the Akka port.</param>
+    /// <param name="options">Timeouts and limits, or null for the defaults.</param>
     public static AkkaKvClient Create(ActorSystem system, IReadOnlyList<string> contacts, AkkaKvClientOptions? options = null) =>
         new(system, null, contacts, options ?? new AkkaKvClientOptions());
 
-    /// <summary>Stores text, as UTF-8.</summary>
+    /// <summary>Stores a string, encoded as UTF-8.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
     public Task<Written> PutAsync(string key, string value, CancellationToken cancellationToken = default) =>
         PutAsync(UnicodeText.ToUtf8(key, "key"), UnicodeText.ToUtf8(value, "value"), cancellationToken);
 
-    /// <summary>Stores bytes.</summary>
+    /// <summary>Stores a binary value.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
     public Task<Written> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         key.Length is 0 or > KeyLimits.MaximumBytes
             ? PutAsync(new Put(key, value), cancellationToken)
             : _requests.PutAsync(key.Span, value.Span, cancellationToken);
 
-    /// <summary>Stores a value with the options of the request, such as context, W and condition.</summary>
+    /// <summary>Stores a value with request options such as a context, W or a condition.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
-    public Task<Written> PutAsync(Put put, CancellationToken cancellationToken = default) => _requests.BeginAsync<Written>(put, true, cancellationToken)!;
+    public Task<Written> PutAsync(Put put, CancellationToken cancellationToken = default) =>
+        _requests.BeginAsync<Written>(put, true, cancellationToken)!;
 
-    /// <summary>Reads a key; null if it has no value.</summary>
+    /// <summary>Reads a key. Returns null if the key has no value.</summary>
     /// <exception cref="AkkaKvException">The key could not be read.</exception>
     public Task<Found?> GetAsync(string key, CancellationToken cancellationToken = default) =>
         GetAsync(UnicodeText.ToUtf8(key, "key"), cancellationToken);
@@ -120,9 +123,10 @@ public sealed class AkkaKvClient : IAkkaKvClient
             ? GetAsync(new Get(key), cancellationToken)
             : _loop.SendAsync<Found>(MessageKind.Get, RequestEncoder.Get(key.Span), Token.Of(key.Span), null, true, cancellationToken);
 
-    /// <summary>Reads a key with the options of the request, such as R and context; null if it has no value.</summary>
+    /// <summary>Reads a key with request options such as R or a context. Returns null if the key has no value.</summary>
     /// <exception cref="AkkaKvException">The key could not be read.</exception>
-    public Task<Found?> GetAsync(Get get, CancellationToken cancellationToken = default) => _requests.BeginAsync<Found>(get, true, cancellationToken);
+    public Task<Found?> GetAsync(Get get, CancellationToken cancellationToken = default) =>
+        _requests.BeginAsync<Found>(get, true, cancellationToken);
 
     /// <summary>Deletes a key's value, if it has one.</summary>
     /// <exception cref="AkkaKvException">The value was not deleted, or the outcome is unknown.</exception>
@@ -133,13 +137,15 @@ public sealed class AkkaKvClient : IAkkaKvClient
     public Task<Deleted> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
         DeleteAsync(new Delete(key), cancellationToken);
 
-    /// <summary>Deletes a key's value with the options of the request, such as context, W and condition.</summary>
+    /// <summary>Deletes a key's value with request options such as a context, W or a condition.</summary>
     /// <exception cref="AkkaKvException">The value was not deleted, or the outcome is unknown.</exception>
     public Task<Deleted> DeleteAsync(Delete delete, CancellationToken cancellationToken = default) =>
         _requests.BeginAsync<Deleted>(delete, true, cancellationToken)!;
 
-    /// <summary>Reads several keys. The replies are in the order of the keys: <see cref="Found"/>, <see cref="NotFound"/> or a failure.</summary>
-    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
+    /// <summary>
+    /// Reads several keys. Returns one reply per key, in order: <see cref="Found"/>, <see cref="NotFound"/> or a failure.
+    /// </summary>
+    /// <exception cref="AkkaKvException">The request exceeds a limit. Failures of individual keys are returned as replies.</exception>
     public Task<MultiReply> MultiGetAsync(IEnumerable<string> keys, CancellationToken cancellationToken = default) =>
         MultiGetAsync(new MultiGet([.. keys.Select(key => new Get(key))]), cancellationToken);
 
@@ -148,27 +154,31 @@ public sealed class AkkaKvClient : IAkkaKvClient
         MultiGetAsync(new MultiGet([.. keys.Select(key => new Get(key))]), cancellationToken);
 
     /// <inheritdoc cref="MultiGetAsync(IEnumerable{string},CancellationToken)"/>
-    public Task<MultiReply> MultiGetAsync(MultiGet gets, CancellationToken cancellationToken = default) => SendAllAsync(gets, cancellationToken);
+    public Task<MultiReply> MultiGetAsync(MultiGet gets, CancellationToken cancellationToken = default) =>
+        SendAllAsync(gets, cancellationToken);
 
     /// <summary>
-    /// Stores several values independently: some may be stored and others not. The replies are in the order of the values: <see cref="Written"/> or a
-    /// failure.
+    /// Stores several values. The operation is not atomic: some writes may succeed while others fail. Returns one reply per value, in
+    /// order: <see cref="Written"/> or a failure.
     /// </summary>
-    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
-    public Task<MultiReply> MultiPutAsync(IEnumerable<KeyValuePair<string, string>> values, CancellationToken cancellationToken = default) =>
-        MultiPutAsync(
-            new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]), cancellationToken);
+    /// <exception cref="AkkaKvException">The request exceeds a limit. Failures of individual keys are returned as replies.</exception>
+    public Task<MultiReply> MultiPutAsync(
+        IEnumerable<KeyValuePair<string, string>> values, CancellationToken cancellationToken = default) =>
+        MultiPutAsync(new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]), cancellationToken);
 
     /// <inheritdoc cref="MultiPutAsync(IEnumerable{KeyValuePair{string, string}},CancellationToken)"/>
     public Task<MultiReply> MultiPutAsync(
         IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> values, CancellationToken cancellationToken = default) =>
         MultiPutAsync(new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]), cancellationToken);
 
-    /// <summary>Puts and deletes several keys independently. The replies are in the order of the requests.</summary>
-    /// <exception cref="AkkaKvException">The request as a whole exceeds a bound. If a single key fails, its reply is the failure.</exception>
-    public Task<MultiReply> MultiPutAsync(MultiPut writes, CancellationToken cancellationToken = default) => SendAllAsync(writes, cancellationToken);
+    /// <summary>Stores and deletes several keys. The operation is not atomic. Returns one reply per write, in order.</summary>
+    /// <exception cref="AkkaKvException">The request exceeds a limit. Failures of individual keys are returned as replies.</exception>
+    public Task<MultiReply> MultiPutAsync(MultiPut writes, CancellationToken cancellationToken = default) =>
+        SendAllAsync(writes, cancellationToken);
 
-    /// <summary>Sends a request and returns its reply, also if that is a failure. Cancellation ends the wait, not the request.</summary>
+    /// <summary>
+    /// Sends a request and returns its reply. Failures are returned rather than thrown. Cancellation stops the wait but not the request.
+    /// </summary>
     public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken = default) =>
         _requests.BeginAsync<ClientReply>(request, false, cancellationToken)!;
 
@@ -176,7 +186,8 @@ public sealed class AkkaKvClient : IAkkaKvClient
     AkkaKvOptions IAkkaKvClient.Options => _options;
 
     /// <inheritdoc/>
-    Task<ClientReply> IAkkaKvClient.SendAsync(IClientRequest request, CancellationToken cancellationToken) => _requests.SendAsync(request, cancellationToken);
+    Task<ClientReply> IAkkaKvClient.SendAsync(IClientRequest request, CancellationToken cancellationToken) =>
+        _requests.SendAsync(request, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -1,39 +1,44 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Timeouts, bounds and TLS of an <see cref="AkkaKvClient"/>.</summary>
+/// <summary>Timeouts, limits and TLS settings for an <see cref="AkkaKvClient"/>.</summary>
 public sealed record AkkaKvClientOptions
 {
-    /// <summary>How long a request may take, retries included, unless it has a timeout of its own.</summary>
+    /// <summary>The timeout, including retries, for requests that do not specify their own. The default is 5 seconds.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most requests that are sent and unanswered, from 1; further ones wait, within their own timeout.</summary>
+    /// <summary>
+    /// The maximum number of requests in flight (at least 1). Additional requests are queued, and queue time counts toward their timeout.
+    /// The default is 10,000.
+    /// </summary>
     public int RequestsInFlight { get; init; } = 10_000;
 
-    /// <summary>Most requests that wait; further ones fail with <see cref="Overloaded"/> at once.</summary>
+    /// <summary>
+    /// The maximum number of queued requests. Additional requests fail immediately with <see cref="Overloaded"/>. The default is 50,000.
+    /// </summary>
     public int RequestsWaiting { get; init; } = 50_000;
 
     /// <summary>
-    /// How long a node has to answer a request before the client sends it to the next node, a write as a retry of the same write. Doubles with each
-    /// attempt.
+    /// How long to wait for a node's response before retrying on the next node. Retried writes are deduplicated. The wait doubles with each
+    /// attempt. The default is 2 seconds.
     /// </summary>
     public TimeSpan AnswerLimit { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a node may be silent before the client closes its lane.</summary>
+    /// <summary>How long a node may be silent before the client closes the connection. The default is 2 seconds.</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The bounds of each lane.</summary>
+    /// <summary>Flow control limits for each lane (the multiplexed channel between the client and one node).</summary>
     public LaneSettings Lane { get; init; } = new();
 
-    /// <summary>How this client authenticates to nodes that use TLS; null for plain text. Only for clients with their own actor system.</summary>
+    /// <summary>The mutual TLS configuration, or null for plaintext. Applies only to clients that create their own actor system.</summary>
     public PeerTls? Tls { get; init; }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Turns values into bytes for the methods of <see cref="AkkaKvClientExtensions"/>.</summary>
+    /// <summary>The serializer that the <see cref="AkkaKvClientExtensions"/> methods use for typed values.</summary>
     public AkkaKvSerializer Serializer { get; init; } = AkkaKvSerializer.Default;
 
-    /// <summary>The same as <see cref="IAkkaKvClient"/> shows it.</summary>
+    /// <summary>Converts these options to the form that <see cref="IAkkaKvClient"/> exposes.</summary>
     internal AkkaKvOptions ToOptions(IReadOnlyList<string> contacts) => new AkkaKvOptions
     {
         Endpoints = [.. contacts],

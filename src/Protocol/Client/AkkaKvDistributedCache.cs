@@ -3,31 +3,32 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// An <see cref="IDistributedCache"/> in AkkaKv, for ASP.NET Core's sessions, <c>HybridCache</c>, and anything else that takes one. With a container it
-/// takes one line: <c>services.AddAkkaKvClient().AddAkkaKvDistributedCache()</c>.
+/// An <see cref="IDistributedCache"/> backed by AkkaKv, for ASP.NET Core sessions, <c>HybridCache</c> and other consumers. With dependency
+/// injection, register it by calling <c>services.AddAkkaKvClient().AddAkkaKvDistributedCache()</c>.
 /// </summary>
 /// <remarks>
-/// <para>An entry with a sliding expiration expires between one and one and an eighth windows after its last read. If a read coincides with a new value,
-/// the new value wins; if it coincides with a removal, the entry is gone. Entries can be read while the cluster takes no writes. They then expire as if
-/// they had not been read.</para>
-/// <para>Output caching keeps its pages in an <c>IOutputCacheStore</c>, which this is not.</para>
-/// <para>The synchronous methods block their thread until the answer arrives; prefer the asynchronous ones.</para>
+/// <para>An entry with a sliding expiration expires between 1 and 1.125 windows after its last read. If a read races with a write, the new
+/// value wins. If it races with a removal, the entry stays removed. Entries remain readable while the cluster cannot accept writes, but
+/// those reads do not extend their expiration.</para>
+/// <para>Output caching requires an <c>IOutputCacheStore</c>, which this class does not implement.</para>
+/// <para>The synchronous methods block the calling thread until the response arrives. Prefer the asynchronous methods.</para>
 /// </remarks>
 public sealed class AkkaKvDistributedCache : IDistributedCache
 {
     private readonly ClusterCache _cache;
 
-    /// <summary>A cache in a cluster.</summary>
-    /// <param name="client">The client; not disposed with the cache.</param>
-    /// <param name="prefix">Prepended to every key. A key that then exceeds 1,024 bytes of UTF-8 is shortened with a hash.</param>
-    /// <param name="time">The clock for expirations; null for the system's.</param>
+    /// <summary>Creates a cache that stores its entries through the given client.</summary>
+    /// <param name="client">The client. The cache does not dispose it.</param>
+    /// <param name="prefix">A prefix for every key. A prefixed key longer than 1,024 UTF-8 bytes is shortened with a hash.</param>
+    /// <param name="time">The clock for expirations, or null for the system clock.</param>
     public AkkaKvDistributedCache(AkkaKvClient client, string prefix = "", TimeProvider? time = null)
         : this((IAkkaKvClient)client, prefix, time)
     {
     }
 
     /// <inheritdoc cref="AkkaKvDistributedCache(AkkaKvClient, string, TimeProvider)"/>
-    public AkkaKvDistributedCache(IAkkaKvClient client, string prefix = "", TimeProvider? time = null) => _cache = new ClusterCache(client, prefix, time);
+    public AkkaKvDistributedCache(IAkkaKvClient client, string prefix = "", TimeProvider? time = null) =>
+        _cache = new ClusterCache(client, prefix, time);
 
     /// <inheritdoc/>
     public byte[]? Get(string key) => _cache.Get(key);

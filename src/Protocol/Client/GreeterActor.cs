@@ -3,29 +3,29 @@ using Akka.Remote;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>A hello to be sent to a node.</summary>
-/// <param name="Path">The path of the node's actor that welcomes clients.</param>
-/// <param name="Hello">The hello.</param>
+/// <summary>A handshake request to send to a node.</summary>
+/// <param name="Path">The path of the node's actor that accepts clients.</param>
+/// <param name="Hello">The handshake message.</param>
 internal sealed record Greeting(string Path, LaneHello Hello) : INoSerializationVerificationNeeded
 {
     /// <summary>Completes with the welcome and the node's actor for the lane.</summary>
-    public TaskCompletionSource<(LaneWelcome Welcome, IActorRef Node)> Welcomed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<(LaneWelcome Welcome, IActorRef Node)> Welcomed { get; } = new(
+        TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
-/// <summary>The client does not wait for the welcome any more.</summary>
+/// <summary>The client has stopped waiting for the handshake response.</summary>
 internal sealed record GivenUp(Greeting Greeting) : INoSerializationVerificationNeeded;
 
-/// <summary>A connection is listened to, or was closed.</summary>
+/// <summary>A connection was opened or closed.</summary>
 internal sealed record ConnectionChange(AkkaConnection Connection, bool IsOpen) : INoSerializationVerificationNeeded;
 
-/// <summary>The client's actor: sends its hellos, and delivers the frames that nodes send as Akka messages.</summary>
-/// <remarks>Bounds: one greeting and one connection for each node that the client knows.</remarks>
+/// <summary>Sends a client's handshakes and delivers the frames that nodes send as Akka messages.</summary>
+/// <remarks>Holds at most one pending handshake and one connection per known node.</remarks>
 internal sealed class GreeterActor : ReceiveActor
 {
     private readonly Dictionary<ulong, Greeting> _greetings = [];
     private readonly Dictionary<ulong, AkkaConnection> _connections = [];
 
-    /// <summary>The actor of one client.</summary>
     public GreeterActor()
     {
         Receive<Greeting>(greeting =>
@@ -56,7 +56,8 @@ internal sealed class GreeterActor : ReceiveActor
         });
         Receive<DisassociatedEvent>(lost =>
         {
-            foreach (var connection in _connections.Values.Where(one => one.Address == lost.RemoteAddress).ToList()) End(connection, "the node is gone");
+            foreach (var connection in _connections.Values.Where(one => one.Address == lost.RemoteAddress).ToList())
+                End(connection, "the node disconnected");
         });
     }
 

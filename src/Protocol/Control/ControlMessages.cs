@@ -1,24 +1,24 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Marks the messages between nodes about the cluster itself. They are a closed set of rare, small types, which the <see cref="ControlSerializer"/>
-/// serializes.
+/// Marks the cluster management messages that nodes exchange. These form a closed set of small, infrequent messages, serialized by
+/// <see cref="ControlSerializer"/>.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public interface IControlMessage;
 
-/// <summary>The data with which a node introduces itself.</summary>
+/// <summary>A node's identity, address and placement.</summary>
 /// <param name="Name">Its configured name.</param>
-/// <param name="Replica">Its replica id.</param>
+/// <param name="Replica">Its replica ID.</param>
 /// <param name="Host">The host at which other nodes reach it.</param>
 /// <param name="Port">The port at which other nodes reach it.</param>
-/// <param name="DataCenter">The name of its data centre.</param>
+/// <param name="DataCenter">The name of its data center.</param>
 /// <param name="Rack">The name of its rack.</param>
 /// <param name="Weight">Its share of the partitions, relative to the weights of the other members.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record MemberCard(string Name, ulong Replica, string Host, int Port, string DataCenter, string Rack, int Weight);
 
-/// <summary>Asks a node for its ring, and introduces the sender. Answered by <see cref="RingAnswer"/>.</summary>
+/// <summary>Requests a node's ring and identifies the sender. The response is <see cref="RingAnswer"/>.</summary>
 /// <param name="Card">The sender.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingQuery(MemberCard Card) : IControlMessage;
@@ -30,20 +30,20 @@ public sealed record RingQuery(MemberCard Card) : IControlMessage;
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingAnswer(MemberCard Card, byte[] Ring, int ConnectedMembers) : IControlMessage;
 
-/// <summary>Paxos phase 1 for the first ring. Answered by <see cref="RingPromise"/> or <see cref="RingReject"/>.</summary>
+/// <summary>Paxos phase 1 for the first ring. The response is <see cref="RingPromise"/> or <see cref="RingReject"/>.</summary>
 /// <param name="Ballot">The proposer's ballot.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingPrepare(Ballot Ballot) : IControlMessage;
 
-/// <summary>The sender promises to take part in no lower ballot. The promise is durable before it is sent.</summary>
+/// <summary>The sender promises to reject all lower ballots. The promise is durable before it is sent.</summary>
 /// <param name="Ballot">The ballot that is promised.</param>
-/// <param name="Replica">The sender's replica id.</param>
+/// <param name="Replica">The sender's replica ID.</param>
 /// <param name="Accepted">The highest ballot in which the sender has accepted a ring; round 0 for none.</param>
 /// <param name="AcceptedRing">That ring, encoded; empty for none.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingPromise(Ballot Ballot, ulong Replica, Ballot Accepted, byte[] AcceptedRing) : IControlMessage;
 
-/// <summary>Paxos phase 2 for the first ring. Answered by <see cref="RingAccepted"/> or <see cref="RingReject"/>.</summary>
+/// <summary>Paxos phase 2 for the first ring. The response is <see cref="RingAccepted"/> or <see cref="RingReject"/>.</summary>
 /// <param name="Ballot">The proposer's ballot.</param>
 /// <param name="Ring">The ring, encoded.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
@@ -51,13 +51,13 @@ public sealed record RingAccept(Ballot Ballot, byte[] Ring) : IControlMessage;
 
 /// <summary>The sender has accepted the ring of that ballot. The acceptance is durable before it is sent.</summary>
 /// <param name="Ballot">The ballot.</param>
-/// <param name="Replica">The sender's replica id.</param>
+/// <param name="Replica">The sender's replica ID.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingAccepted(Ballot Ballot, ulong Replica) : IControlMessage;
 
 /// <summary>The sender has promised a higher ballot.</summary>
-/// <param name="Ballot">The ballot that is refused.</param>
-/// <param name="Replica">The sender's replica id.</param>
+/// <param name="Ballot">The rejected ballot.</param>
+/// <param name="Replica">The sender's replica ID.</param>
 /// <param name="Promised">The ballot that the sender has promised; the proposer must choose a higher one.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingReject(Ballot Ballot, ulong Replica, Ballot Promised) : IControlMessage;

@@ -1,12 +1,12 @@
 namespace AkkaKv.Protocol;
 
-// Messages that decide later rings: those of ControlMessages, with the epoch of the ring that is being decided. Also the members' reports on moves of
-// partitions.
+// The Paxos messages for every ring after the first, which add an epoch to those in ControlMessages, and partition move reports.
 
 /// <summary>
-/// Paxos phase 1 for the ring of an epoch. Answered by <see cref="EpochPromise"/>, <see cref="EpochReject"/>, or <see cref="RingDecided"/>.
+/// Paxos phase 1 for the ring of an epoch. The response is <see cref="EpochPromise"/>, <see cref="EpochReject"/>, or
+/// <see cref="RingDecided"/>.
 /// </summary>
-/// <param name="Epoch">The epoch of the ring to decide; the receiver must have the ring before it.</param>
+/// <param name="Epoch">The epoch of the ring to decide. The receiver must have the previous ring.</param>
 /// <param name="Prepare">The proposer's ballot.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record EpochPrepare(long Epoch, RingPrepare Prepare) : IControlMessage;
@@ -18,7 +18,8 @@ public sealed record EpochPrepare(long Epoch, RingPrepare Prepare) : IControlMes
 public sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMessage;
 
 /// <summary>
-/// Paxos phase 2 for the ring of an epoch. Answered by <see cref="EpochAccepted"/>, <see cref="EpochReject"/>, or <see cref="RingDecided"/>.
+/// Paxos phase 2 for the ring of an epoch. The response is <see cref="EpochAccepted"/>, <see cref="EpochReject"/>, or
+/// <see cref="RingDecided"/>.
 /// </summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Accept">The ring.</param>
@@ -31,32 +32,32 @@ public sealed record EpochAccept(long Epoch, RingAccept Accept) : IControlMessag
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record EpochAccepted(long Epoch, RingAccepted Accepted) : IControlMessage;
 
-/// <summary>A refusal for an epoch.</summary>
+/// <summary>A rejection for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
-/// <param name="Reject">The refusal.</param>
+/// <param name="Reject">The rejection.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record EpochReject(long Epoch, RingReject Reject) : IControlMessage;
 
-/// <summary>Asks a member for its progress with the moves under way. Answered by <see cref="MoveReport"/>.</summary>
+/// <summary>Requests a member's progress on the current partition moves. The response is <see cref="MoveReport"/>.</summary>
 /// <param name="Epoch">The epoch of the sender's ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record MoveReportQuery(long Epoch) : IControlMessage;
 
-/// <summary>A member's progress with the moves under way.</summary>
+/// <summary>A member's progress on the current partition moves.</summary>
 /// <param name="Replica">The member.</param>
-/// <param name="PersistedEpoch">The epoch of the newest ring that the member has on disk. It answers all requests by this ring.</param>
+/// <param name="PersistedEpoch">The epoch of the newest ring that the member has on disk and uses for all requests.</param>
 /// <param name="Pulled">
-/// The partitions of pending moves that the member has pulled completely: for each, its number (4 bytes) and the epoch in which the move began (8
-/// bytes), little-endian.
+/// The pending partitions that the member has fully received. Each entry is the partition number (4 bytes) followed by the epoch in which
+/// the move began (8 bytes), little-endian.
 /// </param>
-/// <param name="HoldsOnlyItsOwn">True if the member has no stray copies left: it has handed over all rows of partitions that it does not own.</param>
-/// <param name="PulledBytes">Bytes pulled for the moves under way.</param>
-/// <param name="Detail">What the member is doing, as text.</param>
+/// <param name="HoldsOnlyItsOwn">True if the member has handed off all rows of partitions that it does not own.</param>
+/// <param name="PulledBytes">Bytes received for the current moves.</param>
+/// <param name="Detail">A description of the member's current activity.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record MoveReport(
     ulong Replica, long PersistedEpoch, byte[] Pulled, bool HoldsOnlyItsOwn, long PulledBytes, string Detail) : IControlMessage;
 
-/// <summary>A node that is in no ring asks a member to join. It repeats the request until a ring includes it; there is no other answer.</summary>
+/// <summary>A request to join the ring. There is no direct response: the sender repeats the request until a ring includes it.</summary>
 /// <param name="Card">The sender.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record JoinRequest(MemberCard Card) : IControlMessage;

@@ -2,7 +2,7 @@ namespace AkkaKv.Protocol;
 
 // Messages between the autoscaler and the members.
 
-/// <summary>Asks a member for its load. Answered by <see cref="LoadReport"/>.</summary>
+/// <summary>Asks a member for its load. The response is <see cref="LoadReport"/>.</summary>
 /// <param name="Epoch">The epoch of the sender's ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record LoadQuery(long Epoch) : IControlMessage;
@@ -14,4 +14,5 @@ public sealed record LoadQuery(long Epoch) : IControlMessage;
 /// <param name="DataBytes">The size of its stores.</param>
 /// <param name="FreeBytes">Free space on its disk; 0 if unknown.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record LoadReport(ulong Replica, long RequestsPerSecond, long P99Microseconds, long DataBytes, long FreeBytes) : IControlMessage;
+public sealed record LoadReport(
+    ulong Replica, long RequestsPerSecond, long P99Microseconds, long DataBytes, long FreeBytes) : IControlMessage;

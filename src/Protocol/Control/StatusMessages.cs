@@ -1,13 +1,13 @@
 namespace AkkaKv.Protocol;
 
-// Messages between members, for status pages that show all of them.
+// Messages that members exchange to build cluster-wide status pages.
 
-/// <summary>Asks a member for what it says of itself. Answered by <see cref="NodeReport"/>.</summary>
-/// <param name="WithHistory">True for its load of the last minutes, too.</param>
+/// <summary>Requests a member's status. The response is <see cref="NodeReport"/>.</summary>
+/// <param name="WithHistory">True to include the load history for the last few minutes.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record NodeReportQuery(bool WithHistory) : IControlMessage;
 
-/// <summary>What a member says of itself: its load, disk space, repair, clock, hints and moves.</summary>
+/// <summary>A member's status: load, disk space, repair, clock, hints and partition moves.</summary>
 /// <param name="Replica">The member.</param>
 /// <param name="Json">A JSON object with the same fields as in the status of the member. Later releases add fields.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]

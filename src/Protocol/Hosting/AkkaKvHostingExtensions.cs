@@ -7,28 +7,30 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>AkkaKv in an actor system of Akka.Hosting. All of it uses the client that <c>services.AddAkkaKvClient(...)</c> has registered.</summary>
+/// <summary>Akka.Hosting extensions for AkkaKv. All of them use the client registered by <c>services.AddAkkaKvClient(...)</c>.</summary>
 public static class AkkaKvHostingExtensions
 {
     /// <summary>
-    /// Adds an actor that takes <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and every other request of a client, and answers the sender with
-    /// the reply: inject <c>IRequiredActor&lt;AkkaKvActor&gt;</c>. Failures are replies too (<see cref="RequestFailure"/>).
+    /// Adds an actor that accepts <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and all other client requests, and sends each
+    /// reply to the sender. Failures are also sent as replies (<see cref="RequestFailure"/>). To use the actor, inject
+    /// <c>IRequiredActor&lt;AkkaKvActor&gt;</c>.
     /// </summary>
-    /// <param name="builder">The actor system.</param>
-    /// <param name="serviceKey">The key of a client that <c>AddKeyedAkkaKvClient</c> has registered; null for the one without a key.</param>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="serviceKey">The key of a client registered with <c>AddKeyedAkkaKvClient</c>, or null for the default client.</param>
     public static AkkaConfigurationBuilder WithAkkaKvClient(this AkkaConfigurationBuilder builder, string? serviceKey = null) =>
         builder.WithActors((system, registry, _) =>
             registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(ClientOf(system, serviceKey)), "akkakv-client")));
 
     /// <summary>
-    /// Stores the events and snapshots of persistent actors in AkkaKv: makes its journal and its snapshot store the default plugins, and adds the read
-    /// journal <see cref="AkkaKvReadJournal"/>.
+    /// Stores the events and snapshots of persistent actors in AkkaKv. Sets the AkkaKv journal and snapshot store as the default plugins
+    /// and adds <see cref="AkkaKvReadJournal"/>.
     /// </summary>
-    /// <param name="builder">The actor system.</param>
-    /// <param name="journal">Names the types of events, and changes settings.</param>
-    /// <param name="snapshots">Changes settings.</param>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="journal">Configures the journal and registers event types.</param>
+    /// <param name="snapshots">Configures the snapshot store.</param>
     public static AkkaConfigurationBuilder WithAkkaKvPersistence(
-        this AkkaConfigurationBuilder builder, Action<AkkaKvJournalOptions>? journal = null, Action<AkkaKvSnapshotOptions>? snapshots = null)
+        this AkkaConfigurationBuilder builder, Action<AkkaKvJournalOptions>? journal = null,
+        Action<AkkaKvSnapshotOptions>? snapshots = null)
     {
         var (events, states) = (new AkkaKvJournalOptions(), new AkkaKvSnapshotOptions());
         journal?.Invoke(events);
@@ -39,16 +41,17 @@ public static class AkkaKvHostingExtensions
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append);
     }
 
-    /// <summary>The client in the services of the host; throws if there is none.</summary>
+    /// <summary>Resolves the client from the host's services. Throws if none is registered.</summary>
     internal static IAkkaKvClient ClientOf(ActorSystem system, string? serviceKey) =>
         FindClient(system, serviceKey) ?? throw new InvalidOperationException(serviceKey is null
-            ? "The services of this host have no IAkkaKvClient. Call services.AddAkkaKvClient(...) too."
-            : $"The services of this host have no IAkkaKvClient with the key '{serviceKey}'. Call services.AddKeyedAkkaKvClient(\"{serviceKey}\") too.");
+            ? "No IAkkaKvClient is registered. Call services.AddAkkaKvClient(...)."
+            : $"No IAkkaKvClient is registered with the key '{serviceKey}'. Call services.AddKeyedAkkaKvClient(\"{serviceKey}\").");
 
-    /// <summary>The client in the services of the host; null if there is none, or no host.</summary>
+    /// <summary>Resolves the client from the host's services. Returns null if there is no host or no registered client.</summary>
     internal static IAkkaKvClient? FindClient(ActorSystem system, string? serviceKey)
     {
-        if (system.Settings.Setup.Get<DependencyResolverSetup>() is not { HasValue: true, Value.DependencyResolver: ServiceProviderDependencyResolver resolver })
+        var setup = system.Settings.Setup.Get<DependencyResolverSetup>();
+        if (setup is not { HasValue: true, Value.DependencyResolver: ServiceProviderDependencyResolver resolver })
             return null;
         return serviceKey is null
             ? resolver.ServiceProvider.GetService<IAkkaKvClient>()

@@ -6,20 +6,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Settings of the journal and the read journal. A property that is null leaves the value of the configuration or its default; hocon/persistence.conf
-/// explains them.
+/// Options for the journal and the read journal. A null property keeps the value from the HOCON configuration, or its default. See
+/// hocon/persistence.conf for details.
 /// </summary>
 public sealed class AkkaKvJournalOptions : JournalOptions
 {
     private readonly List<(string Name, Type Type, string? Tag)> _events = [];
 
-    /// <summary>The default journal of the actor system.</summary>
+    /// <summary>Creates options for the actor system's default journal.</summary>
     public AkkaKvJournalOptions()
         : this(isDefaultPlugin: true)
     {
     }
 
-    /// <summary>A journal, the default one or not.</summary>
+    /// <summary>Creates journal options and specifies whether this journal is the default plugin.</summary>
     public AkkaKvJournalOptions(bool isDefaultPlugin)
         : base(isDefaultPlugin)
     {
@@ -28,66 +28,70 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     /// <inheritdoc/>
     public override string Identifier { get; set; } = "akkakv";
 
-    /// <summary>What every key begins with: "akka-persistence/". Its conflict policy must be siblings.</summary>
+    /// <summary>The prefix for all keys. Its conflict policy must be <c>siblings</c>. The default is "akka-persistence/".</summary>
     public string? KeyPrefix { get; set; }
 
-    /// <summary>The level of writes: <see cref="Consistency.Quorum"/>. The owners of every write and every read must overlap.</summary>
+    /// <summary>
+    /// The write consistency level. Read and write quorums must overlap. The default is <see cref="Consistency.Quorum"/>.
+    /// </summary>
     public Consistency? WriteConsistency { get; set; }
 
-    /// <summary>The level of reads: <see cref="Consistency.Quorum"/>.</summary>
+    /// <summary>The read consistency level. The default is <see cref="Consistency.Quorum"/>.</summary>
     public Consistency? ReadConsistency { get; set; }
 
-    /// <summary>How long one attempt may take: 2 s.</summary>
+    /// <summary>The timeout for one attempt. The default is 2 seconds.</summary>
     public TimeSpan? RequestTimeout { get; set; }
 
-    /// <summary>How long a persist or a read may take with all its attempts: 8 s.</summary>
+    /// <summary>The timeout for a persist or a read, including retries. The default is 8 seconds.</summary>
     public TimeSpan? Timeout { get; set; }
 
-    /// <summary>Most bytes of a row: 1 MiB.</summary>
+    /// <summary>The maximum size of a row, in bytes. The default is 1 MiB.</summary>
     public int? ValueBytes { get; set; }
 
-    /// <summary>Most bytes of a row that several persists share: 256 KiB.</summary>
+    /// <summary>The maximum size of a row that batches several persists, in bytes. The default is 256 KiB.</summary>
     public int? RowBytes { get; set; }
 
-    /// <summary>Most rows that a replay requests at a time: 64.</summary>
+    /// <summary>The maximum number of rows that a replay requests at a time. The default is 64.</summary>
     public int? ReadAhead { get; set; }
 
-    /// <summary>How many events are written between two notes of the log's end: 64.</summary>
+    /// <summary>The number of events between updates of the head row, which records the end of the log. The default is 64.</summary>
     public int? HeadInterval { get; set; }
 
-    /// <summary>Most persistent actors whose claim to their log is kept in memory: 10,000.</summary>
+    /// <summary>The maximum number of persistent actors whose write claims are cached in memory. The default is 10,000.</summary>
     public int? Claims { get; set; }
 
-    /// <summary>The dispatcher of the journal.</summary>
+    /// <summary>The journal's dispatcher.</summary>
     public string? PluginDispatcher { get; set; }
 
-    /// <summary>How often a live query looks for new events: 1 s.</summary>
+    /// <summary>How often a live query polls for new events. The default is 1 second.</summary>
     public TimeSpan? RefreshInterval { get; set; }
 
-    /// <summary>How often a live query of persistence ids looks for new ones: 30 s.</summary>
+    /// <summary>How often a live query polls for new persistence IDs. The default is 30 seconds.</summary>
     public TimeSpan? IdsRefreshInterval { get; set; }
 
     /// <inheritdoc/>
     protected override Config InternalDefaultConfig => AkkaKvPersistence.DefaultConfig().GetConfig(AkkaKvPersistence.JournalId);
 
     /// <summary>
-    /// Stores events of a type as JSON under a name of their own: the class may be renamed later, the name may not. Names one type of snapshots, or of
-    /// messages to other nodes, as well.
+    /// Registers a type to be stored as JSON under a stable name, so that the class can be renamed later. Use this for events, snapshots
+    /// and messages sent to other nodes.
     /// </summary>
-    /// <typeparam name="T">The type.</typeparam>
-    /// <param name="name">The name, for ever.</param>
-    /// <param name="tag">A tag for each event of the type, by which <see cref="AkkaKvReadJournal"/> finds it.</param>
-    /// <exception cref="ArgumentException">The name is empty, or the name or the type was added already.</exception>
+    /// <typeparam name="T">The type to register.</typeparam>
+    /// <param name="name">The stored name. It must never change once data has been written.</param>
+    /// <param name="tag">A tag to apply to every event of this type, for queries with <see cref="AkkaKvReadJournal"/>.</param>
+    /// <exception cref="ArgumentException">The name is empty, or the name or type is already registered.</exception>
     public AkkaKvJournalOptions AddEvent<T>(string name, string? tag = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        if (_events.Exists(known => known.Name == name)) throw new ArgumentException($"The name '{name}' is given to two types.", nameof(name));
-        if (_events.Exists(known => known.Type == typeof(T))) throw new ArgumentException($"{typeof(T)} gets two names.", nameof(name));
+        if (_events.Exists(known => known.Name == name))
+            throw new ArgumentException($"The name '{name}' is already registered for another type.", nameof(name));
+        if (_events.Exists(known => known.Type == typeof(T)))
+            throw new ArgumentException($"{typeof(T)} is already registered under another name.", nameof(name));
         _events.Add((UnicodeText.Checked(name, "name"), typeof(T), tag is null ? null : UnicodeText.Checked(tag, "tag")));
         return this;
     }
 
-    /// <summary>What belongs to other sections than the journal's own: the types, and the read journal.</summary>
+    /// <summary>The settings that live outside the journal's section: the named types and the read journal.</summary>
     internal string SharedHocon()
     {
         var types = new HoconText();

@@ -12,16 +12,17 @@ using PersistenceSettings = AkkaKv.Protocol.PersistenceSettings;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Reads the events that <see cref="AkkaKvJournal"/> has stored, for Akka.Persistence.Query: those of a persistent actor, or those with a tag. Live
-/// queries go on with new events, current ones (<c>Current...</c>) end with the last event that there is when they begin.
+/// An Akka.Persistence.Query read journal that queries the events stored by <see cref="AkkaKvJournal"/> by persistence ID or tag. Live
+/// queries keep emitting new events. <c>Current...</c> queries complete after the last event that existed when they started.
 /// </summary>
 /// <remarks>
-/// <para>An offset is a <see cref="Sequence"/>, unique within its tag. A consumer that stores the offset of each event, and later begins with it, gets
-/// every event once, also if several processes write, or die while they do. <see cref="Offset.NoOffset"/> begins with the first event.</para>
-/// <para>Only events that were acknowledged, or will be found by every recovery, are shown. After a writer has died in the middle of a persist, a query
-/// by tag waits as long as a persist may take (<c>timeout</c>) before it goes on.</para>
-/// <para>A stream fails with <see cref="AkkaKvException"/> if the cluster does not answer in time. Start it again with the last offset, for example by a
-/// <c>RestartSource</c>.</para>
+/// <para>An offset is a <see cref="Sequence"/> that is unique within its tag. A consumer that stores each event's offset and resumes from
+/// it receives every event exactly once, even if several processes write concurrently or crash mid-write. <see cref="Offset.NoOffset"/>
+/// starts from the first event.</para>
+/// <para>Queries return only events that were acknowledged or that every recovery is guaranteed to replay. If a writer crashes during a
+/// persist, a tag query waits for the persist timeout (<c>timeout</c>) before it continues.</para>
+/// <para>A stream fails with <see cref="AkkaKvException"/> if the cluster does not respond in time. Restart it from the last offset, for
+/// example with a <c>RestartSource</c>.</para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -29,10 +30,10 @@ namespace AkkaKv.Hosting;
 /// await journal.EventsByTag("order", Offset.Sequence(done)).RunForeach(e => Console.WriteLine(e.Event), system.Materializer());
 /// </code>
 /// </example>
-public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
-    IEventsByTagQuery, ICurrentEventsByTagQuery
+public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery,
+    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery
 {
-    /// <summary>The read journal's name in the configuration.</summary>
+    /// <summary>The read journal's plugin ID.</summary>
     public const string Identifier = "akka.persistence.query.journal.akkakv";
 
     private readonly TimeSpan _refresh;
@@ -60,28 +61,28 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     }
 
     /// <summary>
-    /// The ids of all persistent actors that have persisted something, in no order, then new ones. Reads the keys of the whole cluster, again and again
-    /// (<c>ids-refresh-interval</c>), and keeps all ids in memory.
+    /// Streams the IDs of all actors that have persisted events, in no particular order, followed by new IDs as they appear. Scans the
+    /// whole cluster every <c>ids-refresh-interval</c> and keeps all IDs in memory.
     /// </summary>
     public Source<string, NotUsed> PersistenceIds() => Source.From(() => _ids.ReadAsync(_idsRefresh, default));
 
-    /// <summary>The ids of all persistent actors that have persisted something, in no order. Reads the keys of the whole cluster.</summary>
+    /// <summary>Streams the IDs of all actors that have persisted events, in no particular order. Scans the whole cluster once.</summary>
     public Source<string, NotUsed> CurrentPersistenceIds() => WithLookahead(Source.From(() => _ids.ReadAsync(null, default)));
 
-    /// <summary>The events of a persistent actor, both numbers inclusive. Ends only after the last of them was there.</summary>
+    /// <summary>Streams an actor's events in an inclusive range of sequence numbers. Completes only after the end of the range.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         Envelopes(() => ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr, _refresh));
 
-    /// <summary>The present events of a persistent actor, both numbers inclusive.</summary>
+    /// <summary>Streams an actor's existing events in an inclusive range of sequence numbers, then completes.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         Envelopes(() => ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr, null));
 
-    /// <summary>The events with a tag, after an offset (null for all events). Never completes.</summary>
-    /// <exception cref="ArgumentException">The offset is of another kind.</exception>
+    /// <summary>Streams the events with a tag after an offset, or from the start if the offset is null. Never completes.</summary>
+    /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset) => ByTag(tag, offset, _refresh);
 
-    /// <summary>The current events with a tag, after an offset (null for all events).</summary>
-    /// <exception cref="ArgumentException">The offset is of another kind.</exception>
+    /// <summary>Streams the existing events with a tag after an offset, or from the start if the offset is null, then completes.</summary>
+    /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset) => ByTag(tag, offset, null);
 
     private static TimeSpan Interval(Config config, string key, TimeSpan byDefault)
@@ -106,13 +107,15 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     }
 
     private async IAsyncEnumerable<FoundEvent> ByIdAsync(
-        string id, long from, long to, TimeSpan? refresh, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken = default)
+        string id, long from, long to, TimeSpan? refresh,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var part in _events.ReadAsync(id, Math.Max(1, from), to, refresh, cancellationToken).ConfigureAwait(false))
         {
             foreach (var one in part.Entries.SelectMany(entry => entry.Events))
             {
-                if (one.SequenceNr >= from && one.SequenceNr <= to && one.SequenceNr > part.Head.DeletedTo) yield return new FoundEvent(id, one, one.SequenceNr);
+                if (one.SequenceNr >= from && one.SequenceNr <= to && one.SequenceNr > part.Head.DeletedTo)
+                    yield return new FoundEvent(id, one, one.SequenceNr);
             }
         }
     }
@@ -126,9 +129,10 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     private IEnumerable<EventEnvelope> Decode(FoundEvent found)
     {
         var payload = _payloads.Decode(found.Event.Payload);
-        // An adapter may make several events of one, or none.
+        // An adapter may turn one event into several, or into none.
         return _adapters.Get(payload.GetType()).FromJournal(payload, found.Event.Manifest).Events.Select(adapted => new EventEnvelope(
-            Offset.Sequence(found.Offset), found.PersistenceId, found.Event.SequenceNr, adapted, found.Event.Timestamp, [.. found.Event.Tags]));
+            Offset.Sequence(found.Offset), found.PersistenceId, found.Event.SequenceNr, adapted, found.Event.Timestamp,
+            [.. found.Event.Tags]));
     }
 }
 

@@ -6,17 +6,18 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Settings of the snapshot store. A property that is null leaves the value of the configuration or its default; hocon/persistence.conf explains them.
+/// Options for the snapshot store. A null property keeps the value from the HOCON configuration, or its default. See hocon/persistence.conf
+/// for details.
 /// </summary>
 public sealed class AkkaKvSnapshotOptions : SnapshotOptions
 {
-    /// <summary>The default snapshot store of the actor system.</summary>
+    /// <summary>Creates options for the actor system's default snapshot store.</summary>
     public AkkaKvSnapshotOptions()
         : this(isDefaultPlugin: true)
     {
     }
 
-    /// <summary>A snapshot store, the default one or not.</summary>
+    /// <summary>Creates snapshot store options and specifies whether this store is the default plugin.</summary>
     public AkkaKvSnapshotOptions(bool isDefaultPlugin)
         : base(isDefaultPlugin)
     {
@@ -37,16 +38,16 @@ public sealed class AkkaKvSnapshotOptions : SnapshotOptions
     /// <inheritdoc cref="AkkaKvJournalOptions.RequestTimeout"/>
     public TimeSpan? RequestTimeout { get; set; }
 
-    /// <summary>How long it may take to save or load a snapshot, with all attempts: 8 s.</summary>
+    /// <summary>The timeout for saving or loading a snapshot, including retries. The default is 8 seconds.</summary>
     public TimeSpan? Timeout { get; set; }
 
-    /// <summary>Most bytes of a snapshot: 1 MiB.</summary>
+    /// <summary>The maximum size of a snapshot, in bytes. The default is 1 MiB.</summary>
     public int? ValueBytes { get; set; }
 
-    /// <summary>Most snapshots kept for one persistent actor: 16.</summary>
+    /// <summary>The maximum number of snapshots to keep per persistent actor. The default is 16.</summary>
     public int? Snapshots { get; set; }
 
-    /// <summary>The dispatcher of the snapshot store.</summary>
+    /// <summary>The snapshot store's dispatcher.</summary>
     public string? PluginDispatcher { get; set; }
 
     /// <inheritdoc/>

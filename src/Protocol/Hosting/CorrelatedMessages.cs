@@ -8,7 +8,7 @@ namespace AkkaKv.Hosting;
 /// the response is a <see cref="Status.Failure"/> whose <c>State</c> is this message.
 /// </summary>
 /// <param name="Request">The request.</param>
-/// <param name="CorrelationId">Any value to return with the reply, such as an id or the original sender. It stays in this process.</param>
+/// <param name="CorrelationId">Any value to return with the reply, such as an ID or the original sender. It stays in this process.</param>
 public sealed record CorrelatedRequest(IClientRequest Request, object? CorrelationId = null) : INoSerializationVerificationNeeded;
 
 /// <summary>The response to a <see cref="CorrelatedRequest"/>.</summary>

@@ -7,19 +7,18 @@ using AkkaKv.Protocol.PersistenceWire;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>
-/// An Akka.Persistence journal in AkkaKv. Akka creates it, from <c>akka.persistence.journal.akkakv</c>.
-/// </summary>
+/// <summary>An Akka.Persistence journal backed by AkkaKv, configured under <c>akka.persistence.journal.akkakv</c>.</summary>
 /// <remarks>
-/// <para>When a persist succeeds, its events are synced to the disks of W owners, the log has no second writer, and every later recovery replays the
-/// events. If there is a second writer, the persist fails with <see cref="SecondWriterException"/>. If the cluster does not answer in time, it fails
-/// with <see cref="AkkaKvException"/>, and the next recovery shows whether the events were stored. Events that cannot be serialized, or do not fit
-/// into a row (<see cref="RowTooLargeException"/>), are rejected, and nothing of them is written.</para>
-/// <para>The events of one <c>PersistAll</c> are replayed all or not at all. Events that wait at the same time are written together.</para>
+/// <para>A successful persist means that the events are synced to disk on W replicas, the log has no competing writer, and every later
+/// recovery will replay the events. If there is a competing writer, the persist fails with <see cref="SecondWriterException"/>. If the
+/// cluster does not respond in time, it fails with <see cref="AkkaKvException"/>, and the next recovery shows whether the events were
+/// stored. Events that cannot be serialized or do not fit in a row (<see cref="RowTooLargeException"/>) are rejected without being
+/// written.</para>
+/// <para>The events of one <c>PersistAll</c> call are atomic: a recovery replays all of them or none. Pending events are batched.</para>
 /// </remarks>
 public sealed class AkkaKvJournal : AsyncWriteJournal
 {
-    /// <summary>Room for the fields of a row besides its events.</summary>
+    /// <summary>Space reserved for a row's fields other than its events.</summary>
     private const int RowOverheadBytes = 128;
 
     private readonly PersistenceSettings _settings;
@@ -37,25 +36,27 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
         var persistence = AkkaKvPersistence.Of(Context.System);
         _types = persistence.Types;
         _store = persistence.StoreFor(_settings);
-        _log = new EventLog(new PersistenceRequests(_store, _settings, new WriteIdSource(), _time, Random.Shared.NextDouble), _settings, Guid.NewGuid);
+        _log = new EventLog(
+            new PersistenceRequests(_store, _settings, new WriteIdSource(), _time, Random.Shared.NextDouble), _settings, Guid.NewGuid);
     }
 
     /// <inheritdoc/>
-    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
         var writes = messages.ToList();
         var rejections = new Exception?[writes.Count];
         var rows = new Dictionary<string, List<Entry>>(StringComparer.Ordinal);
-        for (var place = 0; place < writes.Count; place++)
+        for (var index = 0; index < writes.Count; index++)
         {
             try
             {
-                Pack(rows, writes[place].PersistenceId, Encode(writes[place]));
+                Pack(rows, writes[index].PersistenceId, Encode(writes[index]));
             }
-            // Serializers may throw anything. Akka then rejects this write, and the actor goes on.
+            // Serializers can throw any exception. Akka then rejects this write, and the actor continues.
             catch (Exception e)
             {
-                rejections[place] = e;
+                rejections[index] = e;
             }
         }
 
@@ -68,7 +69,8 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
         _log.DeleteAsync(persistenceId, toSequenceNr, cancellationToken);
 
     /// <inheritdoc/>
-    public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    public override async Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         await _store.WhenServing.WaitAsync(cancellationToken).ConfigureAwait(false);
         return await _log.ReadHighestAsync(persistenceId, cancellationToken).ConfigureAwait(false);
@@ -76,7 +78,8 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
 
     /// <inheritdoc/>
     public override Task ReplayMessagesAsync(
-        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback) =>
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
+        Action<IPersistentRepresentation> recoveryCallback) =>
         _log.ReplayAsync(persistenceId, fromSequenceNr, toSequenceNr, max, one => recoveryCallback(new Persistent(
             _payloads.Decode(one.Payload), one.SequenceNr, persistenceId, one.Manifest, isDeleted: false, ActorRefs.NoSender,
             one.WriterGuid, one.Timestamp)));
@@ -100,16 +103,18 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
             entry.Last = one.SequenceNr;
         }
 
-        // The index of each tag fills in the offset. Until then the greatest one keeps the room.
+        // The tag index assigns the offset later. Until then, the largest value reserves enough space for it.
         foreach (var tag in entry.Events.SelectMany(one => one.Tags).Distinct(StringComparer.Ordinal))
             entry.Offsets.Add(new TagOffset { Tag = tag, First = long.MaxValue });
         var bytes = entry.CalculateSize() + RowOverheadBytes;
         return bytes <= _settings.ValueBytes
             ? entry
-            : throw new RowTooLargeException($"The write of events {write.LowestSequenceNr} to {write.HighestSequenceNr} of '{write.PersistenceId}'", bytes, _settings.ValueBytes);
+            : throw new RowTooLargeException(
+                $"The write of events {write.LowestSequenceNr} to {write.HighestSequenceNr} for '{write.PersistenceId}'",
+                bytes, _settings.ValueBytes);
     }
 
-    /// <summary>Adds a write to the last row of its log while that is small, else to a new row.</summary>
+    /// <summary>Adds a write to its log's last pending row if it fits, otherwise to a new row.</summary>
     private void Pack(Dictionary<string, List<Entry>> rows, string persistenceId, Entry write)
     {
         if (!rows.TryGetValue(persistenceId, out var entries)) rows.Add(persistenceId, entries = []);

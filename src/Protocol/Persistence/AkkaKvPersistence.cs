@@ -7,7 +7,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The Akka.Persistence plugins for AkkaKv: the journal <c>akka.persistence.journal.akkakv</c> and the snapshot store
-/// <c>akka.persistence.snapshot-store.akkakv</c>. See docs/persistence.md.
+/// <c>akka.persistence.snapshot-store.akkakv</c>. See docs/guide/persistence.md.
 /// </summary>
 /// <example>
 /// <code>
@@ -16,10 +16,10 @@ namespace AkkaKv.Protocol;
 /// </example>
 public sealed class AkkaKvPersistence : IExtension
 {
-    /// <summary>The journal's name in the configuration.</summary>
+    /// <summary>The journal's plugin ID.</summary>
     public const string JournalId = "akka.persistence.journal.akkakv";
 
-    /// <summary>The snapshot store's name in the configuration.</summary>
+    /// <summary>The snapshot store's plugin ID.</summary>
     public const string SnapshotStoreId = "akka.persistence.snapshot-store.akkakv";
 
     private readonly ExtendedActorSystem _system;
@@ -36,13 +36,14 @@ public sealed class AkkaKvPersistence : IExtension
     /// <summary>The application's types that are stored by name.</summary>
     internal NamedTypes Types { get; }
 
-    /// <summary>The reference configuration: every key with its default and its reason. It does not make AkkaKv the default plugin.</summary>
+    /// <summary>Returns the reference configuration with all defaults. It does not make AkkaKv the default plugin.</summary>
     public static Config DefaultConfig() =>
         ConfigurationFactory.FromResource("AkkaKv.Protocol.persistence.conf", typeof(AkkaKvPersistence).Assembly);
 
-    /// <summary>The configuration for an application that stores all its events and snapshots in AkkaKv.</summary>
+    /// <summary>Returns a configuration that makes AkkaKv the default journal and snapshot store.</summary>
     /// <param name="contacts">
-    /// The addresses of some nodes, as host:port with the Akka port; none if a client is passed in code (<see cref="AkkaKvPersistenceSetup"/>).
+    /// Node addresses in host:port form, using the Akka port. Omit them if you supply a client through
+    /// <see cref="AkkaKvPersistenceSetup"/>.
     /// </param>
     public static Config ConfigFor(params string[] contacts) => ConfigurationFactory.ParseString($$"""
         akka.persistence {
@@ -55,7 +56,7 @@ public sealed class AkkaKvPersistence : IExtension
     /// <summary>The extension that the journals and snapshot stores of an actor system share.</summary>
     internal static AkkaKvPersistence Of(ActorSystem system) => (AkkaKvPersistence)system.RegisterExtension(Provider.Instance);
 
-    /// <summary>The access to the cluster that a plugin is configured for. Plugins with the same contacts share a client.</summary>
+    /// <summary>The store that a plugin's settings select. Plugins with the same contacts share a client.</summary>
     internal IKeyValueStore StoreFor(PersistenceSettings settings)
     {
         if (settings.Router.Length > 0) return RouterAt(settings.Router);
@@ -65,7 +66,8 @@ public sealed class AkkaKvPersistence : IExtension
             return AkkaKvHostingExtensions.FindClient(_system, serviceKey: null) is { } hosted
                 ? new ClientStore(hosted)
                 : throw new ConfigurationException(
-                    "The journal has no way to a cluster. Call services.AddAkkaKvClient(...), or name some nodes in akka.persistence.akkakv.contacts, or inside a node its router in akka.persistence.akkakv.router.");
+                    "The AkkaKv persistence plugin has no cluster connection. Call services.AddAkkaKvClient(...) or list nodes in "
+                    + "akka.persistence.akkakv.contacts. Inside a node, set akka.persistence.akkakv.router.");
         }
 
         lock (_lock)
@@ -79,7 +81,7 @@ public sealed class AkkaKvPersistence : IExtension
         }
     }
 
-    /// <summary>Shared by all plugins, so that only one of them polls whether the node serves.</summary>
+    /// <summary>Shared by all plugins, so that only one of them polls the node for readiness.</summary>
     private IKeyValueStore RouterAt(string path)
     {
         lock (_lock)
@@ -100,21 +102,19 @@ public sealed class AkkaKvPersistence : IExtension
 /// <summary>Passes an existing client to the persistence plugins. The client is not disposed with the actor system.</summary>
 public sealed class AkkaKvPersistenceSetup : Setup
 {
-    /// <summary>Uses this client.</summary>
+    /// <summary>Creates a setup that uses the given client.</summary>
     public AkkaKvPersistenceSetup(IAkkaKvClient client)
         : this(new ClientStore(client))
     {
     }
 
-    /// <summary>Uses this client.</summary>
+    /// <summary>Creates a setup that uses the given client.</summary>
     public AkkaKvPersistenceSetup(AkkaKvClient client)
         : this((IAkkaKvClient)client)
     {
     }
 
-    /// <summary>Uses any access to a cluster.</summary>
     internal AkkaKvPersistenceSetup(IKeyValueStore store) => Store = store;
 
-    /// <summary>The access to the cluster.</summary>
     internal IKeyValueStore Store { get; }
 }

@@ -6,12 +6,10 @@ using AkkaKv.Protocol.PersistenceWire;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>
-/// An Akka.Persistence snapshot store in AkkaKv. Akka creates it, from <c>akka.persistence.snapshot-store.akkakv</c>.
-/// </summary>
+/// <summary>An Akka.Persistence snapshot store backed by AkkaKv, configured under <c>akka.persistence.snapshot-store.akkakv</c>.</summary>
 /// <remarks>
-/// Saving a snapshot that does not fit into a row fails with <see cref="RowTooLargeException"/>. The store keeps the latest snapshots of each actor
-/// (<c>snapshots</c> in the configuration), and deletes older ones itself. A failed save removes no existing snapshot.
+/// Saving a snapshot that does not fit in a row fails with <see cref="RowTooLargeException"/>. The store keeps each actor's latest
+/// snapshots (the <c>snapshots</c> setting) and deletes older ones automatically. A failed save never removes an existing snapshot.
 /// </remarks>
 public sealed class AkkaKvSnapshotStore : SnapshotStore
 {
@@ -20,8 +18,9 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
     private readonly SnapshotLog _log;
 
     /// <summary>
-    /// The metadata of the save that failed last. Akka asks to delete that snapshot before it tells the actor, and the store must ignore this. Either
-    /// nothing was written, or the new snapshot has replaced an older one with the same number, and is now the only one with that number.
+    /// The metadata of the most recent failed save. Akka requests deletion of that snapshot before it notifies the actor, and the store
+    /// must ignore the request: either nothing was written, or the new snapshot replaced an older one with the same sequence number and is
+    /// now the only copy.
     /// </summary>
     private SnapshotMetadata? _failed;
 
@@ -31,7 +30,8 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
         var settings = PersistenceSettings.From(config, Context.System.Settings.Config);
         _payloads = new PayloadCodec((ExtendedActorSystem)Context.System);
         _store = AkkaKvPersistence.Of(Context.System).StoreFor(settings);
-        _log = new SnapshotLog(new PersistenceRequests(_store, settings, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble), settings);
+        _log = new SnapshotLog(
+            new PersistenceRequests(_store, settings, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble), settings);
     }
 
     /// <inheritdoc/>
@@ -43,7 +43,8 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
         return row is null
             ? null!
             : new SelectedSnapshot(
-                new SnapshotMetadata(persistenceId, row.SequenceNr, new DateTime(row.TimestampTicks, DateTimeKind.Utc)), _payloads.Decode(row.Payload));
+                new SnapshotMetadata(persistenceId, row.SequenceNr, new DateTime(row.TimestampTicks, DateTimeKind.Utc)),
+                _payloads.Decode(row.Payload));
     }
 
     /// <inheritdoc/>

@@ -4,13 +4,13 @@ namespace AkkaKv.Protocol;
 
 /// <summary>The event logs of persistent actors, stored as rows in the cluster. Does not depend on actors.</summary>
 /// <remarks>
-/// <para>Events that arrive together share a row. A row is one put, so it exists as a whole or not at all. Only the last row of a log
-/// can be undecided (<see cref="LogRows"/>), and a recovery settles it before it replays. A writer with an outdated end of the log finds the next row
+/// <para>Events that arrive together share a row. A row is written by a single put, so it is atomic. Only a log's last row can be undecided
+/// (<see cref="LogRows"/>), and a recovery settles it before replaying. A writer with a stale view of the log finds the next row already
 /// taken.</para>
-/// <para>If events have tags, their places in the tags' indexes are fixed before the row is written (<see cref="TagIndex"/>).</para>
-/// <para>Operations on the same persistent actor run one after the other here, except replays and the removal of deleted rows.</para>
-/// <para>The head row lags up to <see cref="PersistenceSettings.HeadInterval"/> events behind the log, and is never ahead. It preserves the highest
-/// number when all rows are gone.</para>
+/// <para>Tagged events are assigned their tag index offsets before the row is written (<see cref="TagIndex"/>).</para>
+/// <para>Operations on the same persistent actor are serialized, except for replays and the removal of deleted rows.</para>
+/// <para>The head row lags the log by up to <see cref="PersistenceSettings.HeadInterval"/> events and is never ahead of it. It preserves
+/// the highest sequence number after all rows are deleted.</para>
 /// </remarks>
 internal sealed class EventLog
 {
@@ -22,7 +22,6 @@ internal sealed class EventLog
     private readonly LogEnds _ends;
     private readonly TurnTaking _turns = new();
 
-    /// <summary>The logs in a cluster.</summary>
     public EventLog(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
     {
         _requests = requests;
@@ -33,7 +32,7 @@ internal sealed class EventLog
         _ends = new LogEnds(settings.Claims);
     }
 
-    /// <summary>Returns a tag that can have an index. Throws <see cref="ArgumentException"/> if it cannot.</summary>
+    /// <summary>Returns the tag, or throws <see cref="ArgumentException"/> if it cannot be indexed.</summary>
     public string CheckedTag(string tag) => _tags.Checked(tag);
 
     /// <summary>Appends entries in order, one row each. If one fails, those before it are stored.</summary>
@@ -55,7 +54,7 @@ internal sealed class EventLog
             return end;
         });
 
-    /// <summary>The number of the last event that was ever in the log, 0 for none. Settles the last row, so that it is decided from now on.</summary>
+    /// <summary>The highest sequence number ever written, or 0. Settles the last row, so the result is final.</summary>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public Task<long> ReadHighestAsync(string persistenceId, CancellationToken cancellationToken) =>
         _turns.RunAsync(persistenceId, async () =>
@@ -68,9 +67,9 @@ internal sealed class EventLog
 
     /// <summary>Replays events in order.</summary>
     /// <param name="persistenceId">The persistent actor.</param>
-    /// <param name="from">The first number.</param>
-    /// <param name="to">The last number.</param>
-    /// <param name="limit">Most events to replay.</param>
+    /// <param name="from">The first sequence number.</param>
+    /// <param name="to">The last sequence number.</param>
+    /// <param name="limit">The maximum number of events to replay.</param>
     /// <param name="replay">Called with each event.</param>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     /// <exception cref="MissingEventsException">A row is missing in the middle of the log.</exception>
@@ -98,7 +97,7 @@ internal sealed class EventLog
     }
 
     /// <summary>Deletes the events up to a number, and removes rows that have no events left. The highest number is preserved.</summary>
-    /// <exception cref="AkkaKvException">The cluster failed. The events may be deleted or not; deleting them again removes the rest.</exception>
+    /// <exception cref="AkkaKvException">The cluster failed and the outcome is unknown. Retrying completes the deletion.</exception>
     public async Task DeleteAsync(string persistenceId, long to, CancellationToken cancellationToken)
     {
         // Record the deletion and the end of the log in the head row first, because the rows that show them are removed next.
@@ -106,28 +105,28 @@ internal sealed class EventLog
         {
             var operation = _requests.Begin(cancellationToken);
             var end = _ends.Take(persistenceId) ?? await FindEndAsync(persistenceId, operation).ConfigureAwait(false);
-            var news = new JournalHead(end.Last, Math.Min(to, end.Last), 0, end.Generation);
-            var noted = await _rows.NoteAsync(persistenceId, news, operation).ConfigureAwait(false);
+            var update = new JournalHead(end.Last, Math.Min(to, end.Last), 0, end.Generation);
+            var noted = await _rows.NoteAsync(persistenceId, update, operation).ConfigureAwait(false);
             _ends.Keep(persistenceId, end);
             return noted;
         }).ConfigureAwait(false);
-        var doomed = new List<(byte[] Key, ReadOnlyMemory<byte> Context, long Last)>();
+        var toRemove = new List<(byte[] Key, ReadOnlyMemory<byte> Context, long Last)>();
         await foreach (var (row, state) in _rows.FromAsync(persistenceId, head.PurgedTo + 1).ConfigureAwait(false))
         {
             var last = state.Accepted!.Entry!.Last;
             if (last > head.DeletedTo) break;
-            doomed.Add((_rows.KeyOf(persistenceId, row), state.Context, last));
-            if (doomed.Count == _settings.ReadAhead) await RemoveAsync().ConfigureAwait(false);
+            toRemove.Add((_rows.KeyOf(persistenceId, row), state.Context, last));
+            if (toRemove.Count == _settings.ReadAhead) await RemoveAsync().ConfigureAwait(false);
         }
 
-        if (doomed.Count > 0) await RemoveAsync().ConfigureAwait(false);
+        if (toRemove.Count > 0) await RemoveAsync().ConfigureAwait(false);
 
         async Task RemoveAsync()
         {
             var operation = _requests.Begin(cancellationToken);
-            await Task.WhenAll(doomed.Select(row => _requests.DeleteAsync(row.Key, row.Context, operation))).ConfigureAwait(false);
-            await _rows.NoteAsync(persistenceId, new JournalHead(0, 0, doomed[^1].Last, 0), operation).ConfigureAwait(false);
-            doomed.Clear();
+            await Task.WhenAll(toRemove.Select(row => _requests.DeleteAsync(row.Key, row.Context, operation))).ConfigureAwait(false);
+            await _rows.NoteAsync(persistenceId, new JournalHead(0, 0, toRemove[^1].Last, 0), operation).ConfigureAwait(false);
+            toRemove.Clear();
         }
     }
 
@@ -147,7 +146,9 @@ internal sealed class EventLog
         if (!await _register.ProposeAsync(key, claim, entry, seen, operation).ConfigureAwait(false))
             throw new SecondWriterException(persistenceId, row);
         end = end with { Last = entry.Last, Generation = claim.Generation, Claim = claim };
-        return end.Last - end.Noted >= _settings.HeadInterval ? await _rows.TryNoteAsync(persistenceId, end, operation).ConfigureAwait(false) : end;
+        return end.Last - end.Noted >= _settings.HeadInterval
+            ? await _rows.TryNoteAsync(persistenceId, end, operation).ConfigureAwait(false)
+            : end;
     }
 
     /// <summary>Finds the end of a log, and settles its last row, so that every later reader finds the same end.</summary>

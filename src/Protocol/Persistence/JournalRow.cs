@@ -6,7 +6,9 @@ namespace AkkaKv.Protocol;
 
 /// <summary>One version of a journal row: the claim to the row, and what was proposed for it, if anything.</summary>
 /// <param name="Promised">The claim of the writer of this version.</param>
-/// <param name="Accepted">The claim under which the entry, or that there is none, was proposed; <see cref="LogClaim.None"/> if nothing was.</param>
+/// <param name="Accepted">
+/// The claim under which the entry (or "no entry") was proposed; <see cref="LogClaim.None"/> if nothing was proposed.
+/// </param>
 /// <param name="Entry">The events; null for none.</param>
 internal sealed record JournalRow(LogClaim Promised, LogClaim Accepted, Entry? Entry)
 {
@@ -26,12 +28,13 @@ internal sealed record JournalRow(LogClaim Promised, LogClaim Accepted, Entry? E
         {
             var row = PersistenceWire.JournalRow.Parser.ParseFrom(bytes.Span);
             return row.Promised is null || (row.Entry is null) != (row.Accepted is null)
-                ? throw new InvalidDataException("A row of the journal has no claim, or an incomplete entry.")
-                : new JournalRow(FromWire(row.Promised), (row.Accepted ?? row.Emptied) is { } accepted ? FromWire(accepted) : LogClaim.None, row.Entry);
+                ? throw new InvalidDataException("A journal row has no claim or has an incomplete entry.")
+                : new JournalRow(
+                    FromWire(row.Promised), (row.Accepted ?? row.Emptied) is { } accepted ? FromWire(accepted) : LogClaim.None, row.Entry);
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new InvalidDataException($"A row of the journal cannot be read: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode a journal row: {e.Message}", e);
         }
     }
 
@@ -40,28 +43,28 @@ internal sealed record JournalRow(LogClaim Promised, LogClaim Accepted, Entry? E
 
     private static LogClaim FromWire(PersistenceWire.Claim claim) => claim.Writer.Length == 16
         ? new LogClaim(claim.Generation, new Guid(claim.Writer.Span, bigEndian: true))
-        : throw new InvalidDataException($"A claim in a row of the journal has a writer id of {claim.Writer.Length} bytes, not 16.");
+        : throw new InvalidDataException($"A journal row's claim has a writer ID of {claim.Writer.Length} bytes; expected 16.");
 }
 
 /// <summary>The result of reading a row: its concurrent versions, and the context that supersedes exactly them.</summary>
 internal sealed record RowState(ImmutableArray<JournalRow> Versions, ReadOnlyMemory<byte> Context)
 {
-    /// <summary>True if each owner that answered has exactly these versions.</summary>
+    /// <summary>True if every replica that responded has exactly these versions.</summary>
     public bool IsAgreed { get; init; }
 
     /// <summary>The state of a row that has not been read, and is expected to be missing.</summary>
     public static RowState Unseen { get; } = new([], ReadOnlyMemory<byte>.Empty);
 
-    /// <summary>The greatest claim in any version.</summary>
+    /// <summary>The highest claim in any version.</summary>
     public LogClaim Promised => Versions.IsEmpty ? LogClaim.None : Versions.Max(version => version.Promised);
 
-    /// <summary>What was proposed under the greatest claim; null for nothing. It has no entry if the row was given up since.</summary>
+    /// <summary>The proposal with the highest claim, or null. It has no entry if the row was abandoned.</summary>
     public JournalRow? Latest => Versions.Where(version => version.Accepted != LogClaim.None).MaxBy(version => version.Accepted);
 
-    /// <summary>The entry proposed under the greatest claim; null for none. If the row has a decided entry, it is this one.</summary>
+    /// <summary>The entry proposed under the highest claim; null for none. If the row has a decided entry, it is this one.</summary>
     public JournalRow? Accepted => Latest is { Entry: not null } latest ? latest : null;
 
-    /// <summary>The state that a reply shows.</summary>
+    /// <summary>Extracts the state from a read reply.</summary>
     public static RowState Of(ClientReply reply) => reply switch
     {
         Found found => new RowState(
@@ -71,7 +74,7 @@ internal sealed record RowState(ImmutableArray<JournalRow> Versions, ReadOnlyMem
         },
         NotFound notFound => new RowState([], notFound.Context),
         RequestFailure failure => throw new AkkaKvException(failure),
-        _ => throw new InvalidOperationException($"{reply.GetType().Name} is not an answer to a read."),
+        _ => throw new InvalidOperationException($"Unexpected response to a read: {reply.GetType().Name}."),
     };
 }
 
@@ -79,7 +82,7 @@ internal sealed record RowState(ImmutableArray<JournalRow> Versions, ReadOnlyMem
 /// <param name="Highest">The last event of a decided row.</param>
 /// <param name="DeletedTo">Events up to this one are deleted.</param>
 /// <param name="PurgedTo">Rows up to this event are removed.</param>
-/// <param name="Generation">No row up to <paramref name="Highest"/> has a greater generation.</param>
+/// <param name="Generation">No row up to <paramref name="Highest"/> has a higher generation.</param>
 internal readonly record struct JournalHead(long Highest, long DeletedTo, long PurgedTo, ulong Generation)
 {
     /// <summary>The maximum of each number.</summary>
@@ -89,7 +92,8 @@ internal readonly record struct JournalHead(long Highest, long DeletedTo, long P
 
     /// <summary>Encodes the head row.</summary>
     public byte[] Encode() =>
-        new PersistenceWire.JournalHead { Highest = Highest, DeletedTo = DeletedTo, PurgedTo = PurgedTo, Generation = Generation }.ToByteArray();
+        new PersistenceWire.JournalHead { Highest = Highest, DeletedTo = DeletedTo, PurgedTo = PurgedTo, Generation = Generation }
+            .ToByteArray();
 
     /// <summary>Decodes a head row. Throws <see cref="InvalidDataException"/> if the bytes are invalid.</summary>
     public static JournalHead Decode(ReadOnlyMemory<byte> bytes)
@@ -101,7 +105,7 @@ internal readonly record struct JournalHead(long Highest, long DeletedTo, long P
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new InvalidDataException($"The head of a journal cannot be read: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode a journal's head row: {e.Message}", e);
         }
     }
 }

@@ -12,10 +12,10 @@ internal interface IKeyValueStore
     /// <summary>Reads several keys; the replies are in the order of the keys.</summary>
     Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken);
 
-    /// <summary>Reads a page of the whole cluster.</summary>
+    /// <summary>Reads one page of a cluster-wide scan.</summary>
     Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken);
 
-    /// <summary>Completes when the cluster has begun to serve. Recoveries wait for it before their own timeout begins.</summary>
+    /// <summary>Completes when the cluster is ready for requests. A recovery's timeout starts only after that.</summary>
     Task WhenServing { get; }
 }
 
@@ -23,18 +23,19 @@ internal interface IKeyValueStore
 internal sealed class ClientStore(IAkkaKvClient client) : IKeyValueStore
 {
     /// <inheritdoc/>
-    public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) => client.SendAsync(request, cancellationToken);
+    public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
+        client.SendAsync(request, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
         RepliesTo(gets, await client.SendAsync(gets, cancellationToken).ConfigureAwait(false));
 
-    /// <summary>The replies to several reads, also where these failed as a whole.</summary>
+    /// <summary>Returns one reply per read. If the whole request failed, every reply is that failure.</summary>
     public static ImmutableArray<ClientReply> RepliesTo(MultiGet gets, ClientReply reply) => reply switch
     {
         MultiReply several => several.Replies,
         RequestFailure failure => [.. gets.Gets.Select(ClientReply (_) => failure)],
-        _ => throw new InvalidOperationException($"{reply.GetType().Name} is not an answer to a read of several keys."),
+        _ => throw new InvalidOperationException($"Unexpected response to a multi-key read: {reply.GetType().Name}."),
     };
 
     /// <inheritdoc/>
@@ -44,14 +45,14 @@ internal sealed class ClientStore(IAkkaKvClient client) : IKeyValueStore
     public Task WhenServing => Task.CompletedTask;
 }
 
-/// <summary>Access through the router of the node to which this actor system belongs. The node's own actors persist this way too.</summary>
+/// <summary>Access through the local node's router, for actor systems inside a node. The node's own actors also use it.</summary>
 internal sealed class RouterStore : IKeyValueStore
 {
-    /// <summary>Added to the request's own timeout. The router answers before that runs out, so only a missing router takes longer.</summary>
+    /// <summary>Added to the request's timeout. The router responds within that timeout, so only a missing router takes longer.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often to check whether the node serves.</summary>
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    /// <summary>How often to check whether the node is ready.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly ActorSystem _system;
     private readonly string _path;
@@ -63,13 +64,13 @@ internal sealed class RouterStore : IKeyValueStore
     {
         (_system, _path) = (system, path);
         _router = system.ActorSelection(path);
-        _whenServing = new Lazy<Task>(LookAsync);
+        _whenServing = new Lazy<Task>(WaitUntilReadyAsync);
     }
 
     /// <inheritdoc/>
     /// <remarks>
-    /// A node may wait for other nodes for any length of time. It serves once it can read a key with a quorum. Each attempt reads another key,
-    /// because some partitions may lack owners for longer than others.
+    /// A node may wait indefinitely for other nodes. It is ready once it can read a key with a quorum. Each attempt reads a different key,
+    /// because some partitions may be unavailable for longer than others.
     /// </remarks>
     public Task WhenServing => _whenServing.Value;
 
@@ -80,18 +81,20 @@ internal sealed class RouterStore : IKeyValueStore
     /// <inheritdoc/>
     public async Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
         ClientStore.RepliesTo(gets, await AskAsync(
-            gets with { Gets = [.. gets.Gets.Select(get => get with { IsOfNode = true })] }, gets.Timeout, cancellationToken).ConfigureAwait(false));
+            gets with { Gets = [.. gets.Gets.Select(get => get with { IsOfNode = true })] }, gets.Timeout,
+            cancellationToken).ConfigureAwait(false));
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => AskAsync(scan, scan.Timeout, cancellationToken);
 
-    private async Task LookAsync()
+    private async Task WaitUntilReadyAsync()
     {
-        for (var turn = 0; !_system.WhenTerminated.IsCompleted; turn++)
+        for (var attempt = 0; !_system.WhenTerminated.IsCompleted; attempt++)
         {
-            var look = new Get(string.Create(CultureInfo.InvariantCulture, $"akka-persistence/is-served/{turn}")) { R = Consistency.Quorum, Timeout = Grace };
-            if (await SendAsync(look, CancellationToken.None).ConfigureAwait(false) is not RequestFailure { IsTransient: true }) return;
-            await Task.Delay(LookInterval).ConfigureAwait(false);
+            var key = string.Create(CultureInfo.InvariantCulture, $"akka-persistence/is-served/{attempt}");
+            var probe = new Get(key) { R = Consistency.Quorum, Timeout = Grace };
+            if (await SendAsync(probe, CancellationToken.None).ConfigureAwait(false) is not RequestFailure { IsTransient: true }) return;
+            await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }
 
@@ -103,7 +106,7 @@ internal sealed class RouterStore : IKeyValueStore
         }
         catch (AskTimeoutException)
         {
-            return new NotReady($"its router {_path} did not answer");
+            return new NotReady($"its router {_path} did not respond");
         }
     }
 }

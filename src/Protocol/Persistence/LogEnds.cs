@@ -2,14 +2,14 @@ namespace AkkaKv.Protocol;
 
 /// <summary>The end of a log, as the writer in this process knows it, with the writer's claim.</summary>
 /// <param name="Last">The sequence number of the last decided event.</param>
-/// <param name="Generation">The greatest generation in the log.</param>
+/// <param name="Generation">The highest generation in the log.</param>
 /// <param name="Noted">The end that the head row records.</param>
 /// <param name="Claim">The writer's claim; <see cref="LogClaim.None"/> until it writes.</param>
 internal readonly record struct LogEnd(long Last, ulong Generation, long Noted, LogClaim Claim);
 
 /// <summary>
-/// A bounded cache of the ends of the most recently used logs. An operation takes an end out, and puts it back only if it succeeds. After a failure,
-/// the next operation reads the log again. Thread-safe.
+/// An LRU cache of log ends. An operation removes its entry and puts it back only on success, so the next operation after a failure reads
+/// the log again. Thread-safe.
 /// </summary>
 internal sealed class LogEnds(int limit)
 {

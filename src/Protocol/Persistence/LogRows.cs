@@ -8,17 +8,18 @@ namespace AkkaKv.Protocol;
 /// {prefix}{kind}/{id}/{n}     a row: entries from number n on. The next row has the number of its last entry plus one.
 /// {prefix}{kind}/{id}/head    the known end of the log, and how much is deleted and removed
 /// </code>
-/// <para>A writer adds a row only once the one before it is decided (<see cref="RowRegister"/>). So only the last row of a log can be undecided.</para>
+/// <para>A writer adds a row only once the one before it is decided (<see cref="RowRegister"/>). So only the last row of a log can be
+/// undecided.</para>
 /// </remarks>
 internal sealed class LogRows(string kind, PersistenceRequests requests, PersistenceSettings settings)
 {
     private const string Head = "head";
 
-    /// <summary>How many numbers before an entry the first search for its row covers. A row mostly begins with the entry itself.</summary>
+    /// <summary>How many sequence numbers the first search for an entry's row covers. Most rows begin with the entry itself.</summary>
     private const int NearestRows = 16;
 
-    /// <summary>How often updating the head row may lose against other writers before it fails.</summary>
-    private const int NoteTurns = 16;
+    /// <summary>How many times a head row update is retried after a conflict with another writer.</summary>
+    private const int HeadRetryLimit = 16;
 
     /// <summary>The key of a row.</summary>
     public byte[] KeyOf(string id, long row) => requests.Key(kind, id, row.ToString(CultureInfo.InvariantCulture));
@@ -26,35 +27,35 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
     /// <summary>The key of the head row.</summary>
     public byte[] HeadKeyOf(string id) => requests.Key(kind, id, Head);
 
-    /// <summary>The known end of a log; all zero if nothing was noted yet.</summary>
+    /// <summary>The recorded end of a log; all zeros if nothing has been recorded.</summary>
     public async Task<JournalHead> ReadHeadAsync(string id, PersistenceOperation operation) =>
         (await ReadHeadWithContextAsync(id, operation).ConfigureAwait(false)).Head;
 
-    /// <summary>The head that a reply shows.</summary>
+    /// <summary>Extracts the head from a read reply.</summary>
     public static JournalHead HeadOf(ClientReply reply) => reply switch
     {
         Found found => found.Versions.Where(version => !version.IsDeleted).Select(version => JournalHead.Decode(version.Value))
             .Aggregate((left, right) => left.Merge(right)),
         NotFound => default,
         RequestFailure failure => throw new AkkaKvException(failure),
-        _ => throw new InvalidOperationException($"{reply.GetType().Name} is not an answer to a read."),
+        _ => throw new InvalidOperationException($"Unexpected response to a read: {reply.GetType().Name}."),
     };
 
-    /// <summary>Merges news into the head row, and returns the result.</summary>
-    public async Task<JournalHead> NoteAsync(string id, JournalHead news, PersistenceOperation operation)
+    /// <summary>Merges an update into the head row and returns the result.</summary>
+    public async Task<JournalHead> NoteAsync(string id, JournalHead update, PersistenceOperation operation)
     {
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
             var (head, context) = await ReadHeadWithContextAsync(id, operation).ConfigureAwait(false);
-            var merged = head.Merge(news);
+            var merged = head.Merge(update);
             if (merged == head) return head;
             if (await requests.PutAsync(HeadKeyOf(id), merged.Encode(), context, operation).ConfigureAwait(false)) return merged;
-            if (turn == NoteTurns) throw new SecondWriterException(id, head.Highest);
-            await requests.PauseAsync(turn, operation).ConfigureAwait(false);
+            if (attempt == HeadRetryLimit) throw new SecondWriterException(id, head.Highest);
+            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Records the end of the log in the head row. If the cluster does not take it now, a later update includes it.</summary>
+    /// <summary>Records the end of the log in the head row. After a transient failure, a later update covers it.</summary>
     public async Task<LogEnd> TryNoteAsync(string id, LogEnd end, PersistenceOperation operation)
     {
         try
@@ -69,8 +70,8 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
     }
 
     /// <summary>
-    /// The number of the row that holds an entry. An entry's number does not tell where its row begins. So this reads the numbers just before the
-    /// entry, then more of them, and in the end returns the beginning of the log.
+    /// The number of the row that holds an entry. An entry's number does not reveal where its row begins, so this searches backward in
+    /// growing windows and finally falls back to the start of the log.
     /// </summary>
     public async Task<long> RowOfAsync(string id, long number, JournalHead head)
     {
@@ -81,11 +82,11 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
             var below = Math.Max(first, above - width + 1);
             var keys = Range(below, above).Select(row => KeyOf(id, row)).ToList();
             var replies = await requests.GetAsync(keys, requests.Begin()).ConfigureAwait(false);
-            for (var place = replies.Length - 1; place >= 0; place--)
+            for (var index = replies.Length - 1; index >= 0; index--)
             {
                 // This row is the nearest one before the entry. If it ends before the entry, the log ends there too.
-                if (RowState.Of(replies[place]).Accepted is { Entry: { } entry })
-                    return entry.Last >= number ? below + place : entry.Last + 1;
+                if (RowState.Of(replies[index]).Accepted is { Entry: { } entry })
+                    return entry.Last >= number ? below + index : entry.Last + 1;
             }
 
             above = below - 1;
@@ -95,19 +96,19 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
     }
 
     /// <summary>
-    /// The rows from a number to the end of the log. Reads ahead in bounded windows, on the assumption that the next rows have as many entries as the
-    /// last one. If they do not, a window finds fewer rows, but never wrong ones.
+    /// The rows from a number to the end of the log. Reads ahead in bounded windows, assuming that the next rows have as many entries as
+    /// the last one. If they do not, a window finds fewer rows, but never wrong ones.
     /// </summary>
     public async IAsyncEnumerable<(long Row, RowState State)> FromAsync(string id, long row)
     {
         long stride = 1;
         for (var width = 1; ; width = Math.Min(width * 4, settings.ReadAhead))
         {
-            var rows = Enumerable.Range(0, width).Select(place => row + place * stride).ToList();
+            var rows = Enumerable.Range(0, width).Select(index => row + index * stride).ToList();
             var replies = await requests.GetAsync([.. rows.Select(number => KeyOf(id, number))], requests.Begin()).ConfigureAwait(false);
-            for (var place = rows.IndexOf(row); place >= 0; place = rows.IndexOf(row))
+            for (var index = rows.IndexOf(row); index >= 0; index = rows.IndexOf(row))
             {
-                var state = RowState.Of(replies[place]);
+                var state = RowState.Of(replies[index]);
                 if (state.Accepted is not { Entry: { } entry }) yield break;
                 yield return (row, state);
                 stride = Math.Max(1, entry.Last + 1 - row);

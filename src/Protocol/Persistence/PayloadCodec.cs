@@ -26,7 +26,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system)
         };
     }
 
-    /// <summary>Decodes an object. Throws the serializer's exceptions, and fails if no serializer has that id.</summary>
+    /// <summary>Decodes an object. Throws the serializer's exceptions, and fails if no serializer has that ID.</summary>
     public object Decode(Payload payload) =>
         system.Serialization.Deserialize(payload.Data.ToByteArray(), payload.SerializerId, payload.Manifest);
 }

@@ -3,58 +3,66 @@ using System.Globalization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Another process writes the events of the same persistent actor. The events that this writer tried to persist are not acknowledged; a recovery shows
-/// whether they were stored. Stop one of the two writers: the actor has stopped here, and recovers the other writer's events if it is started again.
+/// Another process is writing events for the same persistent actor. This writer's events were not acknowledged, and a recovery shows
+/// whether they were stored. The local actor has stopped and will recover the other writer's events when restarted. Make sure that only one
+/// process runs the actor.
 /// </summary>
 public sealed class SecondWriterException : Exception
 {
-    /// <summary>For the persistence id, and the first event that both have written.</summary>
+    /// <summary>Creates the exception for a persistence ID and the first conflicting sequence number.</summary>
     public SecondWriterException(string persistenceId, long sequenceNr)
         : base(string.Create(CultureInfo.InvariantCulture,
-            $"'{persistenceId}' has a second writer: another process has claimed event {sequenceNr}. Make sure that only one process runs this actor, and restart it to recover the other one's events."))
+            $"'{persistenceId}' has a second writer: another process has claimed event {sequenceNr}. "
+            + $"Make sure that only one process runs this actor, then restart it to recover the other writer's events."))
     {
     }
 }
 
-/// <summary>Events that were persisted together, or a snapshot, do not fit into a row. Nothing was written.</summary>
+/// <summary>An atomic write of events, or a snapshot, does not fit in a row. Nothing was written.</summary>
 public sealed class RowTooLargeException : Exception
 {
-    /// <summary>For what is too large, its size in bytes, and the limit.</summary>
+    /// <summary>Creates the exception from a description of the oversized item, its size in bytes, and the limit.</summary>
     public RowTooLargeException(string what, long bytes, int limit)
         : base(string.Create(CultureInfo.InvariantCulture,
-            $"{what} takes {bytes} bytes; at most {limit} are allowed (value-bytes of the plugin, akkakv.limits.value-bytes of the cluster). Persist less at once, or store the large part under its own key."))
+            $"{what} is {bytes} bytes, but the limit is {limit} (the plugin's value-bytes and the cluster's akkakv.limits.value-bytes). "
+            + $"Persist less data at once, or store large payloads under separate keys."))
     {
     }
 }
 
-/// <summary>A persistence id is too long to be part of a key. Nothing was written.</summary>
+/// <summary>A persistence ID is too long to be part of a key. Nothing was written.</summary>
 public sealed class PersistenceIdTooLongException : Exception
 {
-    /// <summary>For the id, and the length that its keys would have.</summary>
+    /// <summary>Creates the exception for a persistence ID and the key length that it would require.</summary>
     public PersistenceIdTooLongException(string persistenceId, int bytes)
         : base(string.Create(CultureInfo.InvariantCulture,
-            $"The persistence id '{persistenceId[..Math.Min(persistenceId.Length, 64)]}...' needs a key of {bytes} bytes; at most {KeyLimits.MaximumBytes} are allowed. Choose a shorter one."))
+            $"The persistence ID '{persistenceId[..Math.Min(persistenceId.Length, 64)]}...' needs a key of {bytes} bytes, "
+            + $"but the limit is {KeyLimits.MaximumBytes}. Use a shorter ID."))
     {
     }
 }
 
-/// <summary>Other processes wrote events with the same tag for so long that these found no place in the tag's index. They were not written.</summary>
+/// <summary>
+/// Appending to a tag's index timed out, usually because other processes write the same tag. The events were not written.
+/// </summary>
 public sealed class TagBusyException : Exception
 {
-    /// <summary>For the tag.</summary>
+    /// <summary>Creates the exception for a tag.</summary>
     public TagBusyException(string tag)
-        : base($"The index of tag '{tag}' took no more events in time, because other processes write to it, or its owners are slow. Start the actor again. If this happens often, give each process a tag of its own.")
+        : base($"Timed out appending to the index for tag '{tag}', because other processes are writing to it or its replicas are slow. "
+            + "Restart the actor. If this happens often, give each process its own tag.")
     {
     }
 }
 
-/// <summary>A row in the middle of a log is missing: too few of its owners have it, or something else has deleted it.</summary>
+/// <summary>A row is missing from the middle of a log: too few replicas have it, or another client deleted it.</summary>
 public sealed class MissingEventsException : Exception
 {
-    /// <summary>For the persistence id, and the first missing event.</summary>
+    /// <summary>Creates the exception for a persistence ID and the first missing sequence number.</summary>
     public MissingEventsException(string persistenceId, long sequenceNr)
         : base(string.Create(CultureInfo.InvariantCulture,
-            $"The log of '{persistenceId}' lacks event {sequenceNr}, although later events exist. The replay has stopped there. Make sure that all owners of the key are up, and try again."))
+            $"Replay of '{persistenceId}' stopped because event {sequenceNr} is missing although later events exist. "
+            + $"Make sure that all replicas of the key are up, then retry."))
     {
     }
 }

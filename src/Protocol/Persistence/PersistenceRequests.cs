@@ -3,12 +3,11 @@ using System.Collections.Immutable;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Sends the requests of the persistence plugins, and retries them while that may help. A retried write keeps its write id, so that it takes effect
-/// once.
+/// Sends the persistence plugins' requests and retries transient failures. A retried write keeps its write ID, so it takes effect once.
 /// </summary>
 /// <remarks>
-/// A put supersedes exactly the versions that its writer has read. If the writer has read nothing, the put requires that the key has no value. So
-/// concurrent writers never overwrite each other unseen.
+/// A put supersedes exactly the versions that its writer has read. If the writer has read nothing, the put requires the key to have no
+/// value. Concurrent writers therefore never overwrite a version that they have not seen.
 /// </remarks>
 internal sealed class PersistenceRequests(
     IKeyValueStore store, PersistenceSettings settings, WriteIdSource writeIds, TimeProvider time, Func<double> chance)
@@ -18,10 +17,10 @@ internal sealed class PersistenceRequests(
 
     private readonly WriterPool _writers = new(writeIds);
 
-    /// <summary>True if reads ask as many owners as must have a write. What such a read finds at all of them is as good as written.</summary>
+    /// <summary>True if R equals W. A value that a read finds on all replicas that it contacts then has a write quorum.</summary>
     public bool ReadsWhereItWrites => settings.Read == settings.Write;
 
-    /// <summary>The key of a row. Throws <see cref="PersistenceIdTooLongException"/> if the persistence id is too long.</summary>
+    /// <summary>The key of a row. Throws <see cref="PersistenceIdTooLongException"/> if the persistence ID is too long.</summary>
     public byte[] Key(string kind, string persistenceId, string row)
     {
         var key = UnicodeText.ToUtf8($"{settings.KeyPrefix}{kind}/{UnicodeText.Checked(persistenceId, "persistence id")}/{row}");
@@ -34,50 +33,51 @@ internal sealed class PersistenceRequests(
     /// <summary>Reads a key: <see cref="Found"/> or <see cref="NotFound"/>. Throws <see cref="AkkaKvException"/> if that fails.</summary>
     public async Task<ClientReply> GetAsync(byte[] key, PersistenceOperation operation)
     {
-        var reply = await RetryAsync((_, timeout) => store.SendAsync(Read(key, timeout), operation.Cancelled), operation).ConfigureAwait(false);
+        var reply = await RetryAsync((_, timeout) => store.SendAsync(Read(key, timeout), operation.Cancelled), operation)
+            .ConfigureAwait(false);
         return reply is RequestFailure failure ? throw new AkkaKvException(failure) : reply;
     }
 
     /// <summary>
-    /// Reads several keys. A key that could not be read together with the others is read again alone. Throws <see cref="AkkaKvException"/> if that
-    /// fails.
+    /// Reads several keys, retrying failed keys individually. Throws <see cref="AkkaKvException"/> if a key cannot be read.
     /// </summary>
     public async Task<ImmutableArray<ClientReply>> GetAsync(IReadOnlyList<byte[]> keys, PersistenceOperation operation)
     {
         if (keys.Count == 1) return [await GetAsync(keys[0], operation).ConfigureAwait(false)];
         var timeout = Least(settings.RequestTimeout, Left(operation));
-        var replies = await store.ReadAsync(new MultiGet([.. keys.Select(key => Read(key, null))]) { Timeout = timeout }, operation.Cancelled)
+        var replies = await store.ReadAsync(
+            new MultiGet([.. keys.Select(key => Read(key, null))]) { Timeout = timeout }, operation.Cancelled)
             .ConfigureAwait(false);
         var whole = ImmutableArray.CreateBuilder<ClientReply>(keys.Count);
-        for (var place = 0; place < keys.Count; place++)
+        for (var index = 0; index < keys.Count; index++)
         {
-            whole.Add(replies[place] is RequestFailure failure && (failure.IsTransient || failure is AnswerTooLarge)
-                ? await GetAsync(keys[place], operation).ConfigureAwait(false)
-                : replies[place]);
+            whole.Add(replies[index] is RequestFailure failure && (failure.IsTransient || failure is AnswerTooLarge)
+                ? await GetAsync(keys[index], operation).ConfigureAwait(false)
+                : replies[index]);
         }
 
-        return whole.FirstOrDefault(reply => reply is RequestFailure) is RequestFailure fault
-            ? throw new AkkaKvException(fault)
+        return whole.FirstOrDefault(reply => reply is RequestFailure) is RequestFailure error
+            ? throw new AkkaKvException(error)
             : whole.MoveToImmutable();
     }
 
-    /// <summary>
-    /// Reads a page of the keys with a prefix, without their values, in the whole cluster. Throws <see cref="AkkaKvException"/> if that fails.
-    /// </summary>
+    /// <summary>Reads one page of a cluster-wide, keys-only prefix scan. Throws <see cref="AkkaKvException"/> on failure.</summary>
     public async Task<ScanPage> ScanAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, PersistenceOperation operation)
     {
         var scan = new Scan { Prefix = prefix, Cursor = cursor, OmitsValues = true };
-        return await RetryAsync((_, timeout) => store.ScanAsync(scan with { Timeout = timeout }, operation.Cancelled), operation).ConfigureAwait(false) switch
+        var reply = await RetryAsync((_, timeout) => store.ScanAsync(scan with { Timeout = timeout }, operation.Cancelled), operation)
+            .ConfigureAwait(false);
+        return reply switch
         {
             ScanPage page => page,
             RequestFailure failure => throw new AkkaKvException(failure),
-            var other => throw new InvalidOperationException($"{other.GetType().Name} is not an answer to a scan."),
+            var other => throw new InvalidOperationException($"Unexpected response to a scan: {other.GetType().Name}."),
         };
     }
 
     /// <summary>
-    /// Puts a value that supersedes exactly the versions of a context. Returns false, and writes nothing, if the context is empty and the key has a
-    /// value. Throws <see cref="AkkaKvException"/> if the put fails.
+    /// Puts a value that supersedes exactly the versions of a context. Returns false, and writes nothing, if the context is empty and the
+    /// key has a value. Throws <see cref="AkkaKvException"/> if the put fails.
     /// </summary>
     public async Task<bool> PutAsync(byte[] key, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> context, PersistenceOperation operation)
     {
@@ -95,19 +95,19 @@ internal sealed class PersistenceRequests(
     public Task DeleteAsync(byte[] key, ReadOnlyMemory<byte> context, PersistenceOperation operation) =>
         WriteAsync(new Delete(key) { W = settings.Write, IsStrict = true, Context = context }, operation);
 
-    /// <summary>Waits for a task, but no longer than the operation may take: then throws <see cref="TimeoutException"/>.</summary>
-    public Task<T> WithinAsync<T>(Task<T> task, PersistenceOperation operation) => task.WaitAsync(Left(operation), time, operation.Cancelled);
+    /// <summary>Waits for a task until the operation's deadline, then throws <see cref="TimeoutException"/>.</summary>
+    public Task<T> WithinAsync<T>(Task<T> task, PersistenceOperation operation) =>
+        task.WaitAsync(Left(operation), time, operation.Cancelled);
 
-    /// <summary>True if the operation has had its time.</summary>
+    /// <summary>True if the operation's deadline has passed.</summary>
     public bool IsOver(PersistenceOperation operation) => time.GetElapsedTime(operation.Start) >= settings.Timeout;
 
-    /// <summary>Waits for some time.</summary>
     public Task WaitAsync(TimeSpan delay, CancellationToken cancellationToken) => Task.Delay(delay, time, cancellationToken);
 
-    /// <summary>Waits with exponential back-off and jitter.</summary>
-    public Task PauseAsync(int turn, PersistenceOperation operation)
+    /// <summary>Waits with exponential backoff and jitter.</summary>
+    public Task PauseAsync(int attempt, PersistenceOperation operation)
     {
-        var longest = Math.Min(LongestWait.TotalMilliseconds, FirstWait.TotalMilliseconds * (1 << Math.Min(turn, 10)));
+        var longest = Math.Min(LongestWait.TotalMilliseconds, FirstWait.TotalMilliseconds * (1 << Math.Min(attempt, 10)));
         return Task.Delay(TimeSpan.FromMilliseconds(longest * (0.5 + chance() / 2)), time, operation.Cancelled);
     }
 
@@ -119,13 +119,13 @@ internal sealed class PersistenceRequests(
         _writers.Complete(key, id, reply);
         return reply is RequestFailure failure and not PreconditionFailed ? throw new AkkaKvException(failure) : reply;
 
-        async Task<ClientReply> SendAsync(int turn, TimeSpan timeout)
+        async Task<ClientReply> SendAsync(int attempt, TimeSpan timeout)
         {
             while (true)
             {
-                var attempt = write with { Timeout = timeout, WriteId = turn == 0 ? id : id.AsRetry() };
-                var result = await store.SendAsync(attempt, operation.Cancelled).ConfigureAwait(false);
-                if (result is not StaleWrite stale || turn > 0 || IsOver(operation)) return result;
+                var request = write with { Timeout = timeout, WriteId = attempt == 0 ? id : id.AsRetry() };
+                var result = await store.SendAsync(request, operation.Cancelled).ConfigureAwait(false);
+                if (result is not StaleWrite stale || attempt > 0 || IsOver(operation)) return result;
                 id = _writers.Restamp(id, stale);
             }
         }
@@ -133,14 +133,14 @@ internal sealed class PersistenceRequests(
 
     private Get Read(byte[] key, TimeSpan? timeout) => new(key) { R = settings.Read, IsStrict = true, Timeout = timeout };
 
-    /// <summary>Sends a request until its answer is final, or the time is nearly up. Returns the last answer.</summary>
+    /// <summary>Retries a request until its response is final or the deadline is near. Returns the last response.</summary>
     private async Task<ClientReply> RetryAsync(Func<int, TimeSpan, Task<ClientReply>> send, PersistenceOperation operation)
     {
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
-            var reply = await send(turn, Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
+            var reply = await send(attempt, Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
             if (reply is not RequestFailure { IsTransient: true } || Left(operation) < 2 * LongestWait) return reply;
-            await PauseAsync(turn, operation).ConfigureAwait(false);
+            await PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }
 
@@ -155,5 +155,5 @@ internal sealed class PersistenceRequests(
 
 /// <summary>The start and cancellation of an operation, which bound all its attempts.</summary>
 /// <param name="Start">When the operation began, as a timestamp of the time provider.</param>
-/// <param name="Cancelled">Cancelled when the caller does not wait any more.</param>
+/// <param name="Cancelled">Signaled when the caller stops waiting.</param>
 internal readonly record struct PersistenceOperation(long Start, CancellationToken Cancelled);

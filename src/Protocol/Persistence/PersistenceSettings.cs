@@ -3,13 +3,13 @@ using Akka.Configuration;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The settings of journal and snapshot store, read once from HOCON. hocon/persistence.conf explains every key.</summary>
+/// <summary>The journal and snapshot store settings, read once from HOCON. hocon/persistence.conf explains every key.</summary>
 internal sealed record PersistenceSettings
 {
-    /// <summary>The path of the node's router, inside a node; else empty.</summary>
+    /// <summary>The path of the node's router when running inside a node; otherwise empty.</summary>
     public string Router { get; init; } = "";
 
-    /// <summary>The addresses of some nodes, as host:port with the Akka port.</summary>
+    /// <summary>Node addresses in host:port form, using the Akka port.</summary>
     public ImmutableArray<string> Contacts { get; init; } = [];
 
     /// <summary>Prepended to every key.</summary>
@@ -27,26 +27,26 @@ internal sealed record PersistenceSettings
     /// <summary>The timeout of an operation with all its attempts.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>Most bytes of a row.</summary>
+    /// <summary>The maximum size of a row.</summary>
     public int ValueBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>Most bytes of a row that combines several writes.</summary>
+    /// <summary>The maximum size of a row that batches several writes.</summary>
     public int RowBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Most rows that a replay requests at once.</summary>
+    /// <summary>The maximum number of rows that a replay requests at once.</summary>
     public int ReadAhead { get; init; } = 64;
 
     /// <summary>How many events are written between two updates of the head row.</summary>
     public int HeadInterval { get; init; } = 64;
 
-    /// <summary>Most logs whose end and claim are cached.</summary>
+    /// <summary>The maximum number of logs whose end and claim are cached.</summary>
     public int Claims { get; init; } = 10_000;
 
-    /// <summary>Most snapshots kept for one persistent actor.</summary>
+    /// <summary>The maximum number of snapshots kept per persistent actor.</summary>
     public int Snapshots { get; init; } = 16;
 
     /// <summary>
-    /// Reads a plugin's section, with the shared section as fallback. Throws <see cref="ConfigurationException"/> that names the invalid key.
+    /// Reads a plugin's section, falling back to the shared section. Throws <see cref="ConfigurationException"/> for an invalid key.
     /// </summary>
     public static PersistenceSettings From(Config plugin, Config system)
     {
@@ -89,5 +89,5 @@ internal sealed record PersistenceSettings
         return number >= least && number <= most ? (int)number : throw Wrong(key, $"is {number}; it must be from {least} to {most}");
     }
 
-    private static ConfigurationException Wrong(string key, string what) => new($"{key} of the akkakv persistence plugin {what}.");
+    private static ConfigurationException Wrong(string key, string what) => new($"The AkkaKv persistence setting {key} {what}.");
 }

@@ -1,8 +1,8 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The keys under which nodes store the state of their own actors: repair jobs, and the cluster sharding that places them. They are not user data:
-/// nodes neither show these keys to clients nor accept them from clients, and exports and imports skip them.
+/// The keys in which nodes persist their internal actors: repair jobs and the cluster sharding state that places them. Clients cannot read
+/// or write these keys, and export and import skip them.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class ReservedKeys
@@ -11,11 +11,11 @@ public static class ReservedKeys
     public static bool Contains(ReadOnlySpan<byte> key)
     {
         if (!TrySkip(ref key, "akka-persistence/"u8) || !(TrySkip(ref key, "journal/"u8) || TrySkip(ref key, "snapshot/"u8))) return false;
-        // The persistence ids that Akka gives to the coordinator and the shards of the type "akkakv-repair", and those of its entities, one for each
-        // partition.
+        // The persistence IDs of the "akkakv-repair" sharding coordinator, its shards, and its entities (one per partition).
         return key.StartsWith("/system/sharding/akkakv-repairCoordinator/"u8)
             || key.StartsWith("/sharding/akkakv-repairShard/"u8)
-            || (TrySkip(ref key, "akkakv-repair-"u8) && key.IndexOfAnyExceptInRange((byte)'0', (byte)'9') is > 0 and var end && key[end] == (byte)'/');
+            || (TrySkip(ref key, "akkakv-repair-"u8)
+                && key.IndexOfAnyExceptInRange((byte)'0', (byte)'9') is > 0 and var end && key[end] == (byte)'/');
     }
 
     private static bool TrySkip(ref ReadOnlySpan<byte> key, ReadOnlySpan<byte> prefix)

@@ -24,12 +24,13 @@ internal readonly record struct SnapshotRange(long Least, long Greatest, long Le
 /// <summary>The snapshots of persistent actors, stored as rows in the cluster. Does not depend on actors.</summary>
 /// <remarks>
 /// <code>
-/// {prefix}snapshot/{persistence id}/{sequence number}   one snapshot
-/// {prefix}snapshot/{persistence id}/index               a bounded list of the snapshots
+/// {prefix}snapshot/{persistence ID}/{sequence number}   one snapshot
+/// {prefix}snapshot/{persistence ID}/index               a bounded list of the snapshots
 /// </code>
-/// <para>A snapshot enters the index before it is written, and leaves it after it is removed. So the index may name a missing snapshot, which readers
-/// skip, but never misses an existing one. Concurrent versions of the index are merged into their union.</para>
-/// <para>The time in a snapshot's row counts, not the one in the index: after a failed save, the index has the time of that save.</para>
+/// <para>A snapshot is added to the index before it is written, and removed from the index after it is deleted. The index may therefore
+/// list a missing snapshot, which readers skip, but never omits an existing one. Concurrent versions of the index merge into their
+/// union.</para>
+/// <para>The timestamp in the snapshot's row is authoritative. After a failed save, the index has the timestamp of that save.</para>
 /// </remarks>
 internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSettings settings)
 {
@@ -47,7 +48,8 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         {
             var operation = requests.Begin(cancellationToken);
             var entry = new SnapshotEntry { SequenceNr = row.SequenceNr, TimestampTicks = row.TimestampTicks };
-            var surplus = await ChangeIndexAsync(persistenceId, operation, entries => entries[entry.SequenceNr] = entry).ConfigureAwait(false);
+            var surplus = await ChangeIndexAsync(persistenceId, operation, entries => entries[entry.SequenceNr] = entry)
+                .ConfigureAwait(false);
             await PutAsync(RowKey(persistenceId, row.SequenceNr), bytes, operation).ConfigureAwait(false);
             if (surplus.Count > 0) await TryRemoveAsync(persistenceId, surplus, operation).ConfigureAwait(false);
             return true;
@@ -70,18 +72,20 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
     }
 
     /// <summary>Removes the snapshots in a range.</summary>
-    /// <exception cref="AkkaKvException">The cluster failed; removing them again removes the rest.</exception>
+    /// <exception cref="AkkaKvException">The cluster failed. Retrying completes the deletion.</exception>
     public Task DeleteAsync(string persistenceId, SnapshotRange range, CancellationToken cancellationToken) =>
         _turns.RunAsync(persistenceId, async () =>
         {
             var operation = requests.Begin(cancellationToken);
             var (entries, _) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
-            var doomed = entries.Keys.Where(range.HasNumber).ToList();
-            if (doomed.Count > 0) await RemoveAsync(persistenceId, doomed, range, operation).ConfigureAwait(false);
+            var toRemove = entries.Keys.Where(range.HasNumber).ToList();
+            if (toRemove.Count > 0) await RemoveAsync(persistenceId, toRemove, range, operation).ConfigureAwait(false);
             return true;
         });
 
-    /// <summary>Removes snapshots beyond the limit. A failure is ignored: the new snapshot is saved already, and the next save removes them.</summary>
+    /// <summary>
+    /// Removes snapshots beyond the limit. Ignores transient failures: the new snapshot is already saved, and the next save retries.
+    /// </summary>
     private async Task TryRemoveAsync(string persistenceId, IReadOnlyCollection<long> surplus, PersistenceOperation operation)
     {
         try
@@ -93,10 +97,11 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         }
     }
 
-    /// <summary>Removes those of the given snapshots whose time is in the range, and the missing ones from the index.</summary>
-    private async Task RemoveAsync(string persistenceId, IReadOnlyCollection<long> doomed, SnapshotRange range, PersistenceOperation operation)
+    /// <summary>Deletes the given snapshots if their timestamps are in the range, and drops missing snapshots from the index.</summary>
+    private async Task RemoveAsync(
+        string persistenceId, IReadOnlyCollection<long> toRemove, SnapshotRange range, PersistenceOperation operation)
     {
-        var gone = await Task.WhenAll(doomed.Select(async sequenceNr =>
+        var gone = await Task.WhenAll(toRemove.Select(async sequenceNr =>
         {
             var key = RowKey(persistenceId, sequenceNr);
             var reply = await requests.GetAsync(key, operation).ConfigureAwait(false);
@@ -107,7 +112,7 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         if (!gone.Contains(true)) return;
         await ChangeIndexAsync(persistenceId, operation, entries =>
         {
-            foreach (var (sequenceNr, isGone) in doomed.Zip(gone))
+            foreach (var (sequenceNr, isGone) in toRemove.Zip(gone))
             {
                 if (isGone) entries.Remove(sequenceNr);
             }
@@ -116,21 +121,22 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
 
     /// <summary>The snapshot in a row, the latest of concurrent ones; null for none.</summary>
     private static SnapshotRow? LatestOf(ClientReply reply) => reply is Found found
-        ? found.Versions.Where(version => !version.IsDeleted).Select(version => Decode(SnapshotRow.Parser, version.Value)).MaxBy(row => row.TimestampTicks)
+        ? found.Versions.Where(version => !version.IsDeleted).Select(version => Decode(SnapshotRow.Parser, version.Value))
+            .MaxBy(row => row.TimestampTicks)
         : null;
 
     /// <summary>Changes the index. Returns the numbers of the oldest snapshots beyond the limit.</summary>
     private async Task<IReadOnlyCollection<long>> ChangeIndexAsync(
         string persistenceId, PersistenceOperation operation, Action<SortedDictionary<long, SnapshotEntry>> change)
     {
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
             var (entries, context) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
             change(entries);
             var index = new SnapshotIndex { Entries = { entries.Values } };
             var isPut = await requests.PutAsync(Key(persistenceId, "index"), index.ToByteArray(), context, operation).ConfigureAwait(false);
             if (isPut) return [.. entries.Keys.SkipLast(settings.Snapshots)];
-            await requests.PauseAsync(turn, operation).ConfigureAwait(false);
+            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }
 
@@ -148,14 +154,14 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
             case NotFound notFound:
                 return (entries, notFound.Context);
             case var other:
-                throw new InvalidOperationException($"{other.GetType().Name} is not an answer to a read.");
+                throw new InvalidOperationException($"Unexpected response to a read: {other.GetType().Name}.");
         }
     }
 
     /// <summary>Puts a row, and replaces whatever it holds.</summary>
     private async Task PutAsync(byte[] key, byte[] value, PersistenceOperation operation)
     {
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
             var context = await requests.GetAsync(key, operation).ConfigureAwait(false) switch
             {
@@ -164,7 +170,7 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
                 _ => ReadOnlyMemory<byte>.Empty,
             };
             if (await requests.PutAsync(key, value, context, operation).ConfigureAwait(false)) return;
-            await requests.PauseAsync(turn, operation).ConfigureAwait(false);
+            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }
 
@@ -177,7 +183,7 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new InvalidDataException($"A row of the snapshot store cannot be read: {e.Message}", e);
+            throw new InvalidDataException($"Cannot decode a snapshot store row: {e.Message}", e);
         }
     }
 

@@ -10,45 +10,46 @@ using Akka.Remote.Transport.DotNetty;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The TLS identity of one end of a connection, and its rules for accepting peers. Both ends show a certificate (mutual TLS): nodes to each other,
-/// and clients to nodes.
+/// The mutual TLS configuration for one end of a node-to-node or client-to-node connection: its certificate and the rules for accepting
+/// peers.
 /// </summary>
 /// <remarks>
-/// A peer is accepted if its certificate is signed by one of the authorities, or is one of the pinned certificates. The machine's own authorities do
-/// not count: otherwise anyone with a public certificate would be a peer. Host names are not compared, because all peers are trusted alike. So the
-/// authority must sign certificates for this cluster only.
-/// <para>A certificate's file may contain its intermediate authorities, which are sent with it. Akka cannot be given them; it sends those that the
-/// platform knows (<see cref="ShareIntermediates"/>). Because that may fail, the intermediates in the own file also help to check peers, which most
-/// likely have the same ones.</para>
+/// A peer is accepted if its certificate is signed by one of the configured CAs or is pinned. The system trust store is ignored, because
+/// anyone with a public certificate could otherwise connect. Host names are not verified, because all peers are equally trusted. The CA
+/// must therefore issue certificates for this cluster only.
+/// <para>A certificate file may include intermediate CA certificates, which are sent with it. Akka cannot be given intermediates directly
+/// and sends only those in the platform's store (<see cref="ShareIntermediates"/>). Because adding them there can fail, the local
+/// intermediates are also used to verify peers, which usually share them.</para>
 /// </remarks>
 public sealed class PeerTls
 {
-    /// <summary>The intermediate authorities that were in the same file as each certificate.</summary>
+    /// <summary>The intermediate CA certificates that were loaded from the same file as each certificate.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, X509Certificate2Collection> Intermediates = [];
 
     private readonly X509Certificate2Collection _authorities;
     private readonly ImmutableHashSet<string> _pinned;
 
-    /// <summary>Creates the identity of one end.</summary>
-    /// <param name="certificate">This end's certificate, with its private key.</param>
-    /// <param name="authorities">The authorities that may sign peers' certificates; may be empty if there are pinned ones.</param>
-    /// <param name="pinned">SHA-256 fingerprints of peers' certificates in hexadecimal digits, colons allowed.</param>
-    /// <exception cref="ArgumentException">The private key is missing, or no peer could ever be accepted.</exception>
+    /// <summary>Creates a TLS configuration.</summary>
+    /// <param name="certificate">The local certificate, with its private key.</param>
+    /// <param name="authorities">The trusted CA certificates. May be empty if certificates are pinned.</param>
+    /// <param name="pinned">The hexadecimal SHA-256 fingerprints of trusted peer certificates. Colons are allowed.</param>
+    /// <exception cref="ArgumentException">The private key is missing, or there is neither a CA nor a pinned certificate.</exception>
     public PeerTls(X509Certificate2 certificate, X509Certificate2Collection authorities, IEnumerable<string> pinned)
     {
         if (!certificate.HasPrivateKey) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
         Certificate = certificate;
         _authorities = authorities;
         _pinned = [.. pinned.Select(Digits)];
-        if (_authorities.Count == 0 && _pinned.IsEmpty) throw new ArgumentException("There is neither an authority nor a pinned certificate.", nameof(authorities));
-        Shown = SslStreamCertificateContext.Create(certificate, IntermediatesOf(certificate), offline: true);
+        if (_authorities.Count == 0 && _pinned.IsEmpty)
+            throw new ArgumentException("Specify at least one CA certificate or pinned certificate.", nameof(authorities));
+        CertificateContext = SslStreamCertificateContext.Create(certificate, IntermediatesOf(certificate), offline: true);
     }
 
-    /// <summary>This end's certificate.</summary>
+    /// <summary>The local certificate.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>The certificate with its intermediate authorities.</summary>
-    private SslStreamCertificateContext Shown { get; }
+    /// <summary>The certificate chain presented to peers.</summary>
+    private SslStreamCertificateContext CertificateContext { get; }
 
     /// <summary>Reads a certificate with its private key.</summary>
     /// <param name="certificateFile">A PEM file, or PKCS#12 if its name ends in .pfx or .p12.</param>
@@ -73,11 +74,11 @@ public sealed class PeerTls
         return WithIntermediates(X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null), all);
     }
 
-    /// <summary>The intermediate authorities in the file from which <see cref="ReadCertificate"/> has read a certificate.</summary>
+    /// <summary>Returns the intermediate CA certificates that <see cref="ReadCertificate"/> found in a certificate's file.</summary>
     public static X509Certificate2Collection IntermediatesOf(X509Certificate2 certificate) =>
         Intermediates.TryGetValue(certificate, out var beside) ? beside : [];
 
-    /// <summary>Reads the authorities from a PEM file.</summary>
+    /// <summary>Reads CA certificates from a PEM file.</summary>
     /// <exception cref="CryptographicException">The file cannot be read.</exception>
     public static X509Certificate2Collection ReadAuthorities(string file)
     {
@@ -86,31 +87,32 @@ public sealed class PeerTls
         return authorities;
     }
 
-    /// <summary>The fingerprint by which a certificate can be pinned.</summary>
+    /// <summary>Returns the SHA-256 fingerprint used to pin a certificate.</summary>
     public static string FingerprintOf(X509Certificate2 certificate) => certificate.GetCertHashString(HashAlgorithmName.SHA256);
 
-    /// <summary>Whether a certificate belongs to a peer.</summary>
-    /// <param name="peer">The other end's certificate; null for none.</param>
-    /// <param name="reason">Why it is refused, as text.</param>
+    /// <summary>Checks whether a peer's certificate is trusted.</summary>
+    /// <param name="peer">The peer's certificate, or null if it presented none.</param>
+    /// <param name="reason">The reason for rejection, or an empty string.</param>
     public bool Accepts(X509Certificate2? peer, out string reason) => Accepts(peer, null, out reason);
 
-    /// <summary>Whether a certificate belongs to a peer that may have sent intermediate authorities too.</summary>
-    /// <param name="peer">The other end's certificate; null for none.</param>
-    /// <param name="sent">The chain that the platform passes to the validation callback, with the intermediates that were sent; null for none.</param>
-    /// <param name="reason">Why it is refused, as text.</param>
+    /// <summary>Checks whether a peer's certificate is trusted, using any intermediate certificates that the peer sent.</summary>
+    /// <param name="peer">The peer's certificate, or null if it presented none.</param>
+    /// <param name="sent">The chain passed to the validation callback, which holds the peer's intermediates, or null.</param>
+    /// <param name="reason">The reason for rejection, or an empty string.</param>
     public bool Accepts(X509Certificate2? peer, X509Chain? sent, out string reason)
     {
         reason = "";
         if (peer is null)
         {
-            reason = "it shows no certificate";
+            reason = "it presented no certificate";
             return false;
         }
 
         var now = DateTime.Now;
-        if (now < peer.NotBefore || now > peer.NotAfter) reason = $"its certificate is valid from {peer.NotBefore:u} to {peer.NotAfter:u}";
+        if (now < peer.NotBefore || now > peer.NotAfter)
+            reason = $"its certificate is only valid from {peer.NotBefore:u} to {peer.NotAfter:u}";
         else if (_pinned.Contains(FingerprintOf(peer))) return true;
-        else if (_authorities.Count == 0) reason = "its certificate is not among the pinned ones";
+        else if (_authorities.Count == 0) reason = "its certificate is not pinned";
         else if (IsSigned(peer, sent, out reason)) return true;
         return false;
     }
@@ -119,7 +121,7 @@ public sealed class PeerTls
     internal SslClientAuthenticationOptions ToConnect(string host) => new()
     {
         TargetHost = host,
-        ClientCertificateContext = Shown,
+        ClientCertificateContext = CertificateContext,
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         RemoteCertificateValidationCallback = (_, peer, sent, _) => Accepts(peer as X509Certificate2, sent, out var _),
     };
@@ -127,13 +129,13 @@ public sealed class PeerTls
     /// <summary>The options for incoming lane connections, which do not use Akka.</summary>
     internal SslServerAuthenticationOptions ToAccept() => new()
     {
-        ServerCertificateContext = Shown,
+        ServerCertificateContext = CertificateContext,
         ClientCertificateRequired = true,
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         RemoteCertificateValidationCallback = (_, peer, sent, _) => Accepts(peer as X509Certificate2, sent, out var _),
     };
 
-    /// <summary>The setup for an actor system that uses this identity; needs <see cref="Hocon"/> too.</summary>
+    /// <summary>Returns the actor system setup for this configuration. The system must also include <see cref="Hocon"/>.</summary>
     public Setup ToSetup()
     {
         ShareIntermediates();
@@ -145,7 +147,7 @@ public sealed class PeerTls
             customValidator: (certificate, sent, remote, _, log) =>
             {
                 if (Accepts(certificate, sent, out var reason)) return true;
-                log.Warning("A connection with {0} is refused: {1}", remote, reason);
+                log.Warning("Rejected the TLS connection with {0}: {1}", remote, reason);
                 return false;
             });
     }
@@ -160,8 +162,8 @@ public sealed class PeerTls
     }
 
     /// <summary>
-    /// Adds the intermediate authorities to the store where the platform looks for them when Akka shows the certificate: the current user's store of
-    /// intermediates, which makes no authority trusted. If the store cannot be written, peers must have the intermediates themselves.
+    /// Adds the intermediates to the current user's intermediate CA store, where the platform looks for them when Akka presents the
+    /// certificate. This does not make them trusted. If the store is not writable, peers must already have the intermediates.
     /// </summary>
     private void ShareIntermediates()
     {
@@ -172,7 +174,8 @@ public sealed class PeerTls
             using var store = new X509Store(StoreName.CertificateAuthority, StoreLocation.CurrentUser, OpenFlags.ReadWrite);
             foreach (var authority in own.Where(authority => !store.Certificates.Contains(authority))) store.Add(authority);
         }
-        catch (Exception e) when (e is CryptographicException or PlatformNotSupportedException or IOException or UnauthorizedAccessException)
+        catch (Exception e)
+            when (e is CryptographicException or PlatformNotSupportedException or IOException or UnauthorizedAccessException)
         {
             // For example in a container with a read-only file system.
         }
@@ -186,7 +189,7 @@ public sealed class PeerTls
         chain.ChainPolicy.ExtraStore.AddRange(_authorities);
         chain.ChainPolicy.ExtraStore.AddRange(IntermediatesOf(Certificate));
         if (sent is not null) chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        // A private authority publishes no revocation list. Use pinned or short-lived certificates instead.
+        // Private CAs publish no revocation list. Use pinned or short-lived certificates instead.
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         if (chain.Build(peer))
         {
@@ -194,9 +197,9 @@ public sealed class PeerTls
             return true;
         }
 
-        reason = $"none of the authorities has signed its certificate ({peer.Subject}): " +
-            string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()))
-            + ". If an intermediate authority has signed it, and the peer cannot send that one, add it to the authorities (authorities-file)";
+        reason = $"its certificate ({peer.Subject}) is not signed by a trusted CA: "
+            + string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()))
+            + ". If it was signed by an intermediate CA that the peer cannot send, add that CA to authorities-file";
         return false;
     }
 

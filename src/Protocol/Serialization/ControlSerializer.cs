@@ -8,20 +8,21 @@ using Serializer = Akka.Serialization.Serializer;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Serializes <see cref="IControlMessage"/>s with Hyperion. Only listed types are accepted; any other type is refused before an object of it is
-/// constructed.
+/// Serializes <see cref="IControlMessage"/> types with Hyperion. Types that are not on the allowlist are rejected before they are
+/// instantiated.
 /// </summary>
 /// <remarks>
-/// <para>Hyperion asks its type filter only about types that the bytes name. Arrays of any length, types as values, and messages nested until the
-/// stack overflows are not covered by it. So the bytes are checked against the fields of the listed types first (<see cref="ControlShape"/>), and the
-/// filter is a second line of defence. Not for data on disk or frequent messages: those have a schema (<see cref="ProtocolSerializer"/>).</para>
-/// <para>Akka's <see cref="HyperionSerializer"/> does the work, but is not registered with the actor system. Under its own id it would accept any type
-/// that a peer names.</para>
+/// <para>Hyperion applies its type filter only to types that the payload names. The filter does not catch oversized arrays, types used as
+/// values, or nesting deep enough to overflow the stack. The payload is therefore first validated against the fields of the allowed types
+/// (<see cref="ControlShape"/>), and the filter is a second line of defense. Persistent data and frequent messages use a schema instead
+/// (<see cref="ProtocolSerializer"/>).</para>
+/// <para>Akka's <see cref="HyperionSerializer"/> does the work but is not registered with the actor system, because under its own ID it
+/// would accept any type that a peer names.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class ControlSerializer : Serializer
 {
-    /// <summary>The serializer's id on the wire. Akka reserves ids up to 100.</summary>
+    /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>
     public const int SerializerId = 4712;
 
     /// <summary>A type's index is its number on the wire: append only.</summary>
@@ -38,7 +39,8 @@ public sealed class ControlSerializer : Serializer
     private static readonly ControlShape Shape = new(KnownTypes);
 
     /// <summary>
-    /// Does not get the actor system, because it would take settings from the application's <c>HyperionSerializerSetup</c>. All nodes need the same.
+    /// Created without the actor system, so that it ignores the application's <c>HyperionSerializerSetup</c>. All nodes must use the same
+    /// settings.
     /// </summary>
     private readonly HyperionSerializer _hyperion = new(null!, new HyperionSerializerSettings(
         preserveObjectReferences: false,
@@ -80,7 +82,7 @@ public sealed class ControlSerializer : Serializer
         }
         catch (Exception e) when (e is not SerializationException)
         {
-            throw new SerializationException($"A control message was refused: {e.Message}", e);
+            throw new SerializationException($"Invalid control message: {e.Message}", e);
         }
     }
 

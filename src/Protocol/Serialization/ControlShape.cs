@@ -5,12 +5,12 @@ using System.Runtime.Serialization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Checks, before anything is deserialized, that bytes are exactly one object of a closed set of types: every field is present, has its declared type
-/// and a valid length, and is not null, and nothing follows the last one.
+/// Validates a payload before deserialization. It must be exactly one object from a closed set of types, with no trailing bytes, and every
+/// field must be present, non-null, of its declared type and of valid length.
 /// </summary>
 /// <remarks>
-/// Hyperion writes a known type as 254, its number (2 bytes, little-endian), and its fields in the ordinal order of their names, each as a manifest
-/// byte and a value. Fields that are known types themselves nest exactly as deep as their declarations.
+/// Hyperion writes a known type as 254, its number (2 bytes, little-endian), and its fields in the ordinal order of their names, each as a
+/// manifest byte and a value. Fields that are known types themselves nest exactly as deep as their declarations.
 /// </remarks>
 internal sealed class ControlShape
 {
@@ -28,11 +28,11 @@ internal sealed class ControlShape
     public void Check(ReadOnlySpan<byte> bytes)
     {
         var number = bytes.Length >= 3 && bytes[0] == KnownTypeManifest ? BinaryPrimitives.ReadUInt16LittleEndian(bytes[1..]) : -1;
-        var type = _types.FirstOrDefault(known => known.Value.Number == number).Key ?? throw Refused("a type that is not listed");
-        if (!type.IsAssignableTo(typeof(IControlMessage))) throw Refused($"a {type.Name}, which is not a message");
+        var type = _types.FirstOrDefault(known => known.Value.Number == number).Key ?? throw Invalid("the type is not allowed");
+        if (!type.IsAssignableTo(typeof(IControlMessage))) throw Invalid($"{type.Name} is not a message type");
         var rest = bytes;
         Skip(ref rest, type);
-        if (!rest.IsEmpty) throw Refused($"{rest.Length} bytes after the {type.Name}");
+        if (!rest.IsEmpty) throw Invalid($"{rest.Length} trailing bytes after {type.Name}");
     }
 
     private static Type[] FieldsOf(Type type) =>
@@ -46,14 +46,14 @@ internal sealed class ControlShape
         if (_types.TryGetValue(type, out var known))
         {
             Expect(ref rest, KnownTypeManifest, type);
-            if (BinaryPrimitives.ReadUInt16LittleEndian(Take(ref rest, 2)) != known.Number) throw Refused($"something other than a {type.Name}");
+            if (BinaryPrimitives.ReadUInt16LittleEndian(Take(ref rest, 2)) != known.Number) throw Invalid($"expected {type.Name}");
             foreach (var field in known.Fields) Skip(ref rest, field);
         }
         else if (type == typeof(string))
         {
             Expect(ref rest, 7, type);
             var mark = Take(ref rest, 1)[0];
-            if (mark == 0) throw Refused("a null");
+            if (mark == 0) throw Invalid("a string is null");
             Take(ref rest, mark == LongStringMark ? BinaryPrimitives.ReadInt32LittleEndian(Take(ref rest, 4)) : mark - 1);
         }
         else if (type == typeof(byte[]))
@@ -75,16 +75,16 @@ internal sealed class ControlShape
 
     private static void Expect(ref ReadOnlySpan<byte> rest, byte manifest, Type type)
     {
-        if (Take(ref rest, 1)[0] != manifest) throw Refused($"something other than a {type.Name}");
+        if (Take(ref rest, 1)[0] != manifest) throw Invalid($"expected {type.Name}");
     }
 
     private static ReadOnlySpan<byte> Take(ref ReadOnlySpan<byte> rest, int length)
     {
-        if (length < 0 || length > rest.Length) throw Refused("a length beyond their end");
+        if (length < 0 || length > rest.Length) throw Invalid("a length is out of range");
         var taken = rest[..length];
         rest = rest[length..];
         return taken;
     }
 
-    private static SerializationException Refused(string what) => new($"The bytes hold {what}; a control message was refused.");
+    private static SerializationException Invalid(string what) => new($"Invalid control message: {what}.");
 }

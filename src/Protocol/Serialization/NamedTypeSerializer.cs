@@ -9,8 +9,8 @@ using AkkaSerialization = Akka.Serialization.Serialization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Serializes an application's own types as JSON, with their configured names (<see cref="NamedTypes"/>) as manifests: events, snapshots, and
-/// messages to actors on other nodes. Actor references are written as paths.
+/// Serializes an application's own types as JSON, with their configured names (<see cref="NamedTypes"/>) as manifests: events, snapshots,
+/// and messages to actors on other nodes. Actor references are written as paths.
 /// </summary>
 internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 {
@@ -29,7 +29,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         _json = new LosslessJson(new JsonSerializerOptions { Converters = { new ActorRefConverter(system) } });
     }
 
-    /// <summary>The id is in every stored row and message, so it must never be given to another serializer.</summary>
+    /// <summary>The ID is in every stored row and message, so it must never be given to another serializer.</summary>
     public override int Identifier => 4714;
 
     /// <inheritdoc/>
@@ -63,11 +63,11 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     public override object FromBinary(byte[] bytes, string manifest)
     {
         if (_types.Of(manifest) is not { } entry)
-            throw new SerializationException($"'{manifest}' is not a name in {NamedTypes.Path}. Add it there, with its type.");
+            throw new SerializationException($"'{manifest}' is not registered in {NamedTypes.Path}. Add it there with its type.");
         try
         {
             return JsonSerializer.Deserialize(bytes, entry.Type, _json.ReadOptions)
-                ?? throw new SerializationException($"'{manifest}' has no content.");
+                ?? throw new SerializationException($"The data stored or sent as '{manifest}' is null.");
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {

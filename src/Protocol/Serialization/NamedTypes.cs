@@ -11,8 +11,8 @@ namespace AkkaKv.Protocol;
 internal sealed record NamedType(string Name, Type Type, string? Tag);
 
 /// <summary>
-/// The types in <c>akka.persistence.akkakv.types</c>. Stored and sent data refers to these types by name only. So anyone who can write a row or reach
-/// a port can choose only from this list, and never name an arbitrary type.
+/// The types in <c>akka.persistence.akkakv.types</c>. Stored and sent data refers to them by name only, so an attacker who can write a row
+/// or reach a port cannot instantiate an arbitrary type.
 /// </summary>
 internal sealed class NamedTypes
 {
@@ -39,7 +39,8 @@ internal sealed class NamedTypes
         }
 
         return all.GroupBy(one => one.Type).FirstOrDefault(same => same.Count() > 1) is { } twice
-            ? throw new ConfigurationException($"{Path} gives {twice.Key} {twice.Count()} names: {string.Join(", ", twice.Select(one => one.Name))}. Keep only one.")
+            ? throw new ConfigurationException(
+                $"{Path} lists {twice.Key} under {twice.Count()} names: {string.Join(", ", twice.Select(one => one.Name))}. Keep only one.")
             : new NamedTypes(all);
     }
 
@@ -57,9 +58,9 @@ internal sealed class NamedTypes
             && one.Type.GetCustomAttributes(typeof(System.Text.Json.Serialization.JsonDerivedTypeAttribute), inherit: false)
                 .Any(derived => ((System.Text.Json.Serialization.JsonDerivedTypeAttribute)derived).DerivedType == type));
 
-    /// <summary>An error message that says which setting gives a type a name.</summary>
+    /// <summary>An error message that shows how to register a type.</summary>
     public static string AdviceFor(Type type) =>
-        $"{type} has no name here. Give it one in the settings of every node: "
+        $"{type} is not registered. Add it to the configuration on every node: "
         + $"{Path} {{ {NameFor(type)} = \"{SerializerRegistration.TypeName(type)}\" }}";
 
     private static string NameFor(Type type) => string.Concat(type.Name.TakeWhile(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
@@ -70,6 +71,7 @@ internal sealed class NamedTypes
         var tag = value.IsObject() ? value.GetObject().GetKey("tag")?.GetString() : null;
         return Type.GetType(typeName ?? "") is { } type
             ? new NamedType(UnicodeText.Checked(name), type, tag)
-            : throw new ConfigurationException($"{Path}.{name} names '{typeName}', but that type was not found. Write \"Namespace.Type, Assembly\".");
+            : throw new ConfigurationException(
+                $"{Path}.{name} refers to the type '{typeName}', which was not found. Use the format \"Namespace.Type, Assembly\".");
     }
 }

@@ -6,13 +6,13 @@ using Akka.Serialization;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Lets Akka use <see cref="ProtocolCodec"/>. The manifest is the number of the message kind, which keeps envelopes small and stays valid if a type is
-/// renamed.
+/// An Akka serializer for <see cref="ProtocolCodec"/>. The manifest is the numeric message kind, which keeps envelopes small and remains
+/// valid if a type is renamed.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class ProtocolSerializer : SerializerWithStringManifest
 {
-    /// <summary>The serializer's id on the wire. Akka reserves ids up to 100.</summary>
+    /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>
     public const int SerializerId = 4711;
 
     /// <summary>Called by Akka.</summary>
@@ -34,7 +34,7 @@ public sealed class ProtocolSerializer : SerializerWithStringManifest
     public override object FromBinary(byte[] bytes, string manifest)
     {
         if (!int.TryParse(manifest, NumberStyles.None, CultureInfo.InvariantCulture, out var kind))
-            throw new SerializationException($"'{manifest}' is not a manifest of the AkkaKv protocol.");
+            throw new SerializationException($"'{manifest}' is not an AkkaKv protocol manifest.");
         try
         {
             return ProtocolCodec.Decode((MessageKind)kind, bytes);
@@ -50,5 +50,5 @@ public sealed class ProtocolSerializer : SerializerWithStringManifest
         SerializerRegistration.Add<ProtocolSerializer>(system, "akkakv-protocol", typeof(IProtocolMessage));
 
     private static IProtocolMessage Message(object o) =>
-        o as IProtocolMessage ?? throw new SerializationException($"{o.GetType()} is not a message of the AkkaKv protocol.");
+        o as IProtocolMessage ?? throw new SerializationException($"{o.GetType()} is not an AkkaKv protocol message.");
 }

@@ -12,11 +12,11 @@ public sealed class LeafScrubTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Leaves_in_doubt_should_be_built_at_once_and_kept()
+    public async Task Suspect_leaves_should_be_rebuilt_immediately_and_persisted()
     {
         await using (var before = LeafStore.Open(_files)) await before.WriteAsync(Keys());
         _files.Delete($"{LeafStore.Directory}/{LeafFile.Name}");
-        // Replayed rows lie in tables now, and so their notes are gone.
+        // The replayed rows are now in SSTables, so their log notes are gone.
         await using (LsmStore.Open(LeafStore.Directory, new StorageOptions(), _files)) { }
 
         await using (var store = LeafStore.Open(_files))
@@ -54,7 +54,7 @@ public sealed class LeafScrubTests
     }
 
     [Fact]
-    public async Task Reading_should_keep_to_its_rate()
+    public async Task Scrub_should_respect_its_rate_limit()
     {
         await using var store = LeafStore.Open(_files);
         await store.WriteAsync(Keys());
@@ -66,7 +66,7 @@ public sealed class LeafScrubTests
         await Eventually.HoldsAsync(
             () =>
             {
-                // It may go on only after this has returned, on another thread, and then waits anew.
+                // The scrub may resume on another thread only after this call returns, and then starts a new wait.
                 _time.Advance(TimeSpan.FromSeconds(1));
                 return run.IsCompleted;
             },
@@ -76,7 +76,7 @@ public sealed class LeafScrubTests
     }
 
     [Fact]
-    public async Task Rate_should_let_no_more_pass_than_it_says_and_owe_nobody_for_pauses()
+    public async Task Rate_limiter_should_enforce_its_rate_and_give_no_credit_for_idle_time()
     {
         var pace = new RepairRateLimiter(1000, _time);
         await pace.SpendAsync(5, default);

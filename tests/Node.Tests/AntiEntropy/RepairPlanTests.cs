@@ -16,7 +16,7 @@ public sealed class RepairPlanTests
     public RepairPlanTests() => _log = new RepairLog(_time);
 
     [Fact]
-    public void Owners_should_together_compare_all_with_all()
+    public void Pairwise_exchanges_should_cover_all_owners()
     {
         var ring = RingOf([0, 1, 2]);
         var pairs = Enumerable.Range(0, 3).Select(place =>
@@ -29,7 +29,7 @@ public sealed class RepairPlanTests
     }
 
     [Fact]
-    public void Owner_that_cannot_be_reached_should_be_passed_over()
+    public void Unreachable_owner_should_be_skipped()
     {
         var ring = RingOf([0, 1, 2]);
         _log.Use(ring, Member(0));
@@ -38,7 +38,7 @@ public sealed class RepairPlanTests
     }
 
     [Fact]
-    public void Each_partition_should_come_once_an_interval_and_the_oldest_first()
+    public void Each_partition_should_be_compared_once_per_interval_oldest_first()
     {
         var ring = RingOf([0, 1], [1, 2], [2, 0], [0, 2]);
         _log.Use(ring, Member(0));
@@ -61,7 +61,7 @@ public sealed class RepairPlanTests
     }
 
     [Fact]
-    public void Comparison_that_failed_should_be_tried_again_soon_but_not_at_once()
+    public void Failed_exchange_should_be_retried_after_a_delay()
     {
         var ring = RingOf([0, 1]);
         _log.Use(ring, Member(0));
@@ -69,7 +69,7 @@ public sealed class RepairPlanTests
         Assert.Null(Next(ring));
         _time.Advance(TimeSpan.FromSeconds(31));
         Assert.NotNull(Next(ring));
-        // It says nothing about what the replicas hold.
+        // This says nothing about the replicas' contents.
         Assert.Equal(31, _log.OldestSeconds, precision: 3);
         Assert.Null(_log.Of(0)!.WholeAt);
     }
@@ -84,7 +84,7 @@ public sealed class RepairPlanTests
         Assert.NotNull(RepairPlan.Next(ring, Member(0), log, _ => true, _time.GetUtcNow().AddYears(-1), Interval));
     }
 
-    /// <summary>What one of five has must be at three of them, so each owner shares it with two.</summary>
+    /// <summary>Data on one of five owners must reach three, so each owner compares with two others.</summary>
     [Fact]
     public void Owners_should_be_compared_until_a_majority_holds_everything_before_keys_become_strong()
     {
@@ -113,7 +113,8 @@ public sealed class RepairPlanTests
     {
         ClusterId = Guid.NewGuid(),
         Epoch = 1,
-        Members = [.. Enumerable.Range(0, 5).Select(place => new RingMember($"n{place}", Member(place), "h", 1, "dc1", "r1", 1, RingMemberState.Member))],
+        Members = [.. Enumerable.Range(0, 5)
+            .Select(place => new RingMember($"n{place}", Member(place), "h", 1, "dc1", "r1", 1, RingMemberState.Member))],
         Partitions = [.. owners.Select(places => new Partition([.. places], 1))],
         Replicas = owners[0].Length,
         WriteQuorum = 1,

@@ -8,7 +8,7 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The storage actors of a node keep its tree up with every write.</summary>
+/// <summary>A node's storage actors update its Merkle tree on every write.</summary>
 public sealed class WritePathTests() : TestKit("akka.loglevel = OFF")
 {
     private static readonly LeafShape Shape = new(10);
@@ -16,19 +16,20 @@ public sealed class WritePathTests() : TestKit("akka.loglevel = OFF")
     private readonly WriteIdSource _writeIds = new();
 
     [Fact]
-    public async Task Tree_should_be_that_of_the_rows_whatever_was_written_and_after_a_restart()
+    public async Task Merkle_tree_should_match_the_rows_after_any_writes_and_a_restart()
     {
         var files = new FaultInjectionFileSystem();
         var random = new Random(3);
         var clock = new HybridLogicalClock(TimeProvider.System);
         var (tables, stores) = Open(files);
         var actors = stores.Select((_, index) => Sys.ActorOf(StorageActor.Props(
-            stores, index, new RecordMerge(new ReplicaId(0xA), new WholeEpoch(1, () => 2), clock), TimeProvider.System, keepsLeaves: true))).ToList();
+            stores, index, new RecordMerge(new ReplicaId(0xA), new WholeEpoch(1, () => 2), clock), TimeProvider.System,
+            keepsLeaves: true))).ToList();
 
         const int Writes = 400;
         for (ulong number = 1; number <= Writes; number++)
         {
-            // Few keys and all at once, so one batch holds several writes of a key, and copies that change nothing.
+            // Concurrent writes to few keys, so a batch holds several writes to one key, including no-op copies.
             var key = Encoding.UTF8.GetBytes($"key-{random.Next(40)}");
             ReplicaRequest request = random.Next(3) == 0
                 ? new ReplicaStore(key, RecordCodec.Encode(RecordOf(new ReplicaId(0xB), (ulong)random.Next(1, 4))))

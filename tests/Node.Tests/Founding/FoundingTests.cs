@@ -7,12 +7,12 @@ public sealed class FoundingTests(ITestOutputHelper output)
 {
     private const int Parallelism = 4;
 
-    /// <summary>How many clusters are founded; AKKAKV_FOUNDINGS in the environment sets another number.</summary>
+    /// <summary>How many clusters to create. Override with the AKKAKV_FOUNDINGS environment variable.</summary>
     private static int Foundings =>
         Environment.GetEnvironmentVariable("AKKAKV_FOUNDINGS") is { } count ? int.Parse(count, CultureInfo.InvariantCulture) : 15;
 
     [Fact]
-    public async Task Three_nodes_started_in_any_order_should_found_one_cluster_every_time()
+    public async Task Three_nodes_started_in_any_order_should_always_form_one_cluster()
     {
         var clusters = new System.Collections.Concurrent.ConcurrentBag<string>();
         var slowest = TimeSpan.Zero;
@@ -29,7 +29,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Single_node_that_expects_nobody_else_should_found_a_cluster_of_its_own()
+    public async Task Single_node_should_form_a_cluster_when_it_expects_no_others()
     {
         await using var cluster = await TestCluster.StartAsync(
             1, "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }");
@@ -38,7 +38,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Fourth_node_should_answer_that_the_ring_is_without_it_and_found_nothing()
+    public async Task Fourth_node_should_report_that_it_is_not_in_the_ring_and_form_no_cluster()
     {
         await using var cluster = await TestCluster.StartAsync();
         var id = await ClusterIdAsync(cluster[0]);
@@ -57,7 +57,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Nodes_that_came_later_should_not_found_a_second_cluster_when_the_first_one_stops()
+    public async Task Late_nodes_should_not_form_a_second_cluster_when_the_first_one_stops()
     {
         await using var first = await TestCluster.StartAsync();
         var later = Enumerable.Range(4, 3).Select(number => LaterNode(first, number)).ToList();
@@ -93,7 +93,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Node_that_stops_before_it_has_a_ring_should_say_so_to_who_waits_for_it()
+    public async Task Node_that_stops_before_it_has_a_ring_should_notify_waiters()
     {
         await using var cluster = new TestCluster();
         await cluster[0].StartAsync();
@@ -105,7 +105,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving.WaitAsync(Eventually.Limit));
     }
 
-    /// <summary>Three nodes in an order drawn from the seed, each started when the one before is open or while it still opens.</summary>
+    /// <summary>Starts three nodes in a seeded random order, each during or after the previous node's startup.</summary>
     private static async Task<string> FoundAsync(int seed)
     {
         var random = new Random(seed);
@@ -136,7 +136,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
         return ids[0];
     }
 
-    /// <summary>A node that joins the Akka cluster of others, and is not in their ring.</summary>
+    /// <summary>A node that joins an existing Akka cluster but is not in its ring.</summary>
     private static TestNode LaterNode(TestCluster cluster, int number) =>
         new($"n{number}", cluster.Directory($"n{number}"), LoopbackPorts.Reserve(), cluster.Nodes.Select(node => node.Port));
 

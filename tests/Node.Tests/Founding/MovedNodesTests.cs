@@ -1,10 +1,10 @@
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Nodes that are started again on their directories under other ports.</summary>
+/// <summary>Nodes that restart with the same data directories on different ports.</summary>
 public sealed class MovedNodesTests
 {
     [Fact]
-    public async Task Nodes_should_be_found_at_other_ports_one_of_them_or_all_at_once()
+    public async Task Nodes_should_reconnect_after_one_or_all_change_ports()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.Http.PutAsync("/kv/before?w=all", "x");
@@ -22,16 +22,17 @@ public sealed class MovedNodesTests
     }
 
     [Fact]
-    public async Task Node_alone_should_serve_at_another_port_and_stop_although_somebody_watches()
+    public async Task Single_node_should_serve_on_a_new_port_and_stop_despite_a_watcher()
     {
         await using var cluster = await OneNode.StartAsync();
         await cluster.Http.PutAsync("/kv/before", "x");
         using var http = new HttpClient();
-        using var events = await http.GetAsync(new Uri(cluster.Http.Address, "/cluster/akka/events"), HttpCompletionOption.ResponseHeadersRead);
+        using var events = await http.GetAsync(
+            new Uri(cluster.Http.Address, "/cluster/akka/events"), HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await events.Content.ReadAsStreamAsync());
         Assert.NotNull(await Eventually.CompletesAsync(lines.ReadLineAsync(), "an event"));
         await cluster.StopAllAsync();
-        // It ends as it should, and is not cut off when the patience of the host is over.
+        // The node stops cleanly before the host's shutdown timeout.
         await Eventually.CompletesAsync(lines.ReadToEndAsync(), "the end of the events");
 
         await using var moved = cluster.Moved(0);
@@ -46,7 +47,8 @@ public sealed class MovedNodesTests
             Assert.Equal("x", (await node.Http.GetAsync("/kv/before?r=all")).Json.GetProperty("value").GetString());
             Assert.Equal(204, (int)(await node.Http.PutAsync($"/kv/at-{node.Name}?w=all", "x")).Status);
             await Eventually.HoldsAsync(() => IsWhereTheRingSays(node), $"the ring of {node.Name} knows where everybody is");
-            await Eventually.HoldsAsync(async () => (int)(await node.Http.GetAsync("/health/ready")).Status == 200, $"{node.Name} is ready");
+            await Eventually.HoldsAsync(
+                async () => (int)(await node.Http.GetAsync("/health/ready")).Status == 200, $"{node.Name} is ready");
         }
 
         bool IsWhereTheRingSays(TestNode node) => node.Running.Parts.Context.Ring!.Members.All(

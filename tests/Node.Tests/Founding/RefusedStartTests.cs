@@ -3,7 +3,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class RefusedStartTests
 {
     [Fact]
-    public async Task Node_on_the_directory_of_another_cluster_should_be_refused_with_the_reason_and_the_others_go_on()
+    public async Task Node_with_another_clusters_directory_should_be_rejected_without_affecting_the_others()
     {
         await using var cluster = await TestCluster.StartAsync();
         await using var other = await TestCluster.StartAsync();
@@ -31,7 +31,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task New_nodes_should_found_nothing_beside_a_ring_that_one_node_brings_along_and_should_name_it()
+    public async Task New_nodes_should_report_an_existing_ring_instead_of_forming_a_cluster()
     {
         await using var other = await TestCluster.StartAsync();
         var otherId = await ClusterIdAsync(other[0]);
@@ -55,7 +55,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Directory_of_a_node_of_another_name_should_be_refused_with_both_names()
+    public async Task Directory_of_a_differently_named_node_should_be_rejected_with_both_names()
     {
         await using var cluster = new TestCluster();
         await cluster[0].StartAsync();
@@ -69,7 +69,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Directory_in_use_should_be_refused_and_its_user_go_on()
+    public async Task Directory_in_use_should_be_rejected_without_affecting_its_node()
     {
         await using var cluster = await TestCluster.StartAsync();
 
@@ -81,7 +81,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Damaged_identity_without_a_copy_should_be_named_where_the_node_is_refused()
+    public async Task Startup_error_should_name_a_corrupt_identity_file_that_has_no_copy()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.StopAllAsync();
@@ -104,7 +104,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Directory_without_any_identity_should_be_refused()
+    public async Task Directory_without_any_identity_should_be_rejected()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.StopAllAsync();
@@ -117,7 +117,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Ring_of_another_directory_should_be_refused()
+    public async Task Ring_of_another_directory_should_be_rejected()
     {
         await using var cluster = await TestCluster.StartAsync();
         await using var other = await TestCluster.StartAsync();
@@ -131,7 +131,7 @@ public sealed class RefusedStartTests
     }
 
     [Fact]
-    public async Task Port_in_use_should_be_named_where_the_node_is_refused()
+    public async Task Startup_error_should_name_the_port_in_use()
     {
         await using var cluster = new TestCluster(nodes: 1);
         await cluster[0].StartAsync();
@@ -146,7 +146,7 @@ public sealed class RefusedStartTests
         Assert.Contains($":{httpPort} (HTTP)", refusal, StringComparison.Ordinal);
         Assert.Contains("akkakv.http.port", refusal, StringComparison.Ordinal);
 
-        // Nothing of the failed starts holds the directory.
+        // The failed starts have released the directory.
         await using var third = new TestNode("n2", cluster.Directory("n2"), LoopbackPorts.Reserve(), []);
         await third.StartAsync();
     }

@@ -3,7 +3,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class RestartTests
 {
     [Fact]
-    public async Task Node_should_come_back_from_a_clean_stop_as_the_same_replica_in_the_same_epoch_with_its_data()
+    public async Task Node_should_keep_its_replica_id_epoch_and_data_after_a_clean_stop()
     {
         await using var cluster = await TestCluster.StartAsync();
         var before = await FillAsync(cluster);
@@ -17,7 +17,7 @@ public sealed class RestartTests
         Assert.Equal(replica, await ReplicaIdAsync(cluster[1]));
         Assert.Equal(before, await ReadAsync(cluster[1], "r=all"));
         Assert.Equal(before, await ReadAsync(cluster[1], "r=1"));
-        // The same epoch counts on: one entry for the replica, and not a second one.
+        // The dot epoch is unchanged, so the replica still has a single entry.
         foreach (var key in before.Keys)
         {
             var get = await cluster[1].Http.GetAsync($"/kv/{key}");
@@ -34,7 +34,7 @@ public sealed class RestartTests
         var before = await FillAsync(cluster);
         var replica = await ReplicaIdAsync(cluster[1]);
 
-        // What a power loss leaves: the files as they are while the node runs.
+        // Simulate a power loss by copying the files while the node is running.
         var left = cluster.Directory("left");
         TempDirectory.Copy(cluster[1].DataDirectory, left);
         await cluster[1].StopAsync();
@@ -74,13 +74,13 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public async Task Node_should_serve_its_keys_before_any_other_is_there_and_before_akka_has_formed()
+    public async Task Node_should_serve_its_keys_before_peers_start_and_the_Akka_cluster_forms()
     {
         await using var cluster = await TestCluster.StartAsync();
         var before = await FillAsync(cluster);
         await cluster.StopAllAsync();
 
-        // The last node of the list founds no Akka cluster: its seeds are not there.
+        // The last node in the list does not form an Akka cluster while its seed nodes are down.
         await cluster[2].StartAndServeAsync();
 
         Assert.Equal(before, await ReadAsync(cluster[2], "r=1"));
@@ -93,13 +93,14 @@ public sealed class RestartTests
         Assert.Equal((503, "NotEnoughReplicas"), ((int)refused.Status, refused.Error));
         refused = await cluster[2].Http.GetAsync("/kv/key-1");
         Assert.Equal((503, "NotEnoughReplicas"), ((int)refused.Status, refused.Error));
-        // Who spreads requests over the nodes has no use for it yet.
+        // A load balancer should not route to this node yet.
         await Eventually.HoldsAsync(
-            async () => (await cluster[2].Http.GetAsync("/health/ready")).Text.Contains("it reaches 1 of 3 members", StringComparison.Ordinal), "a node that is alone says that it is not ready");
+            async () => (await cluster[2].Http.GetAsync("/health/ready")).Text.Contains(
+                "it reaches 1 of 3 members", StringComparison.Ordinal), "a node that is alone says that it is not ready");
     }
 
     [Fact]
-    public async Task Writes_and_reads_should_go_on_while_one_of_three_nodes_restarts()
+    public async Task Writes_and_reads_should_continue_while_one_of_three_nodes_restarts()
     {
         await using var cluster = await TestCluster.StartAsync();
         using var stopping = new CancellationTokenSource();
@@ -163,7 +164,7 @@ public sealed class RestartTests
     private static async Task<string> ReplicaIdAsync(TestNode node) => (await TestCluster.StatusAsync(node)).GetProperty("members")
         .EnumerateArray().Single(member => member.GetProperty("isSelf").GetBoolean()).GetProperty("replicaId").GetString()!;
 
-    /// <summary>The epoch in a directory that was stopped cleanly, which it stays.</summary>
+    /// <summary>The dot epoch of a cleanly stopped data directory, which a restart preserves.</summary>
     private static uint EpochIn(TestNode node)
     {
         using var directory = DataDirectory.Open(Storage.LocalFileSystem.Instance, node.DataDirectory, node.Name);

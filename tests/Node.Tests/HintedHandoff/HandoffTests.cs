@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A node holds a hundred records for B. Of these one cannot be read, and one B does not take.</summary>
+/// <summary>A node holds 100 records for B. One is unreadable, and B rejects another.</summary>
 public sealed class HandoffTests : IHintSide, IRateLimiter
 {
     private static readonly ReplicaId A = new(1);
@@ -26,20 +26,20 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
     }
 
     [Fact]
-    public async Task Record_that_cannot_be_delivered_should_hold_up_no_other()
+    public async Task Undeliverable_record_should_not_block_the_others()
     {
         var report = await RunAsync();
 
         Assert.Equal((98L, 2, null), (report.Records, report.Withheld, report.Failure));
         Assert.Equal(98, _taken.Count);
-        // It says so, and B counts neither as behind nor is told to wait for it.
+        // The failure is reported, and B is neither counted as behind nor told to wait for these hints.
         var totals = Assert.Single(_hints.Totals);
         Assert.Equal((2, 2), (totals.Hints, totals.Withheld));
         Assert.Contains("bad", totals.WithheldBecause, StringComparison.Ordinal);
         Assert.False(_hints.HoldsFor(B));
         Assert.Empty(_hints.PartitionsOf(B, 256, isWithheldCounted: false));
 
-        // New ones go at once; those two not before their time.
+        // New hints are sent immediately. The two withheld ones wait for their retry time.
         _asked = 0;
         Hint("new");
         Assert.True(_hints.HoldsFor(B));
@@ -58,7 +58,7 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
     }
 
     [Fact]
-    public async Task Hint_that_is_made_anew_should_be_tried_at_once()
+    public async Task Rewritten_hint_should_be_retried_immediately()
     {
         await RunAsync();
         _bad.Clear();
@@ -69,14 +69,15 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
     }
 
     Task<HintPage> IHintSide.ReadAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld, CancellationToken cancellation)
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld,
+        CancellationToken cancellation)
     {
         var rows = _rows.Keys.Select(key => (Key: Encoding.UTF8.GetBytes(key), Row: HintRow.Of(B, Encoding.UTF8.GetBytes(key))))
             .Where(hint => hint.Row.AsSpan().SequenceCompareTo(from.Span) >= 0 && hint.Row.AsSpan().SequenceCompareTo(until.Span) < 0)
             .Where(hint => !isWithheld(Token.Of(hint.Key))).OrderBy(hint => Convert.ToHexString(hint.Row), StringComparer.Ordinal).ToList();
         var page = rows.Take(limitRows).Select(hint => new HintedRecord(hint.Key, 1, 1, hint.Key)
         {
-            Fault = _bad.Contains("key17") && Encoding.UTF8.GetString(hint.Key) == "key17" ? "a bad block" : null,
+            Error = _bad.Contains("key17") && Encoding.UTF8.GetString(hint.Key) == "key17" ? "a bad block" : null,
         });
         return Task.FromResult(new HintPage([.. page], rows.Count > limitRows ? rows[limitRows].Row : default));
     }

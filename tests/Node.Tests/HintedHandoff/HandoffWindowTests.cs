@@ -3,7 +3,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class HandoffWindowTests
 {
     [Fact]
-    public void Window_should_grow_while_all_is_taken_and_halve_when_it_is_not()
+    public void Window_should_grow_on_success_and_halve_on_failure()
     {
         var window = new HandoffWindow(maximumBytes: 64 * 1024, backOff: 100);
         for (var push = 0; push < 10; push++) window.Succeeded();

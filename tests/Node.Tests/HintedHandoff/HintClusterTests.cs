@@ -4,7 +4,7 @@ using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Whole nodes: what is held for one that is away, and that it gets it.</summary>
+/// <summary>Real nodes store hints for a node that is down and replay them when it returns.</summary>
 public sealed class HintClusterTests
 {
     private const string NoRepair = "akkakv.repair.interval = 30d";
@@ -12,22 +12,28 @@ public sealed class HintClusterTests
     [Theory]
     [InlineData(3, 1L << 30)]
     [InlineData(4, 1L << 30)]
-    // Less than the hints of one partition: all of them become ranges.
+    // Smaller than one partition's hints, so all hints collapse into ranges.
     [InlineData(4, 65_536)]
-    public async Task Node_that_was_away_should_get_what_it_missed_without_repair(int nodes, long limit)
+    public async Task Node_that_was_down_should_receive_missed_writes_without_anti_entropy(int nodes, long limit)
     {
-        await using var cluster = await TestCluster.StartAsync(nodes, $"akkakv.hints {{ interval = 20ms, limit-bytes = {limit} }}\nakkakv.cluster.expect = {nodes}\n{NoRepair}");
+        await using var cluster = await TestCluster.StartAsync(
+            nodes, $"akkakv.hints {{ interval = 20ms, limit-bytes = {limit} }}\nakkakv.cluster.expect = {nodes}\n{NoRepair}");
         await cluster[nodes - 1].StopAsync();
-        await Eventually.HoldsAsync(() => cluster.Nodes.Take(nodes - 1).All(node => node.Running.Parts.Peers.ConnectedMembers == nodes - 1), "the others know that it is away");
+        await Eventually.HoldsAsync(() => cluster.Nodes.Take(nodes - 1)
+            .All(node => node.Running.Parts.Peers.ConnectedMembers == nodes - 1), "the others know that it is away");
         for (var key = 0; key < 400; key++)
-            Assert.Equal(HttpStatusCode.NoContent, (await cluster[key % (nodes - 1)].Http.PutAsync($"/kv/key-{key}", new string('x', 2000))).Status);
+            Assert.Equal(
+                HttpStatusCode.NoContent, (await cluster[key % (nodes - 1)].Http.PutAsync($"/kv/key-{key}", new string('x', 2000))).Status);
         await Eventually.HoldsAsync(() => HeldBy(cluster, nodes - 1) > 0, "hints are kept");
         if (limit < 1L << 30)
-            await Eventually.HoldsAsync(() => cluster.Nodes.Take(nodes - 1).Any(node => node.Running.Parts.Disk.Hints.Totals.Any(totals => totals.Ranges > 0)), "hints become ranges");
+            await Eventually.HoldsAsync(() => cluster.Nodes.Take(nodes - 1)
+                .Any(node => node.Running.Parts.Disk.Hints.Totals.Any(totals => totals.Ranges > 0)), "hints become ranges");
 
         await cluster[nodes - 1].StartAndServeAsync();
-        await Eventually.HoldsAsync(() => cluster.Nodes.All(node => node.Running.Parts.Disk.Hints.Targets.Count == 0), "all hints are handed over");
-        await Eventually.HoldsAsync(() => cluster[nodes - 1].Running.Parts.Peers.CatchUp is { Unheard: 0 } state && !state.IsBehind(default), "it has caught up");
+        await Eventually.HoldsAsync(
+            () => cluster.Nodes.All(node => node.Running.Parts.Disk.Hints.Targets.Count == 0), "all hints are handed over");
+        await Eventually.HoldsAsync(
+            () => cluster[nodes - 1].Running.Parts.Peers.CatchUp is { Unheard: 0 } state && !state.IsBehind(default), "it has caught up");
         var last = cluster[nodes - 1].Running.Parts;
         for (var key = 0; key < 400; key++)
         {
@@ -36,9 +42,10 @@ public sealed class HintClusterTests
             foreach (var node in cluster.Nodes.Select(node => node.Running.Parts))
             {
                 var isOwner = owners.Contains(node.Context.Self);
-                // Of a range, copies that were written while it was settled may stay where they are until they are asked after (StrayCopies).
+                // Copies written while a range was being settled may remain until the next stray copy check (StrayCopies).
                 if (limit == 1L << 30 || isOwner)
-                    await Eventually.HoldsAsync(() => isOwner == new StoreRows(node.Disk.Stores).Get(row) is not null, $"key-{key} is {(isOwner ? "at its owner" : "gone from")} {node.Context.Settings.Name}");
+                    await Eventually.HoldsAsync(() => isOwner == new StoreRows(node.Disk.Stores)
+                        .Get(row) is not null, $"key-{key} is {(isOwner ? "at its owner" : "gone from")} {node.Context.Settings.Name}");
             }
         }
 
@@ -48,12 +55,14 @@ public sealed class HintClusterTests
     }
 
     [Fact]
-    public async Task Copies_without_hints_should_be_handed_over_and_cleared()
+    public async Task Copies_without_hints_should_be_handed_off_and_cleared()
     {
         await using var cluster = await TestCluster.StartAsync(4, $"akkakv.cluster.expect = 4\n{NoRepair}");
         var (ring, self) = (cluster[0].Running.Parts.Context.Ring!, cluster[0].Running.Parts);
-        var partition = Enumerable.Range(0, ring.Document.Partitions.Length).First(partition => !ring.OwnerIdsOf(partition).Contains(self.Context.Self));
-        var key = Enumerable.Range(0, 100_000).Select(number => $"stray-{number}").First(key => ring.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key))) == partition);
+        var partition = Enumerable.Range(0, ring.Document.Partitions.Length)
+            .First(partition => !ring.OwnerIdsOf(partition).Contains(self.Context.Self));
+        var key = Enumerable.Range(0, 100_000).Select(number => $"stray-{number}")
+            .First(key => ring.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key))) == partition);
         var bytes = System.Text.Encoding.UTF8.GetBytes(key);
         var record = Record.Write(null, VersionVector.Empty, new Sibling
         {

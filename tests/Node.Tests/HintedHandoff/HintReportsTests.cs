@@ -15,20 +15,20 @@ public sealed class HintReportsTests
     public HintReportsTests() => _reports = new HintReports(_hints);
 
     [Fact]
-    public void Members_should_be_told_once_and_again_when_something_has_changed()
+    public void Reports_should_be_sent_once_and_again_after_a_change()
     {
         Assert.Equal([B, C], Due());
         Assert.Empty(Due());
 
         Put(B, "a");
         Assert.Equal([B], Due());
-        // Another hint in the same partition tells nothing new.
+        // Another hint in the same partition does not change the report.
         Put(B, "a");
         Assert.Empty(Due());
     }
 
     [Fact]
-    public void Member_should_be_told_again_when_its_lane_was_opened_or_it_has_not_taken_the_last()
+    public void Report_should_be_resent_after_a_reconnect_or_a_failed_delivery()
     {
         Due();
         _reports.Opened(B);
@@ -38,13 +38,13 @@ public sealed class HintReportsTests
         var (member, report) = Assert.Single(_reports.Due(_ring, A, _ => true));
         _reports.NotTaken(member, report);
         Assert.Equal([C], Due());
-        // It has been told something else since.
+        // A newer report has been sent since.
         _reports.NotTaken(member, report);
         Assert.Empty(Due());
     }
 
     [Fact]
-    public void Member_should_be_told_when_its_lane_is_open_and_not_before()
+    public void Report_should_be_sent_only_once_the_lane_is_open()
     {
         Assert.Equal([C], _reports.Due(_ring, A, member => member != B).Select(due => due.Member));
         Assert.Equal([B], Due());

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Ranges of hints: memory and disk say the same, whatever is made and settled at once.</summary>
+/// <summary>Hint ranges in memory and on disk stay consistent when ranges are created and settled concurrently.</summary>
 public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
 {
     private static readonly ReplicaId Self = new(4);
@@ -13,7 +13,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     private readonly HintIndex _hints = new();
     private readonly FakeTimeProvider _time = new();
 
-    /// <summary>The rows of ranges: of one target there is one from a token on.</summary>
+    /// <summary>The range rows: at most one per target and start token.</summary>
     private readonly Dictionary<(ReplicaId Target, Token First), HintedRange> _disk = [];
     private readonly StrayCopies _copies;
     private TaskCompletionSource _writes = Done();
@@ -24,7 +24,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     public StrayCopiesTests() => _copies = new StrayCopies(_hints, Self, this, this, _time);
 
     [Fact]
-    public async Task Range_that_could_not_be_settled_should_take_in_what_came_meanwhile()
+    public async Task Unsettled_range_should_absorb_later_hints()
     {
         Hint("a");
         Assert.True(await _copies.CollapseAsync(_ring));
@@ -45,7 +45,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     }
 
     [Fact]
-    public async Task Range_that_is_being_made_should_not_be_settled()
+    public async Task Range_that_is_being_created_should_not_be_settled()
     {
         Hint("a");
         Assert.True(await _copies.CollapseAsync(_ring));
@@ -64,7 +64,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     }
 
     [Fact]
-    public async Task Hints_of_a_range_that_is_being_settled_should_stay_single()
+    public async Task New_hints_should_stay_individual_while_their_range_is_being_settled()
     {
         Hint("a");
         Assert.True(await _copies.CollapseAsync(_ring));
@@ -120,7 +120,8 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
 
     Task<ReplicaReply> ICopySide.SettleStoresAsync(CancellationToken cancellation) => Task.FromResult<ReplicaReply>(new ReplicaStored());
 
-    Task<ReplicaReply> ICopySide.SettleAsync(SettleHint settle, CancellationToken cancellation) => Task.FromResult<ReplicaReply>(new ReplicaStored());
+    Task<ReplicaReply> ICopySide.SettleAsync(SettleHint settle, CancellationToken cancellation) =>
+        Task.FromResult<ReplicaReply>(new ReplicaStored());
 
     Task<ExchangeReport> IPartitionExchange.CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {

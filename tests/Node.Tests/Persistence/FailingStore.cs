@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A way into a cluster on which a test may answer in the cluster's place.</summary>
+/// <summary>A store that lets a test inject responses.</summary>
 internal sealed class FailingStore(IKeyValueStore cluster) : IKeyValueStore
 {
-    /// <summary>The answer to a request; null lets it through.</summary>
+    /// <summary>Returns the response to inject, or null to pass the request through.</summary>
     public Func<ClientRequest, ClientReply?> Instead { get; set; } = _ => null;
 
-    /// <summary>True if what is answered here reaches the cluster all the same, as when only the answer was lost.</summary>
+    /// <summary>True if intercepted requests still reach the cluster, which simulates a lost response.</summary>
     public bool TakesEffect { get; set; }
 
     public async Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken)
@@ -24,5 +24,6 @@ internal sealed class FailingStore(IKeyValueStore cluster) : IKeyValueStore
 
     public Task WhenServing => cluster.WhenServing;
 
-    public Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) => cluster.ReadAsync(gets, cancellationToken);
+    public Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
+        cluster.ReadAsync(gets, cancellationToken);
 }

@@ -7,7 +7,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What Akka asks of every journal.</summary>
+/// <summary>The Akka.Persistence journal contract.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
 {
@@ -29,7 +29,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
 
     public static TheoryData<long, long, long, int, int> Ranges => new()
     {
-        // from, to, limit: what comes, of a-1 to a-5
+        // from, to, limit: the expected events out of a-1 to a-5
         { 1, long.MaxValue, long.MaxValue, 1, 5 },
         { 3, long.MaxValue, long.MaxValue, 3, 5 },
         { 1, 3, long.MaxValue, 1, 3 },
@@ -45,7 +45,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
 
     [Theory]
     [MemberData(nameof(Ranges))]
-    public async Task Journal_should_replay_what_is_asked_for(long from, long to, long limit, int first, int last)
+    public async Task Journal_should_replay_the_requested_range(long from, long to, long limit, int first, int last)
     {
         await WriteFiveAsync();
         await ReplaysAsync(from, to, limit, first, last, highest: 5);
@@ -74,7 +74,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_delete_again_and_again()
+    public async Task Journal_should_support_repeated_deletes()
     {
         await WriteAsync([.. Enumerable.Range(1, 40).Select(number => Atomic(Event(number)))]);
         for (var number = 41; number <= 60; number++) await WriteAsync([Atomic(Event(number))]);
@@ -86,7 +86,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_keep_atomic_writes_apart_from_each_other_and_whole()
+    public async Task Journal_should_keep_atomic_writes_separate_and_intact()
     {
         await WriteAsync([Atomic(Event(1)), Atomic(Event(2), Event(3)), Atomic(Event(4), Event(5), Event(6))]);
         await ReplaysAsync(1, long.MaxValue, long.MaxValue, 1, 6, highest: 6);
@@ -94,7 +94,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_serialize_events_with_what_their_types_are_bound_to()
+    public async Task Journal_should_serialize_events_with_their_bound_serializers()
     {
         await WriteAsync([Atomic(Event(1, new Deposited(42, "who"), manifest: "adapted"))]);
         _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, _id, _reader.Ref));
@@ -112,7 +112,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_reject_what_cannot_be_serialized_and_go_on_behind_it()
+    public async Task Journal_should_reject_an_unserializable_event_and_continue()
     {
         await WriteAsync([Atomic(Event(1))]);
         _journal.Tell(new WriteMessages(
@@ -130,7 +130,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_reject_what_is_too_large_for_a_row_and_take_what_is_just_small_enough()
+    public async Task Journal_should_enforce_the_row_size_limit_exactly()
     {
         _journal.Tell(new WriteMessages([Atomic(Event(1, new string('x', 1024 * 1024)))], _actor.Ref, Incarnation));
         await _actor.ExpectMsgAsync<WriteMessagesSuccessful>();
@@ -156,9 +156,9 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_refuse_a_persistence_id_that_makes_no_key_as_often_as_it_comes_and_serve_the_others()
+    public async Task Journal_should_repeatedly_reject_an_invalid_persistence_id_and_serve_other_actors()
     {
-        // After ten failures Akka's breaker would stop everybody.
+        // After ten failures, Akka's circuit breaker would block all actors.
         for (var time = 0; time < 12; time++)
         {
             _journal.Tell(new WriteMessages([new AtomicWrite(new Persistent("x", 1, new string('p', 1024)))], _actor.Ref, Incarnation));
@@ -204,7 +204,7 @@ public sealed class JournalTests : TestKit, IClassFixture<PersistenceClient>
 
     public sealed record Deposited(int Amount, string By);
 
-    /// <summary>Its property throws in every serializer that looks at it.</summary>
+    /// <summary>Has a property that throws when serialized.</summary>
     public sealed class Unspeakable
     {
         private readonly string _reason = "Nobody may read this.";

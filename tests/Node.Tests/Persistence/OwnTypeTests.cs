@@ -3,7 +3,7 @@ using Akka.Persistence;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Persistent actors of a host that is a node, with events and messages of their own types, from before there is a cluster.</summary>
+/// <summary>Persistent actors with custom event and message types, hosted in a node and started before the cluster forms.</summary>
 public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnTypeTests.Host>
 {
     private ActorSystem First => host.Cluster[0].Running.ActorSystem;
@@ -11,7 +11,7 @@ public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnType
     private ActorSystem Second => host.Cluster[1].Running.ActorSystem;
 
     [Fact]
-    public async Task Actor_that_is_made_before_the_node_serves_should_start_when_it_does() =>
+    public async Task Actor_created_before_the_node_is_ready_should_start_once_it_is() =>
         Assert.Equal(5, await Eventually.CompletesAsync(host.Early, "an actor made before the ring answers"));
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnType
     }
 
     [Fact]
-    public async Task Message_of_a_named_type_should_reach_an_actor_on_another_node_with_the_actor_that_it_names()
+    public async Task Named_message_should_reach_another_node_with_its_actor_reference()
     {
         Second.ActorOf(Props.Create(() => new Answering()), "answering");
         var answer = First.ActorSelection($"{host.Cluster[1].Running.AkkaAddress}/user/answering");
@@ -36,16 +36,17 @@ public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnType
     }
 
     [Fact]
-    public async Task Event_without_a_name_should_be_refused_with_what_to_add()
+    public async Task Unregistered_event_should_be_rejected_with_the_setting_to_add()
     {
         var account = First.ActorOf(Account.Props("nameless"));
         var refusal = await account.Ask<string>(new Nameless(3), Eventually.Limit);
         Assert.Contains(
-            "akka.persistence.akkakv.types { nameless = \"AkkaKv.Node.Tests.OwnTypeTests+Nameless, AkkaKv.Node.Tests\" }", refusal, StringComparison.Ordinal);
+            "akka.persistence.akkakv.types { nameless = \"AkkaKv.Node.Tests.OwnTypeTests+Nameless, AkkaKv.Node.Tests\" }", refusal,
+            StringComparison.Ordinal);
         Assert.Equal(1, await account.Ask<int>(new Deposit(1), Eventually.Limit));
     }
 
-    /// <summary>Two nodes; the second one comes when an actor on the first has been waiting for a cluster.</summary>
+    /// <summary>Two nodes. The second starts while an actor on the first is waiting for the cluster.</summary>
     public sealed class Host : IAsyncLifetime
     {
         internal TestCluster Cluster { get; } = new(2, """
@@ -100,7 +101,7 @@ public sealed class OwnTypeTests(OwnTypeTests.Host host) : IClassFixture<OwnType
         }
     }
 
-    /// <summary>Adds up deposits; a snapshot at every third.</summary>
+    /// <summary>Sums deposits and saves a snapshot after every third.</summary>
     private sealed class Account : ReceivePersistentActor
     {
         private readonly List<string> _replayed = [];

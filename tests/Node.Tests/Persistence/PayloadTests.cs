@@ -11,7 +11,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What Akka asks journals and snapshot stores to keep: types with serializers of their own, and those of Akka.Persistence itself.</summary>
+/// <summary>
+/// Payloads that journals and snapshot stores must support: types with custom serializers, and Akka.Persistence's own types.
+/// </summary>
 [Collection(SharedCluster.Name)]
 public sealed class PayloadTests : TestKit, IClassFixture<PersistenceClient>
 {
@@ -37,7 +39,7 @@ public sealed class PayloadTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Journal_should_give_back_what_it_was_given()
+    public async Task Journal_should_round_trip_payloads()
     {
         object[] payloads =
         [
@@ -56,13 +58,13 @@ public sealed class PayloadTests : TestKit, IClassFixture<PersistenceClient>
         foreach (var payload in payloads)
         {
             var replayed = (await _probe.ExpectMsgAsync<ReplayedMessage>()).Persistent;
-            // Events of a PersistentFSM are not compared by what they hold, but print it.
+            // PersistentFSM events have no value equality, so compare their string forms.
             Assert.Equal((payload.GetType(), payload.ToString(), "adapter"), (replayed.Payload.GetType(), replayed.Payload.ToString(), replayed.Manifest));
         }
     }
 
     [Fact]
-    public async Task Store_should_give_back_what_it_was_given()
+    public async Task Snapshot_store_should_round_trip_payloads()
     {
         var unconfirmed = new UnconfirmedDelivery(7, _probe.Ref.Path, "is under way");
         object[] payloads =
@@ -83,7 +85,7 @@ public sealed class PayloadTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Text_that_is_no_unicode_should_be_refused_as_an_id_a_tag_and_an_event()
+    public async Task Invalid_unicode_should_be_rejected_in_ids_tags_and_events()
     {
         _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, "account-\uD800", _probe.Ref));
         Assert.IsType<ArgumentException>((await _probe.ExpectMsgAsync<ReplayMessagesFailure>()).Cause.GetBaseException());

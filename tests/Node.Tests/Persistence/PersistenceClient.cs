@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A client of the shared cluster for the actor systems of a class's tests, which keep their events there.</summary>
+/// <summary>A client of the shared cluster, in which a test class's actor systems persist their events.</summary>
 public sealed class PersistenceClient : IAsyncLifetime
 {
     private readonly SharedCluster _shared;
@@ -24,7 +24,7 @@ public sealed class PersistenceClient : IAsyncLifetime
 
     public async Task DisposeAsync() => await _client!.DisposeAsync();
 
-    /// <summary>An application: an actor system without remoting of its own.</summary>
+    /// <summary>Creates an application actor system without remoting.</summary>
     internal ActorSystem CreateSystem(string hocon = "") => ActorSystem.Create("application", ActorSystemSetup.Create(
         BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(hocon + "\n" + """
             akka {

@@ -4,14 +4,14 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Persistent actors of applications, and of a node itself.</summary>
+/// <summary>Persistent actors in applications and inside nodes.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class PersistentActorTests(SharedCluster shared, PersistenceClient client) : IClassFixture<PersistenceClient>
 {
     private static readonly int[] Both = [7, 8];
 
     [Fact]
-    public async Task Actor_should_be_again_what_it_was_wherever_it_is_started()
+    public async Task Actor_should_recover_its_state_in_any_actor_system()
     {
         var id = $"account-{Guid.NewGuid():N}";
         using (var first = client.CreateSystem())
@@ -54,7 +54,7 @@ public sealed class PersistentActorTests(SharedCluster shared, PersistenceClient
     }
 
     [Fact]
-    public async Task Of_two_writers_of_one_id_one_should_be_stopped_and_nothing_of_the_other_be_lost()
+    public async Task One_of_two_writers_should_stop_without_losing_the_others_events()
     {
         var id = $"twice-{Guid.NewGuid():N}";
         using var first = client.CreateSystem();
@@ -65,7 +65,7 @@ public sealed class PersistentActorTests(SharedCluster shared, PersistenceClient
         var other = second.ActorOf(Account.Props(id));
         Assert.Equal(11, await other.Ask<long>(10, Eventually.Limit));
 
-        // The first one's idea of the log is not true any more.
+        // The first actor's view of the log is now stale.
         Assert.IsType<SecondWriterException>(await one.Ask<Exception>(100, Eventually.Limit));
         Assert.Equal(31, await other.Ask<long>(20, Eventually.Limit));
 
@@ -90,7 +90,7 @@ public sealed class PersistentActorTests(SharedCluster shared, PersistenceClient
         await again.GracefulStop(Eventually.Limit);
     }
 
-    /// <summary>Adds up amounts, several at once atomically; a snapshot at every twentieth event.</summary>
+    /// <summary>Sums amounts in atomic batches and saves a snapshot after every 20 events.</summary>
     private sealed class Account : ReceivePersistentActor
     {
         private long _balance;

@@ -14,7 +14,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What Akka asks of every read journal.</summary>
+/// <summary>The Akka.Persistence.Query read journal contract.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
 {
@@ -53,17 +53,18 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     [InlineData(5, 5, 5, 5)]
     [InlineData(6, long.MaxValue, 1, 0)]
     [InlineData(4, 3, 1, 0)]
-    public async Task Current_events_of_an_actor_should_be_those_asked_for(long from, long to, int first, int last)
+    public async Task Current_events_of_an_actor_should_match_the_requested_range(long from, long to, int first, int last)
     {
         await WriteAsync("a", 1, 5);
         var found = await AllAsync(_reader.CurrentEventsByPersistenceId(Id("a"), from, to));
-        Assert.Equal(Enumerable.Range(first, Math.Max(0, last - first + 1)).Select(number => ((long)number, (object)$"a-{number}")), found.Select(Numbered));
+        Assert.Equal(Enumerable.Range(first, Math.Max(0, last - first + 1))
+            .Select(number => ((long)number, (object)$"a-{number}")), found.Select(Numbered));
         Assert.All(found, one => Assert.Equal((Id("a"), Offset.Sequence(one.SequenceNr)), (one.PersistenceId, one.Offset)));
         Assert.All(found, one => Assert.True(one.Timestamp > 0));
     }
 
     [Fact]
-    public async Task Current_queries_should_be_empty_for_what_nobody_has_persisted()
+    public async Task Current_queries_should_be_empty_for_unknown_ids_and_tags()
     {
         Assert.Empty(await AllAsync(_reader.CurrentEventsByPersistenceId(Id("nobody"), 0, long.MaxValue)));
         Assert.Empty(await AllAsync(_reader.CurrentEventsByTag(Tag, Offset.NoOffset())));
@@ -83,7 +84,7 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Current_events_should_end_where_they_ended_when_the_first_was_asked_for()
+    public async Task Current_query_should_exclude_events_persisted_after_it_started()
     {
         await WriteAsync("a", 1, 3, Tag);
         var byId = Follow(_reader.CurrentEventsByPersistenceId(Id("a"), 0, long.MaxValue));
@@ -98,7 +99,7 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Live_events_of_an_actor_should_go_on_up_to_the_last_one_wanted()
+    public async Task Live_query_should_continue_until_the_end_of_the_requested_range()
     {
         var live = Follow(_reader.EventsByPersistenceId(Id("a"), 2, 6));
         await WriteAsync("a", 1, 3);
@@ -111,7 +112,7 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Many_events_should_come_in_order_as_fast_as_they_are_wanted()
+    public async Task Many_events_should_arrive_in_order_on_demand()
     {
         for (var first = 1; first <= 400; first += 100) await WriteAsync("a", first, first + 99, Tag);
         for (var number = 401; number <= 420; number++) await WriteAsync("a", number, number, Tag);
@@ -124,7 +125,7 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Events_with_a_tag_should_come_from_all_actors_in_one_order_with_offsets_to_go_on_from()
+    public async Task Tag_query_should_order_events_from_all_actors_with_resumable_offsets()
     {
         var live = Follow(_reader.EventsByTag(Tag, Offset.NoOffset()));
         await WriteAsync("a", 1, 2, Tag, "other");
@@ -146,7 +147,7 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Consumer_that_goes_on_should_get_every_event_once_while_many_actors_write()
+    public async Task Resuming_consumer_should_get_every_event_once_while_many_actors_write()
     {
         string[] actors = [.. Enumerable.Range(0, 20).Select(number => $"w{number}")];
         var writing = Task.WhenAll(actors.Select(async actor =>
@@ -158,14 +159,16 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
         while (seen.Count < 100)
         {
             var some = await Eventually.CompletesAsync(
-                _reader.EventsByTag(Tag, done).Take(Math.Min(9, 100 - seen.Count)).RunWith(Sink.Seq<EventEnvelope>(), _materializer), "events come");
+                _reader.EventsByTag(Tag, done).Take(Math.Min(9, 100 - seen.Count))
+                    .RunWith(Sink.Seq<EventEnvelope>(), _materializer), "events come");
             seen.AddRange(some.Select(one => (string)one.Event));
             done = some[^1].Offset;
         }
 
         await writing;
         foreach (var actor in actors)
-            Assert.Equal(Enumerable.Range(1, 5).Select(number => $"{actor}-{number}"), seen.Where(one => one.StartsWith($"{actor}-", StringComparison.Ordinal)));
+            Assert.Equal(Enumerable.Range(1, 5)
+                .Select(number => $"{actor}-{number}"), seen.Where(one => one.StartsWith($"{actor}-", StringComparison.Ordinal)));
         Assert.Empty(await AllAsync(_reader.CurrentEventsByTag(Tag, done)));
     }
 
@@ -179,11 +182,11 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     }
 
     [Fact]
-    public async Task Tag_that_is_too_long_for_a_key_should_be_rejected_and_other_offsets_refused()
+    public async Task Tag_that_is_too_long_for_a_key_should_be_rejected_and_other_offsets_rejected()
     {
         _journal.Tell(new WriteMessages([new AtomicWrite(Event("a", 1, new string('t', 1024)))], _actor.Ref, 1));
         await _actor.ExpectMsgAsync<WriteMessagesSuccessful>();
-        Assert.Contains("at most", (await _actor.ExpectMsgAsync<WriteMessageRejected>()).Cause.Message, StringComparison.Ordinal);
+        Assert.Contains("the limit is", (await _actor.ExpectMsgAsync<WriteMessageRejected>()).Cause.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() => _reader.EventsByTag(Tag, Offset.TimeBasedUuid(Guid.NewGuid())));
     }
 
@@ -196,7 +199,8 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
 
         var live = Own(_reader.PersistenceIds()).RunWith(this.SinkProbe<string>(), _materializer);
         await live.RequestAsync(10);
-        Assert.Equal([Id("a"), Id("b")], new[] { await live.ExpectNextAsync(), await live.ExpectNextAsync() }.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            [Id("a"), Id("b")], new[] { await live.ExpectNextAsync(), await live.ExpectNextAsync() }.Order(StringComparer.Ordinal));
         await WriteAsync("c", 1, 1);
         Assert.Equal(Id("c"), await live.ExpectNextAsync());
         live.Cancel();

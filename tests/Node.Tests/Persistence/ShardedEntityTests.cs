@@ -7,7 +7,7 @@ using Akka.Persistence;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Cluster sharding inside the nodes, with all it remembers kept in the cluster itself.</summary>
+/// <summary>Cluster sharding inside the nodes, with its state persisted in the same cluster.</summary>
 public sealed class ShardedEntityTests
 {
     private const string Fast = """
@@ -42,7 +42,8 @@ public sealed class ShardedEntityTests
         Cluster.Get(survivors[0].Running.ActorSystem).Down(oldest);
 
         await Eventually.HoldsAsync(
-            () => lost.TrueForAll(id => alive[id] != victim.Name), "entities of the dead node are started elsewhere, though nobody asks for them");
+            () => lost.TrueForAll(id => alive[id] != victim.Name),
+            "entities of the dead node are started elsewhere, though nobody asks for them");
         for (var id = 0; id < 12; id++)
             Assert.Equal(4, await regions[survivors[1].Name].Ask<int>($"{id}:1", Eventually.Limit));
     }
@@ -57,7 +58,7 @@ public sealed class ShardedEntityTests
             new ByFirstPart());
     }
 
-    /// <summary>Orders are "{entity}:{amount}".</summary>
+    /// <summary>Commands have the form "{entity}:{amount}".</summary>
     private sealed class ByFirstPart : IMessageExtractor
     {
         public string EntityId(object message) => ((string)message).Split(':')[0];

@@ -7,7 +7,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Akka has a snapshot deleted that could not be saved; the one before must not go with it.</summary>
+/// <summary>Akka deletes a snapshot that failed to save. The previous snapshot must survive.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class SnapshotFailureTests : TestKit, IClassFixture<PersistenceClient>
 {
@@ -39,7 +39,7 @@ public sealed class SnapshotFailureTests : TestKit, IClassFixture<PersistenceCli
         Assert.Equal((5, "good"), await LoadAsync(SnapshotSelectionCriteria.Latest));
         Assert.Equal((5, "good"), await LoadAsync(new SnapshotSelectionCriteria(long.MaxValue, Noon)));
 
-        // The next one is as good as ever, and what is deleted then is gone.
+        // Later saves and deletes work normally.
         await SaveAsync(sequenceNr, "better", Noon.AddSeconds(20));
         Assert.Equal((sequenceNr, "better"), await LoadAsync(SnapshotSelectionCriteria.Latest));
         _store.Tell(new DeleteSnapshots(_id, SnapshotSelectionCriteria.Latest), _probe.Ref);
@@ -48,7 +48,7 @@ public sealed class SnapshotFailureTests : TestKit, IClassFixture<PersistenceCli
     }
 
     [Fact]
-    public async Task Save_that_only_seems_to_fail_should_leave_a_snapshot_of_its_number()
+    public async Task Save_with_a_lost_response_should_leave_a_snapshot_with_its_number()
     {
         await SaveAsync(5, "good", Noon);
         Cluster.TakesEffect = true;
@@ -68,10 +68,11 @@ public sealed class SnapshotFailureTests : TestKit, IClassFixture<PersistenceCli
         }
     }
 
-    /// <summary>A save in which the put of one row is refused.</summary>
+    /// <summary>A save in which one row's put is rejected.</summary>
     private async Task FailAsync(string row, long sequenceNr)
     {
-        Cluster.Instead = request => request is Put && Encoding.UTF8.GetString(request.Key.Span).EndsWith($"{_id}/{row}", StringComparison.Ordinal)
+        Cluster.Instead = request =>
+            request is Put && Encoding.UTF8.GetString(request.Key.Span).EndsWith($"{_id}/{row}", StringComparison.Ordinal)
             ? new BadRequest("The test wants it so.")
             : null;
         _store.Tell(new SaveSnapshot(new SnapshotMetadata(_id, sequenceNr, Noon.AddSeconds(10)), "new"), _probe.Ref);
@@ -88,6 +89,8 @@ public sealed class SnapshotFailureTests : TestKit, IClassFixture<PersistenceCli
     private async Task<(long SequenceNr, object Snapshot)?> LoadAsync(SnapshotSelectionCriteria criteria)
     {
         _store.Tell(new LoadSnapshot(_id, criteria, long.MaxValue), _probe.Ref);
-        return (await _probe.ExpectMsgAsync<LoadSnapshotResult>()).Snapshot is { } found ? (found.Metadata.SequenceNr, found.Snapshot) : null;
+        return (await _probe.ExpectMsgAsync<LoadSnapshotResult>()).Snapshot is { } found
+            ? (found.Metadata.SequenceNr, found.Snapshot)
+            : null;
     }
 }

@@ -6,7 +6,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What Akka asks of every snapshot store. Five snapshots s-1 to s-5, at the numbers 11 to 15, a second apart.</summary>
+/// <summary>
+/// The Akka.Persistence snapshot store contract. Uses snapshots s-1 to s-5 at sequence numbers 11 to 15, one second apart.
+/// </summary>
 [Collection(SharedCluster.Name)]
 public sealed class SnapshotStoreTests : TestKit, IClassFixture<PersistenceClient>
 {
@@ -39,7 +41,8 @@ public sealed class SnapshotStoreTests : TestKit, IClassFixture<PersistenceClien
         Assert.Null(await LoadAsync(new SnapshotSelectionCriteria(7)));
         Assert.Null(await LoadAsync(SnapshotSelectionCriteria.None));
         Assert.Null(await LoadAsync(SnapshotSelectionCriteria.Latest, to: 7));
-        Assert.Null(await LoadAsync(new SnapshotSelectionCriteria(long.MaxValue, DateTime.MaxValue, minSequenceNr: 16, minTimestamp: null)));
+        Assert.Null(
+            await LoadAsync(new SnapshotSelectionCriteria(long.MaxValue, DateTime.MaxValue, minSequenceNr: 16, minTimestamp: null)));
     }
 
     [Fact]
@@ -100,7 +103,7 @@ public sealed class SnapshotStoreTests : TestKit, IClassFixture<PersistenceClien
     }
 
     [Fact]
-    public async Task Store_should_keep_the_latest_of_many_saved_at_once_and_no_more_than_it_is_told()
+    public async Task Store_should_keep_only_the_latest_concurrent_saves_up_to_its_limit()
     {
         for (var number = 1; number <= 30; number++)
             _store.Tell(new SaveSnapshot(new SnapshotMetadata(_id, number, Noon.AddSeconds(number)), $"s-{number}"), _probe.Ref);
@@ -112,7 +115,7 @@ public sealed class SnapshotStoreTests : TestKit, IClassFixture<PersistenceClien
     }
 
     [Fact]
-    public async Task Store_should_serialize_and_take_large_ones_and_say_which_are_too_large()
+    public async Task Store_should_accept_large_snapshots_and_report_oversized_ones()
     {
         var large = new byte[10_000];
         Random.Shared.NextBytes(large);
@@ -138,10 +141,13 @@ public sealed class SnapshotStoreTests : TestKit, IClassFixture<PersistenceClien
         Assert.Equal(sequenceNr, (await _probe.ExpectMsgAsync<SaveSnapshotSuccess>()).Metadata.SequenceNr);
     }
 
-    private async Task<(long SequenceNr, object Snapshot)?> LoadAsync(SnapshotSelectionCriteria criteria, string? id = null, long to = long.MaxValue)
+    private async Task<(long SequenceNr, object Snapshot)?> LoadAsync(
+        SnapshotSelectionCriteria criteria, string? id = null, long to = long.MaxValue)
     {
         _store.Tell(new LoadSnapshot(id ?? _id, criteria, to), _probe.Ref);
-        return (await _probe.ExpectMsgAsync<LoadSnapshotResult>()).Snapshot is { } found ? (found.Metadata.SequenceNr, found.Snapshot) : null;
+        return (await _probe.ExpectMsgAsync<LoadSnapshotResult>()).Snapshot is { } found
+            ? (found.Metadata.SequenceNr, found.Snapshot)
+            : null;
     }
 
     private async Task DeleteAsync(SnapshotMetadata metadata)

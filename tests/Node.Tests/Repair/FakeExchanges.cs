@@ -3,22 +3,22 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The comparisons of a cluster's nodes, as a test wants them to go; counts how many there are at once.</summary>
+/// <summary>Scripted anti-entropy exchanges that also track their concurrency.</summary>
 internal sealed class FakeExchanges
 {
     private int _atOnce;
     private int _most;
 
-    /// <summary>Comparisons that ran at the same time, at most.</summary>
+    /// <summary>The peak number of concurrent exchanges.</summary>
     public int MostAtOnce => _most;
 
-    /// <summary>Comparisons so far, by partition.</summary>
+    /// <summary>The number of exchanges so far, by partition.</summary>
     public ConcurrentDictionary<int, int> Counts { get; } = new();
 
-    /// <summary>Whom nobody reaches.</summary>
+    /// <summary>The unreachable replicas.</summary>
     public Func<ReplicaId, bool> IsGone { get; set; } = _ => false;
 
-    /// <summary>Keys that differ in the next comparison of a partition.</summary>
+    /// <summary>How many keys differ in a partition's next exchange.</summary>
     public ConcurrentDictionary<int, long> Differences { get; } = new();
 
     public IPartitionExchange OfANode() => new Exchange(this);

@@ -4,10 +4,10 @@ public class RepairBudgetTests
 {
     private const long Lease = 300;
 
-    private readonly RepairBudget _budget = new(places: 2, Lease, begunAt: -Lease);
+    private readonly RepairBudget _budget = new(slots: 2, Lease, begunAt: -Lease);
 
     [Fact]
-    public void No_more_than_its_places_should_be_taken_and_a_returned_one_given_again()
+    public void Budget_should_limit_slots_and_reuse_released_ones()
     {
         Assert.True(Ask(1, now: 0));
         Assert.True(Ask(2, now: 0));
@@ -20,7 +20,7 @@ public class RepairBudgetTests
     }
 
     [Fact]
-    public void Place_of_one_that_does_not_ask_any_more_should_be_given_to_another()
+    public void Expired_lease_should_be_granted_to_another_job()
     {
         Assert.True(Ask(1, now: 0));
         Assert.True(Ask(2, now: 0));
@@ -45,7 +45,7 @@ public class RepairBudgetTests
     }
 
     [Fact]
-    public void One_that_has_stopped_waiting_should_keep_nobody_from_a_place()
+    public void Job_that_stopped_waiting_should_not_block_others()
     {
         Assert.True(Ask(1, now: 0));
         Assert.True(Ask(2, now: 0));
@@ -55,15 +55,15 @@ public class RepairBudgetTests
     }
 
     [Fact]
-    public void Budget_that_was_begun_anew_should_give_nothing_until_the_holders_of_before_have_told_or_ended()
+    public void Restarted_budget_should_grant_no_new_slots_until_earlier_leases_expire()
     {
-        var anew = new RepairBudget(places: 2, Lease, begunAt: 1000);
-        Assert.False(anew.Ask(3, 0, isHolder: false, 1010));
-        Assert.True(anew.Ask(1, 0, isHolder: true, 1100));
-        Assert.False(anew.Ask(3, 0, isHolder: false, 1299));
-        Assert.True(anew.Ask(3, 0, isHolder: false, 1300));
-        Assert.False(anew.Ask(2, 0, isHolder: true, 1310));
-        Assert.Equal(2, anew.Taken);
+        var restarted = new RepairBudget(slots: 2, Lease, begunAt: 1000);
+        Assert.False(restarted.Ask(3, 0, isHolder: false, 1010));
+        Assert.True(restarted.Ask(1, 0, isHolder: true, 1100));
+        Assert.False(restarted.Ask(3, 0, isHolder: false, 1299));
+        Assert.True(restarted.Ask(3, 0, isHolder: false, 1300));
+        Assert.False(restarted.Ask(2, 0, isHolder: true, 1310));
+        Assert.Equal(2, restarted.Taken);
     }
 
     private bool Ask(int partition, long now, long urgency = 0) => _budget.Ask(partition, urgency, isHolder: false, now);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Repair jobs in real clusters, with comparisons that a test controls.</summary>
+/// <summary>Repair jobs in real clusters, with scripted exchanges.</summary>
 public sealed class RepairClusterTests
 {
     private const int Partitions = 8;
@@ -43,7 +43,7 @@ public sealed class RepairClusterTests
             round.GetProperty("differences").GetInt32(), round.GetProperty("exchanges").GetInt32()));
         Assert.Single(History(await JobAsync(cluster[2], 4)));
 
-        // The state of the jobs is in the cluster, and no user's data: nobody sees or changes it.
+        // Job state is stored in the cluster, but clients can neither read nor change it.
         await cluster.Http.PutAsync("/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine");
         var keys = new List<string>();
         string? cursor = "";
@@ -61,7 +61,7 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
-    public async Task Paused_job_should_rest_until_it_is_resumed_and_all_of_it_survive_a_restart()
+    public async Task Paused_job_should_stay_idle_until_resumed_even_after_a_restart()
     {
         await using var cluster = await StartAsync(3);
         await RoundsAsync(cluster[0], least: 1);
@@ -80,7 +80,7 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
-    public async Task Job_should_wait_for_an_owner_that_is_gone_and_go_on_when_it_is_back()
+    public async Task Job_should_wait_for_an_owner_that_is_gone_and_continue_when_it_is_back()
     {
         _exchanges.IsGone = _ => true;
         await using var cluster = await StartAsync(3);
@@ -98,7 +98,7 @@ public sealed class RepairClusterTests
     {
         await using var cluster = await StartAsync(3);
         await RoundsAsync(cluster[0], least: 1);
-        // As on the other side of a network partition, with another coordinator of shards.
+        // Simulates the other side of a network partition, which has its own shard coordinator.
         var system = cluster[2].Running.ActorSystem;
         var budget = ActorRegistry.For(system).Get<RepairBudgetActor>();
         var twin = system.ActorOf(RepairJobActor.Props(6, ContextOf(cluster[2]), cluster[2].Running.Parts.Peers, budget));
@@ -107,14 +107,15 @@ public sealed class RepairClusterTests
         await cluster[1].Http.PostAsync("/cluster/repair:start?partition=6", "");
 
         await Eventually.HoldsAsync(
-            async () => History(await JobAsync(cluster[1], 6)).Count >= 2, "the round was run by one of them, and the job of the region knows");
+            async () =>
+                History(await JobAsync(cluster[1], 6)).Count >= 2, "the round was run by one of them, and the job of the region knows");
         await Eventually.HoldsAsync(
             async () => StateOf(await JobAsync(cluster[1], 6)) == "idle", "nothing is left to do");
         Assert.True((await cluster.Http.PutAsync("/kv/harmless?value=x")).Status == HttpStatusCode.NoContent);
     }
 
     [Fact]
-    public async Task Jobs_should_go_on_by_themselves_when_the_node_with_the_coordinator_of_shards_is_killed()
+    public async Task Jobs_should_resume_when_the_shard_coordinators_node_is_killed()
     {
         await using var cluster = await StartAsync(5);
         await RoundsAsync(cluster[0], least: 1);
@@ -122,20 +123,21 @@ public sealed class RepairClusterTests
         var oldest = members.Aggregate((one, other) => one.IsOlderThan(other) ? one : other).Address;
         var victim = cluster.Nodes.Single(node => node.Port == oldest.Port);
         var survivors = cluster.Nodes.Where(node => node != victim).ToList();
-        var before = Enumerable.Range(0, Partitions).ToDictionary(partition => partition, partition => _exchanges.Counts.GetValueOrDefault(partition));
+        var before = Enumerable.Range(0, Partitions)
+            .ToDictionary(partition => partition, partition => _exchanges.Counts.GetValueOrDefault(partition));
         var (ring, gone) = (ContextOf(victim).Ring!, ContextOf(victim).Self);
         var untouched = Enumerable.Range(0, Partitions).Where(partition => !ring.OwnerIdsOf(partition).Contains(gone)).ToList();
         Assert.NotEmpty(untouched);
 
-        // Rounds are asked for and begun, and none can end.
+        // The requested rounds start, but none can finish.
         _exchanges.IsGone = _ => true;
         await cluster.Http.PostAsync("/cluster/repair:start", "");
         await victim.DieAsync();
-        // As whoever decides that a member is gone for good.
+        // Mark the member as permanently down.
         Cluster.Get(survivors[0].Running.ActorSystem).Down(oldest);
         _exchanges.IsGone = peer => peer == gone;
 
-        // Nobody asks for a job here: those that were on the dead node are started again because they are remembered.
+        // No job is requested here. The dead node's jobs restart because sharding remembers its entities.
         await Eventually.HoldsAsync(
             () => untouched.TrueForAll(partition => _exchanges.Counts[partition] >= before[partition] + 2),
             "every job whose owners live has gone on with its round");

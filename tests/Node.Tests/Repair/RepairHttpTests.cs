@@ -6,7 +6,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class RepairHttpTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Where_there_are_no_jobs_it_should_be_said()
+    public async Task Endpoint_should_report_when_repair_jobs_are_disabled()
     {
         var answer = await shared.Http.GetAsync("/cluster/repair");
         Assert.Equal(HttpStatusCode.BadRequest, answer.Status);

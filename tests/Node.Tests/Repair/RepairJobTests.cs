@@ -13,13 +13,13 @@ public class RepairJobTests
     private static readonly ImmutableArray<ReplicaId> Owners = [A, B, C];
 
     [Fact]
-    public void Full_round_should_end_when_a_way_along_the_owners_finds_nothing()
+    public void Full_round_should_end_when_a_pass_finds_no_difference()
     {
         var job = new RepairJob(7).Begun(Owners, 10);
         Assert.Equal([new(A, B), new(B, C)], job.Left.ToArray());
         job = job.Compared(new(A, B), Report(0), 11).Compared(new(B, C), Report(5), 12);
 
-        // Back along the list: what C had reaches A.
+        // The reverse pass brings C's data to A.
         Assert.Equal(2, job.Pass);
         Assert.Equal([new(C, B), new(B, A)], job.Left.ToArray());
         job = job.Compared(new(C, B), Report(0), 13).Compared(new(B, A), Report(5), 14);
@@ -64,7 +64,7 @@ public class RepairJobTests
     public void Pause_should_keep_what_is_left_of_a_round()
     {
         var job = new RepairJob(7).Begun(Owners, 10).Compared(new(A, B), Report(0), 11).Paused();
-        // What was under way ends, and counts.
+        // The exchange in flight finishes and is counted.
         Assert.Equal([new(B, C)], job.Left.ToArray());
         Assert.Equal([new(B, C)], job.Resumed().Begun(Owners, 12).Left.ToArray());
     }
@@ -89,7 +89,7 @@ public class RepairJobTests
     }
 
     [Fact]
-    public void Range_of_a_node_that_has_left_should_be_given_up_for_a_full_round()
+    public void Hint_range_of_a_departed_node_should_be_replaced_by_a_full_round()
     {
         var job = new RepairJob(7).Hinted(new(A, new ReplicaId(99))).Begun(Owners, 10).GaveUpRange(11);
         Assert.Empty(job.HintedRanges);
@@ -98,7 +98,7 @@ public class RepairJobTests
     }
 
     [Fact]
-    public void Round_of_owners_that_are_no_owners_any_more_should_begin_anew()
+    public void Round_should_restart_when_the_owners_change()
     {
         var job = new RepairJob(7).Begun(Owners, 10).Compared(new(A, B), Report(0), 11);
         var anew = job.Begun([A, C, new ReplicaId(4)], 12);
@@ -118,7 +118,7 @@ public class RepairJobTests
     }
 
     [Fact]
-    public void What_is_remembered_should_be_bounded()
+    public void Job_state_should_be_bounded()
     {
         var job = new RepairJob(7);
         for (var round = 0; round < 2 * RepairJob.MaximumHistory; round++) job = Done(job, round);
@@ -135,7 +135,7 @@ public class RepairJobTests
         Assert.Equal(10, new RepairJob(7).Begun([A], 10).LastEqualRoundAt);
 
     [Fact]
-    public void Purge_should_go_from_step_to_step_and_choose_a_number_that_nobody_has()
+    public void Purge_should_advance_through_its_phases_and_choose_an_unused_number()
     {
         var job = Done(new RepairJob(7), 10).PurgeBegun(id: 5, 11);
         Assert.False(job.IsPurgeDue);
@@ -156,14 +156,14 @@ public class RepairJobTests
     }
 
     [Fact]
-    public void Purge_that_somebody_blocks_should_be_closed_and_remove_nothing()
+    public void Blocked_purge_should_close_and_remove_nothing()
     {
         var job = Done(new RepairJob(7), 10).PurgeBegun(id: 5, 11);
         job = job.PurgeStepped(job.Purge!, new PurgeReport(PurgeOutcome.Done), 6, 12);
         var raising = job.Purge!;
         job = job.PurgeStepped(raising, new PurgeReport(PurgeOutcome.Blocked, "n4 cannot be asked"), 7, 13);
         Assert.Equal(PurgePhase.Close, job.Purge!.Phase);
-        // A late answer of a step that is over.
+        // A late response to a finished step.
         Assert.Same(job, job.PurgeStepped(raising, new PurgeReport(PurgeOutcome.Done), 8, 14));
         Assert.Equal("n4 cannot be asked", job.PurgeLeftOpen(15).LastPurge!.BlockedBy);
         job = job.PurgeStepped(job.Purge, new PurgeReport(PurgeOutcome.Done), 9, 16);

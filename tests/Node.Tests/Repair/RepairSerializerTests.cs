@@ -23,13 +23,14 @@ public sealed class RepairSerializerTests : IDisposable
         Rounds = 4,
     };
 
-    private static PurgeRun Purge { get; } = new(3, 0xABCDEF, PurgePhase.Remove, 1100) { RingDigest = 5, Removed = 12, BlockedBy = "n3", EndedAt = 1200 };
+    private static PurgeRun Purge { get; } = new(
+        3, 0xABCDEF, PurgePhase.Remove, 1100) { RingDigest = 5, Removed = 12, BlockedBy = "n3", EndedAt = 1200 };
 
     public void Dispose() => _system.Dispose();
 
-    /// <summary>The journal keeps it as well.</summary>
+    /// <summary>This format is also stored in the journal.</summary>
     [Fact]
-    public void State_with_a_purge_is_what_it_was()
+    public void State_with_a_purge_should_keep_its_encoding()
     {
         const string Frozen = "0807A00101AA0122080311EFCDAB0000000000180220CC08290500000000000000300C3A026E3340B009";
         var job = new RepairJob(7) { IsPurgeDue = true, Purge = Purge };
@@ -38,9 +39,9 @@ public sealed class RepairSerializerTests : IDisposable
         Same(job, Assert.IsType<RepairJob>(serializer.FromBinary(Convert.FromHexString(Frozen), "J")));
     }
 
-    /// <summary>The journal keeps it: these bytes are read for ever.</summary>
+    /// <summary>These bytes are stored in the journal and must remain readable.</summary>
     [Fact]
-    public void State_is_what_it_was()
+    public void State_should_keep_its_encoding()
     {
         const string Frozen =
             "080710011801220B080418E807300138024003"
@@ -53,7 +54,7 @@ public sealed class RepairSerializerTests : IDisposable
     }
 
     [Fact]
-    public void Messages_should_come_as_they_went()
+    public void Messages_should_round_trip()
     {
         var serializer = new RepairSerializer((ExtendedActorSystem)_system);
         IRepairMessage[] messages =
@@ -75,7 +76,7 @@ public sealed class RepairSerializerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_no_message_should_be_refused()
+    public void Invalid_messages_should_be_rejected()
     {
         var serializer = new RepairSerializer((ExtendedActorSystem)_system);
         Assert.Throws<System.Runtime.Serialization.SerializationException>(() => serializer.FromBinary([0xff], "J"));

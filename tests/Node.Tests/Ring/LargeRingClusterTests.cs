@@ -2,7 +2,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Rings that are far larger than Akka's default for a message travel between nodes.</summary>
+/// <summary>Nodes can exchange rings that are far larger than Akka's default message size limit.</summary>
 public sealed class LargeRingClusterTests
 {
     [Fact]
@@ -17,7 +17,8 @@ public sealed class LargeRingClusterTests
         var commit = await cluster[0].Http.PostAsync("/cluster/commit", "");
         Assert.True(commit.Status == HttpStatusCode.OK, commit.Text);
         await Eventually.HoldsAsync(
-            async () => (await TestCluster.StatusAsync(cluster[1])).GetProperty("partitions").GetInt32() == 32768, "the other node has the larger ring");
+            async () => (await TestCluster.StatusAsync(cluster[1])).GetProperty("partitions")
+                .GetInt32() == 32768, "the other node has the larger ring");
         Assert.Equal("v", (await cluster[1].Http.GetAsync("/kv/k")).Json.GetProperty("value").GetString());
     }
 }

@@ -14,18 +14,18 @@ public sealed class NodeFeaturesTests : IDisposable
     private RingDocument Wished => _node.Document.Needing(Feature);
 
     [Fact]
-    public void Change_should_wait_until_every_member_has_said_that_it_knows_the_feature()
+    public void Change_should_wait_until_every_member_reports_the_feature()
     {
         Assert.False(Features.AllKnow(Feature));
         var refused = Assert.Throws<RingChangeException>(() => Features.Check(_node.Document, Wished));
         Assert.Contains("n2, n3", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("upgrade it", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Upgrade them", refused.Message, StringComparison.Ordinal);
 
         Said(LoneNode.Second, 1, Feature);
         Said(LoneNode.Third, 1);
-        Assert.Contains("release of n3 is", Assert.Throws<RingChangeException>(() => Features.Check(_node.Document, Wished)).Message, StringComparison.Ordinal);
+        Assert.Contains("for it: n3.", Assert.Throws<RingChangeException>(() => Features.Check(_node.Document, Wished)).Message, StringComparison.Ordinal);
 
-        // No lane is open: what it said once counts while it is down.
+        // No lane is open. The member's last reported features still count while it is down.
         Said(LoneNode.Third, 2, Feature);
         Assert.True(Features.AllKnow(Feature));
         Features.Check(_node.Document, Wished);
@@ -35,20 +35,21 @@ public sealed class NodeFeaturesTests : IDisposable
     }
 
     [Fact]
-    public void Ring_that_needs_a_feature_should_go_on_changing_and_let_nobody_in_who_lacks_it()
+    public void Ring_that_needs_a_feature_should_allow_changes_but_reject_nodes_without_it()
     {
         var next = Wished with { Epoch = 2 };
         Features.Check(next, next with { Epoch = 3 });
 
         var card = new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1);
         var joined = RingChange.Apply(next, [new JoinEdit(card)]);
-        Assert.Contains("release of n4 is", Assert.Throws<RingChangeException>(() => Features.Check(next, joined)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "for it: n4.", Assert.Throws<RingChangeException>(() => Features.Check(next, joined)).Message, StringComparison.Ordinal);
         Features.Note(new LaneHello(Guid.Empty, new ReplicaId(4), "n4", 0, 0, 1) { Features = [Feature] });
         Features.Check(next, joined);
     }
 
     [Fact]
-    public void What_a_member_knows_should_be_remembered_over_a_restart()
+    public void Member_features_should_survive_a_restart()
     {
         var files = new FaultInjectionFileSystem();
         files.CreateDirectory("/data");
@@ -62,14 +63,15 @@ public sealed class NodeFeaturesTests : IDisposable
     public void Ring_of_a_later_release_should_stop_the_node()
     {
         var later = _node.Document.Needing((NodeFeature)1000);
-        Assert.Contains("upgrade it", NodeFeatures.Obstacle(later), StringComparison.Ordinal);
-        Assert.Contains("needs 1000", Assert.Throws<InvalidDataException>(() => new Ring(later)).Message, StringComparison.Ordinal);
+        Assert.Contains("Upgrade this node", NodeFeatures.Obstacle(later), StringComparison.Ordinal);
+        Assert.Contains("requires the feature 1000", Assert.Throws<InvalidDataException>(() => new Ring(later)).Message, StringComparison.Ordinal);
         Assert.Null(NodeFeatures.Obstacle(Wished));
     }
 
     public void Dispose() => _node.Dispose();
 
-    private void Said(ReplicaId member, ulong starts, params NodeFeature[] features) => _node.Parts.Peers.Memories.Note(Hello(member, starts, features));
+    private void Said(ReplicaId member, ulong starts, params NodeFeature[] features) =>
+        _node.Parts.Peers.Memories.Note(Hello(member, starts, features));
 
     private static LaneHello Hello(ReplicaId member, ulong starts, params NodeFeature[] features) =>
         new(Guid.Empty, member, "", 1, 1, starts) { Features = [.. features] };

@@ -14,22 +14,22 @@ public sealed class PeerMemoriesTests
     public PeerMemoriesTests() => _files.CreateDirectory(Path);
 
     [Fact]
-    public void Disk_that_goes_on_should_be_believed_whatever_was_lost_that_was_not_synced()
+    public void Disk_should_be_accepted_after_losing_only_unsynced_writes()
     {
         var memories = Memories();
         memories.Note(Hello(starts: 3, process: 7, (11, 500)));
 
-        // synced_sequence_only: it had more than it said, and a power loss has taken that; what it said is there.
+        // synced_sequence_only: a power loss discarded unsynced writes, but everything reported as synced is present.
         Assert.Equal(LaneVerdict.None, memories.Judge(Hello(starts: 4, process: 8, (11, 500)), out _));
         Assert.Equal(LaneVerdict.None, memories.Judge(Hello(starts: 4, process: 8, (11, 501)), out _));
         Assert.Equal(LaneVerdict.None, memories.Judge(Hello(starts: 9, process: 8, (11, 500)), out _));
     }
 
     [Theory]
-    [InlineData(2, 8, 11, 900, "started 2 times")]
-    [InlineData(4, 8, 11, 499, "ends at row 499")]
-    [InlineData(4, 8, 11, 0, "ends at row 0")]
-    public void Disk_below_what_was_seen_should_be_outdated(ulong starts, ulong process, ulong store, ulong synced, string why)
+    [InlineData(2, 8, 11, 900, "start count 2,")]
+    [InlineData(4, 8, 11, 499, "ends at sequence number 499")]
+    [InlineData(4, 8, 11, 0, "ends at sequence number 0")]
+    public void Disk_behind_its_recorded_state_should_be_outdated(ulong starts, ulong process, ulong store, ulong synced, string why)
     {
         var memories = Memories();
         memories.Note(Hello(starts: 3, process: 7, (11, 500)));
@@ -58,7 +58,7 @@ public sealed class PeerMemoriesTests
     }
 
     [Fact]
-    public void Store_that_was_made_anew_should_be_believed_and_the_one_before_it_no_more()
+    public void Rebuilt_store_should_be_accepted_and_its_predecessor_rejected()
     {
         var memories = Memories();
         memories.Note(Hello(starts: 3, process: 7, (11, 500), (12, 600)));
@@ -71,7 +71,7 @@ public sealed class PeerMemoriesTests
     }
 
     [Fact]
-    public void Memory_should_survive_a_restart_and_be_written_now_and_then()
+    public void Peer_state_should_be_saved_periodically_and_survive_a_restart()
     {
         var memories = Memories();
         memories.Note(Hello(starts: 3, process: 7, (11, 500)));
@@ -87,7 +87,7 @@ public sealed class PeerMemoriesTests
     }
 
     [Fact]
-    public void Disk_that_refuses_should_be_asked_again_and_a_damaged_file_be_an_empty_memory()
+    public void Failed_save_should_be_retried_and_a_corrupt_file_treated_as_empty()
     {
         var memories = Memories();
         memories.Note(Hello(starts: 3, process: 7, (11, 500)));

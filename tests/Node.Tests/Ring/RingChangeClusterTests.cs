@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Members come, go and are replaced in a running cluster, and their data with them.</summary>
+/// <summary>Members join, leave and are replaced in a running cluster, and their data moves accordingly.</summary>
 public sealed class RingChangeClusterTests
 {
     private const int Keys = 100;
@@ -21,7 +21,7 @@ public sealed class RingChangeClusterTests
         Assert.Equal(4, await MembersAsync(cluster[1]));
         await AllAreThereAsync(cluster[3]);
 
-        // The first node is the one that has proposed everything so far.
+        // The first node has proposed every change so far.
         Assert.Equal(HttpStatusCode.OK, (await cluster[1].Http.PostAsync("/cluster/plan:leave?node=n1", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await cluster[1].Http.PostAsync("/cluster/commit", "")).Status);
         await Eventually.HoldsAsync(async () => await MembersAsync(cluster[1]) == 3, "n1 has left the ring");
@@ -45,7 +45,7 @@ public sealed class RingChangeClusterTests
         Assert.Equal(3, await MembersAsync(cluster[0]));
         await AllAreThereAsync(cluster[3]);
 
-        // Whom it replaces is told so, and does not come in again.
+        // The replaced node is notified and does not rejoin.
         var refused = await Assert.ThrowsAsync<NodeStartException>(async () =>
         {
             await cluster[2].StartAsync();
@@ -55,7 +55,7 @@ public sealed class RingChangeClusterTests
     }
 
     [Fact]
-    public async Task Node_should_join_by_itself_where_that_is_wanted_and_a_cancelled_move_leave_all_as_it_was()
+    public async Task Node_should_auto_join_if_enabled_and_a_canceled_move_should_change_nothing()
     {
         await using var cluster = await StartAsync(nodes: 4, "akkakv.cluster.auto-commit = on");
         await FillAsync(cluster[0]);
@@ -73,9 +73,9 @@ public sealed class RingChangeClusterTests
         Assert.Equal(HttpStatusCode.OK, (await cluster[0].Http.PostAsync("/cluster/moves:cancel", "")).Status);
     }
 
-    /// <summary>Whoever runs nodes starts one again that has ended: it must not be back at once.</summary>
+    /// <summary>A supervisor may restart a node that has left. The node must not rejoin automatically.</summary>
     [Fact]
-    public async Task Node_that_was_sent_away_and_is_started_again_should_wait_for_a_command()
+    public async Task Restarted_node_that_has_left_should_wait_for_a_join_command()
     {
         await using var cluster = await StartAsync(nodes: 4, "akkakv.cluster.auto-commit = on");
         await cluster[3].StartAsync();
@@ -88,7 +88,8 @@ public sealed class RingChangeClusterTests
 
         await cluster[3].StartAsync();
         await Eventually.HoldsAsync(
-            async () => (await cluster[3].Http.GetAsync("/health/ready")).Text.Contains("'n4' has left it", StringComparison.Ordinal), "n4 knows that it waits for a command");
+            async () => (await cluster[3].Http.GetAsync("/health/ready")).Text.Contains("'n4' has left it", StringComparison.Ordinal),
+            "n4 knows that it waits for a command");
         Assert.Equal(3, await MembersAsync(cluster[0]));
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/plan:join?node=n4", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
@@ -97,19 +98,19 @@ public sealed class RingChangeClusterTests
     }
 
     [Fact]
-    public async Task Partitions_should_become_more_and_fewer_while_every_request_is_answered()
+    public async Task Partitions_should_split_and_merge_without_failing_requests()
     {
         await using var cluster = await StartAsync(nodes: 4, "akkakv.cluster.auto-commit = on");
         await cluster[3].StartAsync();
         await cluster[3].ServesAsync();
         await FillAsync(cluster[0]);
-        // So that neighbours have other owners here and there.
+        // Give some adjacent partitions different owners.
         await cluster.Http.PostAsync("/cluster/plan:weight?node=n1&weight=2", "");
         await cluster.Http.PostAsync("/cluster/commit", "");
         await AtRestAsync(cluster, 0, 1, 2, 3);
         using var load = new Load(cluster[1]);
 
-        // Whether neighbours really have other owners is the planner's business; more partitions never move anything.
+        // The planner decides whether adjacent partitions have different owners. Splitting never moves data.
         foreach (var (count, mostMoves) in new[] { (128, 0), (8, 128 * 3) })
         {
             var plan = await cluster.Http.PostAsync($"/cluster/plan:partitions?count={count}", "");
@@ -117,7 +118,8 @@ public sealed class RingChangeClusterTests
             Assert.InRange(plan.Json.GetProperty("moves").GetInt32(), 0, mostMoves);
             Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
             await Eventually.HoldsAsync(
-                async () => (await TestCluster.StatusAsync(cluster[2])).GetProperty("partitions").GetInt32() == count, $"there are {count} partitions");
+                async () => (await TestCluster.StatusAsync(cluster[2])).GetProperty("partitions")
+                    .GetInt32() == count, $"there are {count} partitions");
             await AtRestAsync(cluster, 0, 1, 2, 3);
             await AllAreThereAsync(cluster[3]);
         }
@@ -125,12 +127,12 @@ public sealed class RingChangeClusterTests
         await load.StopAsync();
         Assert.Empty(load.Failures);
         Assert.True(load.Count > 20, $"Only {load.Count} requests were answered.");
-        // A range that was never touched by its new number.
+        // A range that has never been accessed under its new partition number.
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/after?value=x")).Status);
     }
 
     [Fact]
-    public async Task Cluster_without_a_majority_should_go_on_when_an_operator_says_so_and_get_its_copies_back()
+    public async Task Cluster_without_a_majority_should_resume_after_a_forced_recovery_and_restore_its_replicas()
     {
         await using var cluster = await StartAsync(nodes: 5);
         await FillAsync(cluster[0]);
@@ -142,7 +144,7 @@ public sealed class RingChangeClusterTests
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/recover?lost=n2,n3", "")).Status);
         await Eventually.HoldsAsync(
             async () => (await cluster.Http.PutAsync("/kv/k1?value=value1")).Status == HttpStatusCode.NoContent, "n1 takes writes alone");
-        Assert.Contains("1 of 3 copies", Assert.Single(await FindingsAsync(cluster[0])), StringComparison.Ordinal);
+        Assert.Contains("1 of 3 replicas", Assert.Single(await FindingsAsync(cluster[0])), StringComparison.Ordinal);
 
         await JoinAsync(cluster, 3, "join?node=n4");
         await JoinAsync(cluster, 4, "join?node=n5");
@@ -150,7 +152,7 @@ public sealed class RingChangeClusterTests
         await AllAreThereAsync(cluster[4]);
         Assert.Empty(await FindingsAsync(cluster[4]));
 
-        // Fewer copies, and a node goes for that, in one plan.
+        // Lower the replica count and remove a node in one plan.
         Assert.Equal(HttpStatusCode.BadRequest, (await cluster.Http.PostAsync("/cluster/plan:replicas?count=two", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/plan:replicas?count=2", "")).Status);
         var plan = await cluster.Http.PostAsync("/cluster/plan:leave?node=n5", "");
@@ -162,7 +164,7 @@ public sealed class RingChangeClusterTests
     }
 
     [Fact]
-    public async Task Plan_should_say_what_a_change_comes_to_and_why_one_cannot_be()
+    public async Task Plan_should_describe_a_change_or_explain_its_rejection()
     {
         await using var cluster = await StartAsync(nodes: 3);
         var refused = await cluster.Http.PostAsync("/cluster/plan:leave?node=n1", "");
@@ -171,15 +173,16 @@ public sealed class RingChangeClusterTests
         var unknown = await cluster.Http.PostAsync("/cluster/plan:join?node=n7", "");
         Assert.Contains("waits outside", unknown.Message, StringComparison.Ordinal);
         var plan = await cluster.Http.PostAsync("/cluster/plan:weight?node=n1&weight=2", "");
-        Assert.Equal("n1 gets the weight 2", plan.Json.GetProperty("edits")[0].GetString());
+        Assert.Equal("n1 has weight 2", plan.Json.GetProperty("edits")[0].GetString());
         Assert.Equal((1, 1), (plan.Json.GetProperty("failuresSurvivable").GetInt32(), plan.Json.GetProperty("failuresSurvivableMeanwhile").GetInt32()));
 
-        // The ring as it would be, and one of several edits taken back.
+        // Preview the resulting ring, then unstage one of the edits.
         await cluster.Http.PostAsync("/cluster/plan:weight?node=n2&weight=3", "");
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n3%20leaves", "")).Status);
         var left = (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n1%20gets%20the%20weight%202&ring=true", "")).Json;
-        Assert.Equal("n2 gets the weight 3", Assert.Single(left.GetProperty("edits").EnumerateArray()).GetString());
-        Assert.Equal([1, 3, 1], left.GetProperty("ring").GetProperty("members").EnumerateArray().OrderBy(member => member.GetProperty("name").GetString()).Select(member => member.GetProperty("weight").GetInt32()));
+        Assert.Equal("n2 has weight 3", Assert.Single(left.GetProperty("edits").EnumerateArray()).GetString());
+        Assert.Equal([1, 3, 1], left.GetProperty("ring").GetProperty("members").EnumerateArray()
+            .OrderBy(member => member.GetProperty("name").GetString()).Select(member => member.GetProperty("weight").GetInt32()));
         Assert.Equal(0, (await cluster.Http.PostAsync("/cluster/plan:clear", "")).Json.GetProperty("edits").GetArrayLength());
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
     }
@@ -199,13 +202,14 @@ public sealed class RingChangeClusterTests
         return cluster;
     }
 
-    /// <summary>Starts a node, and commits what brings it in.</summary>
+    /// <summary>Starts a node and commits its join.</summary>
     private static async Task JoinAsync(TestCluster cluster, int place, string edit)
     {
         var name = cluster[place].Name;
         await cluster[place].StartAsync();
         await Eventually.HoldsAsync(
-            async () => (await cluster.Http.GetAsync("/cluster/plan")).Json.GetProperty("waiting").EnumerateArray().Any(waiting => waiting.GetString() == name),
+            async () => (await cluster.Http.GetAsync("/cluster/plan")).Json.GetProperty("waiting").EnumerateArray()
+                .Any(waiting => waiting.GetString() == name),
             $"{name} waits outside of the ring");
         var findings = (await TestCluster.StatusAsync(cluster[0])).GetProperty("allFindings").EnumerateArray();
         Assert.Contains($"akkakv cluster join {name}", findings.Select(finding => finding.TryGetProperty("command", out var command) ? command.GetString() : null));
@@ -217,7 +221,7 @@ public sealed class RingChangeClusterTests
         await cluster[place].ServesAsync();
     }
 
-    /// <summary>Waits until nothing moves any more at nodes, and they hold nothing but their own.</summary>
+    /// <summary>Waits until all moves have finished and the nodes hold only records that they own.</summary>
     private static async Task AtRestAsync(TestCluster cluster, int one, int two, int three, int? four = null, bool isHandedOn = true)
     {
         foreach (var place in new[] { one, two, three, four }.OfType<int>())
@@ -238,17 +242,20 @@ public sealed class RingChangeClusterTests
     private static async Task<IReadOnlyList<string?>> FindingsAsync(TestNode node) =>
     [
         .. (await TestCluster.StatusAsync(node)).GetProperty("allFindings").EnumerateArray()
-            .Where(finding => finding.GetProperty("kind").GetString() == "copies").Select(finding => finding.GetProperty("what").GetString()),
+            .Where(finding => finding.GetProperty("kind").GetString() == "copies")
+            .Select(finding => finding.GetProperty("what").GetString()),
     ];
 
-    private static async Task<int> MembersAsync(TestNode node) => (await TestCluster.StatusAsync(node)).GetProperty("members").GetArrayLength();
+    private static async Task<int> MembersAsync(TestNode node) =>
+        (await TestCluster.StatusAsync(node)).GetProperty("members").GetArrayLength();
 
     private static async Task FillAsync(TestNode node)
     {
-        for (var key = 0; key < Keys; key++) Assert.Equal(HttpStatusCode.NoContent, (await node.Http.PutAsync($"/kv/k{key}?value=value{key}")).Status);
+        for (var key = 0; key < Keys; key++)
+            Assert.Equal(HttpStatusCode.NoContent, (await node.Http.PutAsync($"/kv/k{key}?value=value{key}")).Status);
     }
 
-    /// <summary>Every key is at all of its owners.</summary>
+    /// <summary>Asserts that every key is on all of its owners.</summary>
     private static async Task AllAreThereAsync(TestNode node)
     {
         for (var key = 0; key < Keys; key++)
@@ -261,7 +268,7 @@ public sealed class RingChangeClusterTests
         }
     }
 
-    /// <summary>Writes and reads keys of its own, one after the other, and notes what is not answered as it should be.</summary>
+    /// <summary>Writes and reads its own keys sequentially and records unexpected responses.</summary>
     private sealed class Load : IDisposable
     {
         private readonly CancellationTokenSource _stop = new();
@@ -289,7 +296,8 @@ public sealed class RingChangeClusterTests
                 var put = await node.Http.PutAsync($"{key}?value={number}");
                 if (put.Status != HttpStatusCode.NoContent) Failures.Add($"put {number}: {put.Text}");
                 var got = await node.Http.GetAsync(key);
-                if (got.Status != HttpStatusCode.OK || got.Json.GetProperty("value").GetString() != $"{number}") Failures.Add($"get {number}: {(int)got.Status} {got.Text}");
+                if (got.Status != HttpStatusCode.OK || got.Json.GetProperty("value").GetString() != $"{number}")
+                    Failures.Add($"get {number}: {(int)got.Status} {got.Text}");
                 Count++;
             }
         }

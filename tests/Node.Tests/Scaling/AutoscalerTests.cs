@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>When there should be more or fewer nodes.</summary>
+/// <summary>When the autoscaler grows or shrinks the cluster.</summary>
 public sealed class AutoscalerTests
 {
     private static readonly AutoscaleSettings Settings = NodeSettings.FromHocon("""
@@ -27,7 +27,7 @@ public sealed class AutoscalerTests
     private readonly Autoscaler _autoscaler = new(Settings);
 
     [Fact]
-    public void Autoscaler_should_grow_by_as_many_as_the_load_needs_once_it_lasts()
+    public void Autoscaler_should_add_enough_nodes_for_a_sustained_load()
     {
         PassCoolDown();
         Assert.Equal(ScaleVerdict.High, Decide(Load(3, requests: 1600)).Verdict);
@@ -36,11 +36,11 @@ public sealed class AutoscalerTests
         Pass(1);
         var decision = Decide(Load(3, requests: 1600));
         Assert.Equal((ScaleVerdict.Grow, 5), (decision.Verdict, decision.Nodes));
-        Assert.Equal("1600 requests a second for each node are more than 1000 for 00:00:30: 5 nodes instead of 3", decision.Reason);
+        Assert.Equal("1600 requests/s per node is above 1000, sustained for 00:00:30: scaling from 3 to 5 nodes", decision.Reason);
     }
 
     [Fact]
-    public void Load_that_drops_for_a_moment_should_begin_anew()
+    public void Brief_drop_in_load_should_reset_the_timer()
     {
         PassCoolDown();
         Decide(Load(3, requests: 1600));
@@ -53,7 +53,7 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
-    public void Growth_should_stop_at_twice_as_many_and_at_the_most()
+    public void Growth_should_be_capped_at_double_the_size_and_at_the_maximum()
     {
         Assert.Equal((ScaleVerdict.Grow, 6), Lasting(Load(3, requests: 9000), 30));
         Assert.Equal((ScaleVerdict.Grow, 6), Lasting(Load(4, requests: 9000), 30));
@@ -78,7 +78,7 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
-    public void One_node_should_go_when_all_signals_have_room_without_it_for_long_enough()
+    public void One_node_should_be_removed_when_all_signals_stay_low_without_it()
     {
         PassCoolDown();
         Assert.Equal(ScaleVerdict.Low, Decide(Load(5, requests: 320)).Verdict);
@@ -86,33 +86,33 @@ public sealed class AutoscalerTests
         Assert.Equal(ScaleVerdict.Low, Decide(Load(5, requests: 320)).Verdict);
         Pass(1);
         Assert.Equal((ScaleVerdict.Shrink, 4), Of(Decide(Load(5, requests: 320))));
-        // 400 for each of the others is the mark; a little more is too much.
+        // The threshold is 400 per remaining node. Anything higher prevents shrinking.
         Assert.Equal((ScaleVerdict.Steady, 5), Lasting(Load(5, requests: 321), 300));
         Assert.Equal((ScaleVerdict.Steady, 5), Lasting(Load(5, requests: 100, milliseconds: 21), 300));
         Assert.Equal((ScaleVerdict.Steady, 5), Lasting(Load(5, requests: 100, used: 0.33), 300));
     }
 
     [Fact]
-    public void Cluster_should_never_shrink_below_the_least_or_n()
+    public void Cluster_should_never_shrink_below_the_minimum_or_n()
     {
         Assert.Equal((ScaleVerdict.Steady, 3), Lasting(Load(3, requests: 0), 300));
         Assert.Equal((ScaleVerdict.Steady, 5), Lasting(Load(5, requests: 0) with { Replicas = 5 }, 300));
     }
 
     [Fact]
-    public void Too_few_nodes_should_be_made_up_for_at_once_and_too_many_after_a_while()
+    public void Cluster_should_grow_to_the_minimum_immediately_and_shrink_to_the_maximum_after_a_delay()
     {
         Assert.Equal((ScaleVerdict.Grow, 3), Of(Decide(Load(2, requests: 0))));
         Assert.Equal((ScaleVerdict.Shrink, 7), Lasting(Load(8, requests: 500), 300));
     }
 
     [Fact]
-    public void Nothing_should_be_decided_while_a_change_is_under_way_nor_soon_after()
+    public void Nothing_should_be_decided_during_a_change_or_the_cooldown()
     {
         PassCoolDown();
         Decide(Load(3, requests: 1600));
         Pass(30);
-        Assert.Equal(ScaleVerdict.Unsettled, Decide(Load(3, requests: 1600) with { Change = "partitions move" }).Verdict);
+        Assert.Equal(ScaleVerdict.Unsettled, Decide(Load(3, requests: 1600) with { Change = "partitions are moving" }).Verdict);
         Pass(1);
         Assert.Equal(ScaleVerdict.High, Decide(Load(4, requests: 1600)).Verdict);
         Pass(60);
@@ -130,7 +130,7 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
-    public void Member_that_cannot_be_asked_should_keep_everything_as_it_is()
+    public void Missing_load_report_should_prevent_scaling()
     {
         PassCoolDown();
         Decide(Load(5, requests: 0));
@@ -138,12 +138,12 @@ public sealed class AutoscalerTests
         var blind = Load(5, requests: 0);
         blind = blind with { Reports = blind.Reports.RemoveAt(4), Missing = ["n5"] };
         var decision = Decide(blind);
-        Assert.Equal((ScaleVerdict.Blind, "the load of n5 is not known"), (decision.Verdict, decision.Reason));
+        Assert.Equal((ScaleVerdict.Blind, "no load report from n5"), (decision.Verdict, decision.Reason));
         Assert.Equal(ScaleVerdict.Low, Decide(Load(5, requests: 0)).Verdict);
     }
 
     [Fact]
-    public void Signal_with_the_mark_0_should_play_no_part()
+    public void Signal_with_a_zero_threshold_should_be_ignored()
     {
         var deaf = new Autoscaler(Settings with { RequestsHigh = 0, P99High = TimeSpan.Zero, SpaceHigh = 0 });
         deaf.Decide(Load(5, requests: 9000), 0);
@@ -151,9 +151,11 @@ public sealed class AutoscalerTests
         Assert.Equal(ScaleVerdict.Steady, deaf.Decide(Load(5, requests: 0), 7_200_000).Verdict);
     }
 
-    /// <summary>Whatever the load does: decisions lie within the limits and apart in time, and none is taken back while the load stays.</summary>
+    /// <summary>
+    /// Under any load, decisions respect the size limits and the cooldown, and are not reversed while the load is constant.
+    /// </summary>
     [Fact]
-    public void Any_load_should_move_the_number_of_nodes_within_the_limits_and_never_to_and_fro()
+    public void Cluster_size_should_stay_within_limits_and_never_flap()
     {
         for (var seed = 0; seed < 200; seed++)
         {
@@ -171,7 +173,7 @@ public sealed class AutoscalerTests
                 Assert.True(now - changedAt >= Settings.CoolDown.TotalMilliseconds, $"seed {seed}: changed at {changedAt} and at {now}");
                 Assert.False(isSame && last != decision.Verdict, $"seed {seed}: {last} and then {decision.Verdict} under {total} requests");
                 (isSame, last, nodes, changedAt) = (true, decision.Verdict, decision.Nodes, now);
-                autoscaler.Decide(Load(nodes, total / nodes) with { Change = "partitions move" }, now);
+                autoscaler.Decide(Load(nodes, total / nodes) with { Change = "partitions are moving" }, now);
             }
         }
     }
@@ -180,7 +182,8 @@ public sealed class AutoscalerTests
         nodes, 3,
         [
             .. Enumerable.Range(1, nodes).Select(number => new NodeLoad(
-                string.Create(CultureInfo.InvariantCulture, $"n{number}"), requests, TimeSpan.FromMilliseconds(milliseconds), (long)(used * 1000), (long)((1 - used) * 1000))),
+                string.Create(CultureInfo.InvariantCulture, $"n{number}"), requests, TimeSpan.FromMilliseconds(milliseconds),
+                (long)(used * 1000), (long)((1 - used) * 1000))),
         ],
         [], null);
 
@@ -196,7 +199,7 @@ public sealed class AutoscalerTests
         _time.Advance(Settings.CoolDown);
     }
 
-    /// <summary>What is decided of a load that has been there for so long.</summary>
+    /// <summary>The decision after a load has been sustained for the given time.</summary>
     private static (ScaleVerdict Verdict, int Nodes) Lasting(ClusterLoad load, int seconds)
     {
         var autoscaler = new Autoscaler(Settings);

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What follows from the ring and the nodes that a provider runs.</summary>
+/// <summary>Reconciliation of the ring with a provider's nodes.</summary>
 public sealed class FleetTests
 {
     private static readonly RingDocument Three = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3));
@@ -15,7 +15,7 @@ public sealed class FleetTests
         Assert.IsType<FleetStep.Ready>(Fleet.Next(Three, 3, NameOf, [], null));
 
     [Fact]
-    public void Node_that_waits_outside_should_be_let_in_with_all_others_that_do()
+    public void All_waiting_nodes_should_join_together()
     {
         Assert.Equal("n4, n5 are not in the ring yet", Assert.IsType<FleetStep.Wait>(Fleet.Next(Three, 5, NameOf, [], 5)).Reason);
         var join = Assert.IsType<FleetStep.Join>(Fleet.Next(Three, 5, NameOf, [Card(3, 4), Card(4, 5), Card(8, 9)], 5));
@@ -25,13 +25,13 @@ public sealed class FleetTests
     }
 
     [Fact]
-    public void Node_that_has_left_should_be_stopped_and_not_be_let_in_again_though_it_was_started_again()
+    public void Node_that_has_left_should_be_stopped_and_not_rejoin_after_a_restart()
     {
         var left = Three with { Members = Three.Members.Add(Three.Members[0] with { Name = "n4", ReplicaId = new ReplicaId(4), State = RingMemberState.Removed }) };
         Assert.Equal("n4", Assert.IsType<FleetStep.Stop>(Fleet.Next(left, 4, NameOf, [Card(3, 9)], null)).Name);
         Assert.Equal("n4", Assert.IsType<FleetStep.Stop>(Fleet.Next(left, 4, NameOf, [Card(3, 9)], 3)).Name);
         Assert.IsType<FleetStep.Ready>(Fleet.Next(left, 3, NameOf, [Card(3, 9)], 3));
-        // Asked for again, it comes in with its new identity.
+        // When it is requested again, the node joins with its new identity.
         Assert.Equal(9UL, Assert.Single(Assert.IsType<FleetStep.Join>(Fleet.Next(left, 4, NameOf, [Card(3, 9)], 4)).Cards).Replica);
     }
 

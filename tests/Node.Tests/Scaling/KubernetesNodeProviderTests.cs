@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The number of replicas of a StatefulSet, against a small API server.</summary>
+/// <summary>Scales a StatefulSet on a mock API server.</summary>
 public sealed class KubernetesNodeProviderTests
 {
     [Fact]
@@ -25,12 +25,12 @@ public sealed class KubernetesNodeProviderTests
     }
 
     [Fact]
-    public async Task Provider_should_give_way_to_whoever_has_changed_the_number()
+    public async Task Provider_should_yield_to_a_concurrent_change()
     {
         await using var server = await ApiServer.StartAsync(replicas: 5);
         using var provider = server.Provider();
         var stale = await Assert.ThrowsAsync<NodeProviderException>(() => provider.ChangeAsync(3, 4, "load", CancellationToken.None));
-        Assert.Contains("5 replicas by now, not 3", stale.Message, StringComparison.Ordinal);
+        Assert.Contains("now has 5 replicas instead of 3", stale.Message, StringComparison.Ordinal);
         server.ChangesBehindReads = true;
         var conflict = await Assert.ThrowsAsync<NodeProviderException>(() => provider.ChangeAsync(5, 6, "load", CancellationToken.None));
         Assert.Contains("at the same time", conflict.Message, StringComparison.Ordinal);
@@ -38,9 +38,9 @@ public sealed class KubernetesNodeProviderTests
 
     [Theory]
     [InlineData(HttpStatusCode.NotFound, "no StatefulSet 'akkakv' in namespace 'data'")]
-    [InlineData(HttpStatusCode.Forbidden, "does not allow it")]
+    [InlineData(HttpStatusCode.Forbidden, "denied access")]
     [InlineData(HttpStatusCode.InternalServerError, "says 500")]
-    public async Task Provider_should_say_what_the_api_server_has_against_it(HttpStatusCode status, string text)
+    public async Task Provider_should_report_api_server_errors(HttpStatusCode status, string text)
     {
         await using var server = await ApiServer.StartAsync(replicas: 3);
         server.Refusal = status;
@@ -49,7 +49,7 @@ public sealed class KubernetesNodeProviderTests
         Assert.Contains(text, refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>One StatefulSet and nothing else of Kubernetes.</summary>
+    /// <summary>A mock Kubernetes API server with a single StatefulSet.</summary>
     private sealed class ApiServer : IAsyncDisposable
     {
         private readonly WebApplication _app;
@@ -62,7 +62,7 @@ public sealed class KubernetesNodeProviderTests
 
         public HttpStatusCode? Refusal { get; set; }
 
-        /// <summary>True if somebody else changes the object after each time that it was read.</summary>
+        /// <summary>True to simulate a concurrent update after every read.</summary>
         public bool ChangesBehindReads { get; set; }
 
         public static async Task<ApiServer> StartAsync(int replicas)

@@ -3,12 +3,12 @@ using System.Text;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What comes to an open port that is none of its protocols: noise, beginnings that break off, lengths that lie.</summary>
+/// <summary>Invalid input for a listener: random bytes, truncated messages and incorrect lengths.</summary>
 internal static class Garbage
 {
     private const int Connections = 20;
 
-    /// <summary>Sends it to each port, and waits until the other end has had enough or has taken all.</summary>
+    /// <summary>Sends the input to each port and waits until the listener has closed the connection or read everything.</summary>
     public static async Task SendAsync(Random random, IReadOnlyList<int> ports)
     {
         foreach (var port in ports)
@@ -25,12 +25,12 @@ internal static class Garbage
                     var ignored = new byte[4096];
                     while (await client.GetStream().ReadAsync(ignored, limit.Token) > 0)
                     {
-                        // What it answers means nothing here.
+                        // The response is irrelevant.
                     }
                 }
                 catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or InvalidOperationException)
                 {
-                    // It was cut off, or is still waiting for more: either is well.
+                    // The listener closed the connection or is waiting for more input. Both are acceptable.
                 }
             }
         }
@@ -42,10 +42,10 @@ internal static class Garbage
         random.NextBytes(noise);
         return (which % 5) switch
         {
-            // Akka's frames begin with a length, little-endian: one that is huge, and one that is negative.
+            // Akka frames start with a little-endian length. Send a huge one and a negative one.
             0 => [0xff, 0xff, 0xff, 0x7f, .. noise],
             1 => [0xff, 0xff, 0xff, 0xff, .. noise],
-            // A frame of the right length that is no message.
+            // A frame with a valid length and an invalid payload.
             2 => [.. BitConverter.GetBytes(noise.Length), .. noise],
             // The beginning of a TLS handshake, or of a request.
             3 => [0x16, 0x03, 0x01, 0x02, 0x00, .. noise],

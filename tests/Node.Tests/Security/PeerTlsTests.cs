@@ -9,7 +9,7 @@ public sealed class PeerTlsTests : IDisposable
     private readonly TestAuthority _foreign = new();
 
     [Fact]
-    public void Peer_should_be_taken_that_the_authority_has_signed_for()
+    public void Peer_signed_by_the_ca_should_be_accepted()
     {
         var tls = _own.Peer("n1");
         Assert.True(tls.Accepts(_own.Peer("n2").Certificate, out var reason), reason);
@@ -17,7 +17,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Peer_should_be_taken_whose_authority_the_own_one_has_signed_for()
+    public void Peer_signed_by_an_intermediate_ca_should_be_accepted()
     {
         using var below = new TestAuthority(_own);
         using var other = new TestAuthority(_own);
@@ -26,7 +26,7 @@ public sealed class PeerTlsTests : IDisposable
         using var bare = X509CertificateLoader.LoadCertificate(chained.Export(X509ContentType.Cert));
         Assert.Single(PeerTls.IntermediatesOf(chained));
 
-        // From the same intermediate authority, which the own file holds; or with what the peer has sent.
+        // The intermediate CA comes from the local certificate file, or from the chain that the peer sent.
         Assert.True(below.Peer("n1").Accepts(bare, out var reason), reason);
         using var sent = new X509Chain();
         sent.ChainPolicy.ExtraStore.AddRange(PeerTls.IntermediatesOf(chained));
@@ -43,33 +43,33 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Peer_of_another_authority_should_be_refused_with_the_reason()
+    public void Peer_from_another_ca_should_be_rejected_with_the_reason()
     {
         Assert.False(_own.Peer("n1").Accepts(_foreign.Peer("n2").Certificate, out var reason));
-        Assert.Contains("none of the authorities", reason, StringComparison.Ordinal);
+        Assert.Contains("not signed by a trusted CA", reason, StringComparison.Ordinal);
         Assert.Contains("CN=n2", reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Peer_without_a_certificate_should_be_refused()
+    public void Peer_without_a_certificate_should_be_rejected()
     {
         Assert.False(_own.Peer("n1").Accepts(null, out var reason));
-        Assert.Equal("it shows no certificate", reason);
+        Assert.Equal("it presented no certificate", reason);
     }
 
     [Fact]
-    public void Certificate_that_is_over_or_not_yet_valid_should_be_refused()
+    public void Expired_or_not_yet_valid_certificate_should_be_rejected()
     {
         var tls = _own.Peer("n1");
         var (over, overKey) = _own.Write("over", since: TimeSpan.FromMinutes(30), until: TimeSpan.FromMinutes(-1));
         var (early, earlyKey) = _own.Write("early", since: TimeSpan.FromMinutes(-1));
         Assert.False(tls.Accepts(PeerTls.ReadCertificate(over, overKey), out var reason));
-        Assert.Contains("is valid from", reason, StringComparison.Ordinal);
+        Assert.Contains("is only valid from", reason, StringComparison.Ordinal);
         Assert.False(tls.Accepts(PeerTls.ReadCertificate(early, earlyKey), out _));
     }
 
     [Fact]
-    public void Pinned_certificate_should_be_taken_without_an_authority_and_no_other()
+    public void Only_pinned_certificates_should_be_accepted_without_a_ca()
     {
         var pinned = _foreign.Peer("n2").Certificate;
         var fingerprint = string.Join(':', PeerTls.FingerprintOf(pinned).ToLowerInvariant().Chunk(2).Select(pair => new string(pair)));
@@ -80,7 +80,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void End_that_nobody_could_be_a_peer_of_should_be_refused()
+    public void Configuration_that_trusts_no_peer_should_be_rejected()
     {
         var certificate = _own.Peer("n1").Certificate;
         Assert.Throws<ArgumentException>(() => new PeerTls(certificate, [], []));
@@ -89,15 +89,17 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Settings_should_name_the_key_of_what_cannot_be_read()
+    public void Error_should_name_the_setting_of_an_unreadable_file()
     {
         var (certificate, key) = _own.Write("n1");
         Assert.StartsWith("akkakv.remote.tls.certificate-file is empty", Fault("akkakv.remote.tls.enabled = on"), StringComparison.Ordinal);
         Assert.StartsWith(
             "akkakv.remote.tls.authorities-file is empty, and so is akkakv.remote.tls.pinned",
-            Fault($"akkakv.remote.tls {{ enabled = on, certificate-file = \"{certificate}\", key-file = \"{key}\" }}"), StringComparison.Ordinal);
+            Fault($"akkakv.remote.tls {{ enabled = on, certificate-file = \"{certificate}\", key-file = \"{key}\" }}"),
+            StringComparison.Ordinal);
         Assert.StartsWith(
-            "akkakv.http.tls.certificate-file is '" + _own.File, Fault($"akkakv.http.tls {{ enabled = on, certificate-file = \"{_own.File}\" }}"), StringComparison.Ordinal);
+            "akkakv.http.tls.certificate-file is '"
+                + _own.File, Fault($"akkakv.http.tls {{ enabled = on, certificate-file = \"{_own.File}\" }}"), StringComparison.Ordinal);
     }
 
     public void Dispose()

@@ -5,15 +5,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A private authority that signs certificates for one test, by itself or through an intermediate one.</summary>
+/// <summary>A private root or intermediate CA that signs certificates for one test.</summary>
 internal sealed class TestAuthority : IDisposable
 {
     private readonly TempDirectory _directory = new();
     private readonly X509Certificate2 _authority;
     private readonly TestAuthority? _root;
 
-    /// <summary>An authority.</summary>
-    /// <param name="root">Who has signed for it; null for nobody else.</param>
+    /// <summary>Creates a CA.</summary>
+    /// <param name="root">The issuing CA, or null for a root CA.</param>
     public TestAuthority(TestAuthority? root = null)
     {
         _root = root;
@@ -35,10 +35,10 @@ internal sealed class TestAuthority : IDisposable
         System.IO.File.WriteAllText(_directory["authority.pem"], _authority.ExportCertificatePem());
     }
 
-    /// <summary>The certificate that peers trust, PEM: that of the root.</summary>
+    /// <summary>The root certificate that peers trust, in PEM format.</summary>
     public string File => _root?.File ?? _directory["authority.pem"];
 
-    /// <summary>Signs for a name, and writes certificate and key.</summary>
+    /// <summary>Issues a certificate for a name and writes it with its key.</summary>
     public (string Certificate, string Key) Write(string name, TimeSpan? since = null, TimeSpan? until = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -49,21 +49,23 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
         var now = DateTimeOffset.UtcNow;
         var serial = RandomNumberGenerator.GetBytes(8);
-        using var signed = request.Create(_authority, now - (since ?? TimeSpan.FromMinutes(30)), now + (until ?? TimeSpan.FromHours(10)), serial);
-        // With the intermediate authority behind it, as cert-manager writes it.
-        System.IO.File.WriteAllText(_directory[$"{name}.pem"], signed.ExportCertificatePem() + (_root is null ? "" : $"\n{_authority.ExportCertificatePem()}\n"));
+        using var signed = request.Create(
+            _authority, now - (since ?? TimeSpan.FromMinutes(30)), now + (until ?? TimeSpan.FromHours(10)), serial);
+        // Append the intermediate certificate, as cert-manager does.
+        System.IO.File.WriteAllText(
+            _directory[$"{name}.pem"], signed.ExportCertificatePem() + (_root is null ? "" : $"\n{_authority.ExportCertificatePem()}\n"));
         System.IO.File.WriteAllText(_directory[$"{name}.key"], key.ExportPkcs8PrivateKeyPem());
         return (_directory[$"{name}.pem"], _directory[$"{name}.key"]);
     }
 
-    /// <summary>What a peer with a certificate of this authority is configured with.</summary>
+    /// <summary>The TLS configuration for a peer with a certificate from this CA.</summary>
     public PeerTls Peer(string name)
     {
         var (certificate, key) = Write(name);
         return new PeerTls(PeerTls.ReadCertificate(certificate, key), PeerTls.ReadAuthorities(File), []);
     }
 
-    /// <summary>The settings of a node with a certificate of this authority, for both doors.</summary>
+    /// <summary>The settings for a node that uses a certificate from this CA on both listeners.</summary>
     public string Hocon(string name)
     {
         var (certificate, key) = Write(name);
@@ -77,7 +79,7 @@ internal sealed class TestAuthority : IDisposable
     {
         if (_root is not null)
         {
-            // Where PeerTls has put it for Akka.
+            // PeerTls added the certificate to this store for Akka.
             using var store = new X509Store(StoreName.CertificateAuthority, StoreLocation.CurrentUser, OpenFlags.ReadWrite);
             store.Remove(_authority);
         }

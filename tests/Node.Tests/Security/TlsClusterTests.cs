@@ -11,8 +11,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>
-/// Three nodes with TLS on both doors, and who tries to get in. All trust one root, which has signed for nobody but two intermediate authorities: that of
-/// the nodes and that of the clients.
+/// Three nodes with TLS on both listeners. All trust one root CA, which has signed only two intermediate CAs: one for nodes and one for
+/// clients.
 /// </summary>
 #pragma warning disable CA1001 // xunit disposes what it has initialized.
 public sealed class TlsClusterTests : IAsyncLifetime
@@ -30,7 +30,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // A cluster that forms at all shows that right certificates join.
+        // The cluster has formed, so nodes with valid certificates can join.
         _cluster = new TestCluster(3, _nodes.Hocon("n"));
         await Task.WhenAll(_cluster.Nodes.Select(node => node.StartAndServeAsync()));
     }
@@ -49,15 +49,18 @@ public sealed class TlsClusterTests : IAsyncLifetime
     {
         Assert.StartsWith("akka.ssl.tcp://", _cluster[0].Running.AkkaAddress, StringComparison.Ordinal);
         Assert.Equal("https", _cluster[0].Running.HttpAddress.Scheme);
-        await using var client = AkkaKvClient.Connect(Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
+        await using var client = AkkaKvClient.Connect(
+            Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync("name", "john");
         Assert.Equal("john", Encoding.UTF8.GetString((await client.GetAsync("name"))!.Value.Span));
 
         using var handler = new SocketsHttpHandler();
-        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        handler.SslOptions.CertificateChainPolicy =
+            new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(PeerTls.ReadAuthorities(_root.File));
-        // One of the requests calls the node by a name that its certificate does not have.
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, faults) => (faults & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
+        // One request uses a host name that is not in the node's certificate.
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, faults) =>
+            (faults & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         using var http = new HttpClient(handler);
         Assert.Contains("john", await http.GetStringAsync(new Uri(_cluster[1].Running.HttpAddress, "/kv/name")), StringComparison.Ordinal);
 
@@ -80,7 +83,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
             new AkkaKvOptions { Endpoints = light.Options.Endpoints, Timeout = Eventually.Limit, Tls = handler.SslOptions });
         Assert.Equal("john", await anonymous.GetAsync<string>("name"));
 
-        // Over HTTP/2 the name that a page has travels as :authority.
+        // HTTP/2 sends the page's host name as :authority.
         using var rebound = new HttpRequestMessage(HttpMethod.Get, new Uri(_cluster[1].Running.HttpAddress, "/kv/name"))
         {
             Version = HttpVersion.Version20,
@@ -88,17 +91,18 @@ public sealed class TlsClusterTests : IAsyncLifetime
             Headers = { Host = "evil.example" },
         };
         Assert.Equal(HttpStatusCode.MisdirectedRequest, (await http.SendAsync(rebound)).StatusCode);
-        await Assert.ThrowsAsync<HttpRequestException>(() => new HttpClient().GetStringAsync(new Uri(_cluster[1].Running.HttpAddress, "/kv/name")));
+        await Assert.ThrowsAsync<HttpRequestException>(
+            () => new HttpClient().GetStringAsync(new Uri(_cluster[1].Running.HttpAddress, "/kv/name")));
     }
 
     [Fact]
-    public async Task Wrong_certificate_and_none_should_be_refused()
+    public async Task Wrong_certificate_and_none_should_be_rejected()
     {
         var refused = Refusals(_cluster[0]);
         await RefusedAsync(new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(2), Tls = _foreign.Peer("stranger") });
         await RefusedAsync(new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(2) });
 
-        // A node with a certificate of another authority. Both ends refuse it, whichever looks first.
+        // A node with a certificate from another CA. Whichever end verifies first rejects the connection.
         var stranger = new TestNode("stranger", _cluster.Directory("stranger"), LoopbackPorts.Reserve(), _cluster.Nodes.Select(node => node.Port), _foreign.Hocon("stranger"));
         await using (stranger)
         {
@@ -109,29 +113,32 @@ public sealed class TlsClusterTests : IAsyncLifetime
             Assert.Equal(3, Akka.Cluster.Cluster.Get(_cluster[0].Running.ActorSystem).State.Members.Count);
         }
 
-        await using var client = AkkaKvClient.Connect(Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
+        await using var client = AkkaKvClient.Connect(
+            Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync("after", "all");
     }
 
     [Fact]
-    public async Task Node_should_outlive_a_peer_that_is_none()
+    public async Task Node_should_survive_a_peer_without_tls()
     {
-        // Something else listens at an address that a node connects to, and gives no TLS.
+        // A plaintext server listens at an address that the node connects to.
         using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         listener.Start();
         var port = ((System.Net.IPEndPoint)listener.LocalEndpoint).Port;
         var node = _cluster[0].Running.ActorSystem;
-        node.ActorSelection(string.Create(CultureInfo.InvariantCulture, $"akka.ssl.tcp://akkakv@127.0.0.1:{port}/user/akkakv/clients")).Tell(new Identify(1));
+        node.ActorSelection(string.Create(CultureInfo.InvariantCulture, $"akka.ssl.tcp://akkakv@127.0.0.1:{port}/user/akkakv/clients"))
+            .Tell(new Identify(1));
         using (var caller = await Eventually.CompletesAsync(listener.AcceptTcpClientAsync(), "the node connects"))
         {
             await caller.GetStream().WriteAsync("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray());
             await Eventually.HoldsAsync(() => CoordinatedShutdown.Get(node).ShutdownReason is not null, "Akka would shut the node down");
         }
 
-        await using var client = AkkaKvClient.Connect(Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
+        await using var client = AkkaKvClient.Connect(
+            Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync(new Put("outlived", "it") { W = Consistency.All });
         Assert.False(node.WhenTerminated.IsCompleted);
-        // And it can be stopped as any other.
+        // The node still stops normally.
         await Eventually.CompletesAsync(_cluster[0].StopAsync(), "the node stops");
         Assert.True(node.WhenTerminated.IsCompleted);
     }
@@ -140,7 +147,8 @@ public sealed class TlsClusterTests : IAsyncLifetime
     public Task Garbage_on_every_port_should_leave_the_cluster_serving() => Seeded.RunOnceAsync(Environment.TickCount, async random =>
     {
         await Garbage.SendAsync(random, [.. _cluster.Nodes.SelectMany(node => new[] { node.Port, node.Running.HttpAddress.Port })]);
-        await using var client = AkkaKvClient.Connect(Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
+        await using var client = AkkaKvClient.Connect(
+            Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync(new Put("garbage", "survived") { W = Consistency.All });
         Assert.Equal("survived", Encoding.UTF8.GetString((await client.GetAsync("garbage"))!.Value.Span));
     });
@@ -151,7 +159,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         await Assert.ThrowsAsync<AkkaKvException>(() => client.PutAsync("name", "mallory"));
     }
 
-    /// <summary>Completes when a node has refused a connection.</summary>
+    /// <summary>Completes when a node has rejected a connection.</summary>
     private static Task Refusals(TestNode node)
     {
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -165,7 +173,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         public RefusalWatch(TaskCompletionSource refused) => Receive<LogEvent>(happened =>
         {
             var text = happened.ToString();
-            if (text.Contains("is refused", StringComparison.Ordinal) || text.Contains("certificate", StringComparison.OrdinalIgnoreCase)) refused.TrySetResult();
+            if (text.Contains("Rejected the TLS connection", StringComparison.Ordinal) || text.Contains("certificate", StringComparison.OrdinalIgnoreCase)) refused.TrySetResult();
         });
     }
 }

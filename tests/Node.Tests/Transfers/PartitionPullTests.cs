@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A pull reads every source to its end, and goes on where it was.</summary>
+/// <summary>A partition transfer reads every source to the end and resumes after an interruption.</summary>
 public sealed class PartitionPullTests
 {
     private static readonly RepairRange Everything = new(0, 1, 0);
@@ -28,7 +28,7 @@ public sealed class PartitionPullTests
     }
 
     [Fact]
-    public async Task Pull_should_go_on_where_it_was_and_bring_nothing_twice()
+    public async Task Pull_should_resume_without_transferring_rows_twice()
     {
         var progress = PullProgress.Begin(0, 7);
         for (var turn = 0; !progress.IsComplete; turn++)
@@ -51,20 +51,21 @@ public sealed class PartitionPullTests
     }
 
     [Fact]
-    public async Task Pull_should_begin_a_source_anew_that_it_has_not_read()
+    public async Task Pull_should_read_a_new_source_from_the_start()
     {
-        // It was reading C when C was declared lost: now it reads all others.
+        // C was declared lost during the transfer, so all other owners become sources.
         var progress = PullProgress.Begin(0, 7) with { Source = C, After = RowKey.Of("b29"u8) };
         await Pull(progress).RunAsync([B], CancellationToken.None);
         Assert.Equal(40, _here.Rows.Count);
     }
 
-    /// <summary>The cursor must not pass a strong key on which the owners have not agreed: nobody would come back to it.</summary>
+    /// <summary>The cursor must not pass an unsettled strong key, because the key would never be revisited.</summary>
     [Fact]
-    public async Task Pull_should_settle_strong_keys_before_it_counts_as_far()
+    public async Task Pull_should_settle_strong_keys_before_advancing_its_cursor()
     {
         var register = RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(3, 1), new Register()));
-        _sources[B] = new(Enumerable.Range(0, 10).ToDictionary(number => $"s{number}", _ => Encoding.Latin1.GetString(register)), StringComparer.Ordinal);
+        _sources[B] = new(
+            Enumerable.Range(0, 10).ToDictionary(number => $"s{number}", _ => Encoding.Latin1.GetString(register)), StringComparer.Ordinal);
         _floor = new RegisterFloor(4, 5, 6);
         _here.SettlesLeft = 7;
         await Assert.ThrowsAsync<RegisterNotSettledException>(() => Pull(PullProgress.Begin(0, 7)).RunAsync([B], CancellationToken.None));
@@ -76,14 +77,16 @@ public sealed class PartitionPullTests
         Assert.Equal(_floor, _here.Floor);
     }
 
-    private PartitionPull Pull(PullProgress progress) => new(progress, AskAsync, _here, _here, new RepairRateLimiter(long.MaxValue, TimeProvider.System), Everything, _kept.Add);
+    private PartitionPull Pull(PullProgress progress) =>
+        new(progress, AskAsync, _here, _here, new RepairRateLimiter(long.MaxValue, TimeProvider.System), Everything, _kept.Add);
 
     private Task<ReplicaReply> AskAsync(ReplicaId source, ReplicaRequest request, CancellationToken cancellation)
     {
         if (--_asksLeft < 0) return Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
         var query = (TransferQuery)request;
         Assert.Equal(7, query.RingEpoch);
-        var rows = _sources[source].Select(pair => new ReplicaRow(RowKey.Of(Encoding.UTF8.GetBytes(pair.Key)), Encoding.Latin1.GetBytes(pair.Value)))
+        var rows = _sources[source].Select(
+            pair => new ReplicaRow(RowKey.Of(Encoding.UTF8.GetBytes(pair.Key)), Encoding.Latin1.GetBytes(pair.Value)))
             .OrderBy(row => Convert.ToHexString(row.RowKey.Span), StringComparer.Ordinal)
             .Where(row => query.After.IsEmpty || row.RowKey.Span.SequenceCompareTo(query.After.Span) > 0).ToList();
         return Task.FromResult<ReplicaReply>(new ReplicaRows([.. rows.Take(4)], rows.Count <= 4) { Floor = _floor });
@@ -131,7 +134,8 @@ public sealed class PartitionPullTests
             return Task.CompletedTask;
         }
 
-        public Task<ImmutableArray<AkkaKv.Protocol.Record?>> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation) =>
+        public Task<ImmutableArray<AkkaKv.Protocol.Record?>> ReadAsync(
+            IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation) =>
             throw new InvalidOperationException("A pull reads nothing here.");
     }
 }

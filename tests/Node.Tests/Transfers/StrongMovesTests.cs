@@ -3,7 +3,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Strong keys while nodes and disks come and go: no acknowledged write is lost, whichever majority answers.</summary>
+/// <summary>Strong keys lose no acknowledged write while nodes and disks come and go, whichever majority responds.</summary>
 public sealed class StrongMovesTests
 {
     private const int Keys = 30;
@@ -32,7 +32,8 @@ public sealed class StrongMovesTests
         await cluster[2].StopAsync();
         await cluster[3].StartAsync();
         await Eventually.HoldsAsync(
-            async () => (await cluster.Http.GetAsync("/cluster/plan")).Json.GetProperty("waiting").GetArrayLength() == 1, "n4 waits outside of the ring");
+            async () => (await cluster.Http.GetAsync("/cluster/plan")).Json.GetProperty("waiting")
+                .GetArrayLength() == 1, "n4 waits outside of the ring");
         var plan = await cluster.Http.PostAsync("/cluster/plan:replace?node=n3&with=n4&lost=true", "");
         Assert.True(plan.Status == HttpStatusCode.OK, plan.Text);
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
@@ -43,7 +44,8 @@ public sealed class StrongMovesTests
 
         await cluster[0].StopAsync();
         await AllAreThereAsync(cluster[3]);
-        var last = int.Parse((await cluster[3].Http.GetAsync("/kv/lock/counter")).Json.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
+        var last = int.Parse(
+            (await cluster[3].Http.GetAsync("/kv/lock/counter")).Json.GetProperty("value").GetString()!, CultureInfo.InvariantCulture);
         Assert.InRange(last, counter.Acknowledged, counter.Acknowledged + counter.Unknown);
     }
 
@@ -73,7 +75,8 @@ public sealed class StrongMovesTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, Settings);
         await FillAsync(cluster);
-        for (var key = 0; key < Keys; key++) Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync($"/kv/ordinary{key}?w=3", "value")).Status);
+        for (var key = 0; key < Keys; key++)
+            Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync($"/kv/ordinary{key}?w=3", "value")).Status);
         foreach (var node in cluster.Nodes.Take(2))
         {
             await node.StopAsync();
@@ -83,15 +86,17 @@ public sealed class StrongMovesTests
         await Task.WhenAll(cluster.Nodes.Take(2).Select(node => node.StartAsync()));
         await cluster.ConnectedAsync();
         await Eventually.HoldsAsync(
-            () => cluster.Nodes.Take(2).All(node => node.Running.Parts.Disk.Lost[0].All is { IsEmpty: false } lost && lost.All(range => range.IsFetched)),
+            () => cluster.Nodes.Take(2)
+                .All(node => node.Running.Parts.Disk.Lost[0].All is { IsEmpty: false } lost && lost.All(range => range.IsFetched)),
             "both nodes have fetched their rows");
         for (var key = 0; key < Keys; key++)
             Assert.Equal("value", (await cluster[key % 2].Http.GetAsync($"/kv/ordinary{key}?r=3")).Json.GetProperty("value").GetString());
 
-        // What was agreed on may have been known to the two alone.
+        // A committed value may have been stored on only those two nodes.
         Assert.Equal("NotEnoughReplicas", (await cluster.Http.GetAsync("/kv/lock/1")).Error);
         await Eventually.HoldsAsync(
-            () => cluster[0].Running.Parts.Disk.Rebuild.WaitingFor.Contains("strong keys", StringComparison.Ordinal), "n1 says what it waits for");
+            () => cluster[0].Running.Parts.Disk.Rebuild.WaitingFor.Contains("strong keys", StringComparison.Ordinal),
+            "n1 says what it waits for");
     }
 
     private static async Task FillAsync(TestCluster cluster)
@@ -99,7 +104,8 @@ public sealed class StrongMovesTests
         for (var key = 0; key < Keys; key++)
         {
             await Eventually.HoldsAsync(
-                async () => (await cluster[key % 3].Http.PutAsync($"/kv/lock/{key}", $"value {key}")).Status == HttpStatusCode.NoContent, $"key {key} is written");
+                async () => (await cluster[key % 3].Http.PutAsync($"/kv/lock/{key}", $"value {key}")).Status == HttpStatusCode.NoContent,
+                $"key {key} is written");
             // This leaves promises without a value.
             await Eventually.HoldsAsync(
                 async () => (await cluster.Http.PutAsync($"/kv/lock/none{key}", "x", ("If-Match", "*"))).Status == HttpStatusCode.PreconditionFailed,
@@ -118,7 +124,7 @@ public sealed class StrongMovesTests
         }
     }
 
-    /// <summary>Reads a number at one node and writes the next one at another, if nobody has written since.</summary>
+    /// <summary>Reads a number on one node and increments it on another with compare-and-set.</summary>
     private sealed class Counter : IDisposable
     {
         private readonly CancellationTokenSource _stop = new();
@@ -128,10 +134,11 @@ public sealed class StrongMovesTests
 
         public int Acknowledged { get; private set; }
 
-        /// <summary>Writes of which nobody knows whether they have taken effect.</summary>
+        /// <summary>Writes with an unknown outcome.</summary>
         public int Unknown { get; private set; }
 
-        public Task CountsToAsync(int number) => Eventually.HoldsAsync(() => Acknowledged >= number || _running.IsFaulted, $"{number} increments are acknowledged");
+        public Task CountsToAsync(int number) =>
+            Eventually.HoldsAsync(() => Acknowledged >= number || _running.IsFaulted, $"{number} increments are acknowledged");
 
         public async Task StopAsync()
         {

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>AkkaKv in a host of an application, over a cluster in memory.</summary>
+/// <summary>AkkaKv in an application host, backed by an in-memory cluster.</summary>
 public sealed class AkkaKvHostingTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -77,15 +77,17 @@ public sealed class AkkaKvHostingTests : IDisposable
             await first.StopAsync();
         }
 
-        using var second = await StartAsync(akka => akka.WithAkkaKvPersistence(journal => journal.AddEvent<ItemPutIn>("item-added", tag: "order")));
+        using var second = await StartAsync(
+            akka => akka.WithAkkaKvPersistence(journal => journal.AddEvent<ItemPutIn>("item-added", tag: "order")));
         var reader = PersistenceQuery.Get(SystemOf(second)).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
-        var found = await reader.CurrentEventsByTag("order", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), SystemOf(second).Materializer()).WaitAsync(Limit);
+        var found = await reader.CurrentEventsByTag("order", Offset.NoOffset())
+            .RunWith(Sink.Seq<EventEnvelope>(), SystemOf(second).Materializer()).WaitAsync(Limit);
         Assert.Equal([new ItemPutIn("apple"), new ItemPutIn("pear")], found.Select(one => one.Event));
         await second.StopAsync();
     }
 
     [Fact]
-    public void Names_and_types_should_be_given_once()
+    public void Duplicate_names_and_types_should_be_rejected()
     {
         var journal = new AkkaKvJournalOptions().AddEvent<ItemAdded>("item-added");
         Assert.Throws<ArgumentException>(() => journal.AddEvent<ItemPutIn>("item-added"));
@@ -113,8 +115,9 @@ public sealed class AkkaKvHostingTests : IDisposable
         var config = (options as AkkaKvJournalOptions)?.ToConfig() ?? ((AkkaKvSnapshotOptions)options).ToConfig();
         var written = config.GetConfig(plugin).AsEnumerable().Select(pair => pair.Key);
         var reference = AkkaKvPersistence.DefaultConfig();
-        var keys = reference.GetConfig(plugin).AsEnumerable().Concat(reference.GetConfig("akka.persistence.akkakv").AsEnumerable()).Select(pair => pair.Key);
-        // The client is a service of the host, and types have a method of their own.
+        var keys = reference.GetConfig(plugin).AsEnumerable().Concat(reference.GetConfig("akka.persistence.akkakv").AsEnumerable())
+            .Select(pair => pair.Key);
+        // The client is a host service, and types are registered through a separate method.
         Assert.Empty(keys.Except(written).Except(["class", "circuit-breaker", "router", "contacts", "types"]));
         Assert.Equal("x \"y\" {", config.GetString($"{plugin}.key-prefix"));
         Assert.Equal(TimeSpan.FromMilliseconds(1234), config.GetTimeSpan($"{plugin}.timeout"));
@@ -140,7 +143,7 @@ public sealed class AkkaKvHostingTests : IDisposable
 
     public sealed record ItemAdded(string Item);
 
-    /// <summary>The same event, after somebody has renamed the class.</summary>
+    /// <summary>The same event after its class was renamed.</summary>
     public sealed record ItemPutIn(string Item);
 
     private sealed class Order : ReceivePersistentActor

@@ -3,14 +3,14 @@ using Google.Protobuf;
 
 namespace AkkaKv.Protocol.Tests;
 
-/// <summary>The rows of the journal, as they are for ever.</summary>
+/// <summary>The journal's row format, which must never change.</summary>
 public class JournalRowTests
 {
     private static readonly Guid One = new("00010203-0405-0607-0809-0a0b0c0d0e0f");
     private static readonly Guid Two = new("00010203-0405-0607-0809-0a0b0c0d0eff");
 
     [Fact]
-    public void Row_is_what_it_was()
+    public void Row_should_keep_its_encoding()
     {
         var row = new JournalRow(new LogClaim(3, Two), new LogClaim(2, One), new Entry
         {
@@ -38,7 +38,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Claim_without_an_entry_is_what_it_was()
+    public void Claim_without_an_entry_should_keep_its_encoding()
     {
         var row = new JournalRow(new LogClaim(1, One), LogClaim.None, null);
         Frozen(row.Encode(), "0A1408011210000102030405060708090A0B0C0D0E0F");
@@ -46,7 +46,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Row_that_was_given_up_is_what_it_was_and_an_earlier_release_sees_a_claim()
+    public void Abandoned_row_should_keep_its_encoding_and_read_as_a_claim_in_older_releases()
     {
         var row = new JournalRow(new LogClaim(3, One), new LogClaim(3, One), null);
         Frozen(row.Encode(), "0A14" + "08031210" + "000102030405060708090A0B0C0D0E0F", "2214" + "08031210" + "000102030405060708090A0B0C0D0E0F");
@@ -54,7 +54,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Entries_of_tags_are_what_they_were()
+    public void Tag_entries_should_keep_their_encoding()
     {
         var references = new Entry
         {
@@ -67,7 +67,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Entry_of_an_earlier_claim_does_not_count_in_a_row_that_was_given_up_since()
+    public void Abandoning_a_row_should_void_entries_with_earlier_claims()
     {
         var late = new JournalRow(new LogClaim(2, One), new LogClaim(2, One), new Entry { Last = 1 });
         var empty = new JournalRow(new LogClaim(3, Two), new LogClaim(3, Two), null);
@@ -77,7 +77,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Head_is_what_it_was()
+    public void Head_should_keep_its_encoding()
     {
         var head = new JournalHead(300, 200, 100, 4);
         Frozen(head.Encode(), "08AC02" + "10C801" + "1864" + "2004");
@@ -85,7 +85,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Snapshot_rows_are_what_they_were()
+    public void Snapshot_rows_should_keep_their_encoding()
     {
         var row = new SnapshotRow { SequenceNr = 7, TimestampTicks = 300, Payload = new Payload { SerializerId = 17, Manifest = "m", Data = ByteString.CopyFrom(1) } };
         Frozen(row.ToByteArray(), "0807" + "10AC02" + "1A08" + "0811" + "12016D" + "1A0101");
@@ -94,7 +94,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void What_is_no_row_should_be_refused()
+    public void Invalid_rows_should_be_rejected()
     {
         Assert.Throws<InvalidDataException>(() => JournalRow.Decode(new byte[] { 0xff }));
         Assert.Throws<InvalidDataException>(() => JournalRow.Decode(ReadOnlyMemory<byte>.Empty));
@@ -103,7 +103,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Greater_claim_should_be_the_one_of_the_later_generation_then_of_the_greater_bytes()
+    public void Claims_should_be_ordered_by_generation_then_writer_bytes()
     {
         Assert.True(new LogClaim(1, One) > LogClaim.None);
         Assert.True(new LogClaim(2, One) > new LogClaim(1, Two));
@@ -113,7 +113,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public void Ends_of_logs_should_be_bounded_and_had_by_one_at_a_time()
+    public void Log_end_cache_should_be_bounded_and_give_each_entry_to_one_caller()
     {
         var ends = new LogEnds(limit: 2);
         foreach (var id in (string[])["a", "b", "a", "c"]) ends.Keep(id, new LogEnd(1, 1, 1, LogClaim.None));
@@ -124,7 +124,7 @@ public class JournalRowTests
     }
 
     [Fact]
-    public async Task Turns_of_one_key_should_be_taken_one_after_the_other_whatever_becomes_of_them()
+    public async Task Actions_for_one_key_should_run_sequentially_even_if_they_fail()
     {
         var turns = new TurnTaking();
         var first = new TaskCompletionSource<int>();

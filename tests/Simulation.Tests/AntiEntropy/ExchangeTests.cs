@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Two replicas that differ, and the exchange that makes them equal.</summary>
+/// <summary>An anti-entropy exchange reconciles two replicas that differ.</summary>
 public class ExchangeTests
 {
     private const int SmallBits = 8;
@@ -16,15 +16,18 @@ public class ExchangeTests
     private ulong _writes;
 
     [Fact]
-    public void Replicas_should_be_equal_after_an_exchange_whatever_differed() => Gen.Int.Sample(seed => Run(seed, loss: 0, writes: false), iter: 150);
+    public void Replicas_should_be_equal_after_an_exchange_whatever_differed() =>
+        Gen.Int.Sample(seed => Run(seed, loss: 0, writes: false), iter: 150);
 
     [Fact]
-    public void Replicas_should_become_equal_although_messages_are_lost() => Gen.Int.Sample(seed => Run(seed, loss: 0.1, writes: false), iter: 100);
+    public void Replicas_should_become_equal_although_messages_are_lost() =>
+        Gen.Int.Sample(seed => Run(seed, loss: 0.1, writes: false), iter: 100);
 
     [Fact]
-    public void Replicas_should_become_equal_although_writes_go_on_meanwhile() => Gen.Int.Sample(seed => Run(seed, loss: 0.02, writes: true), iter: 100);
+    public void Replicas_should_become_equal_although_writes_continue_meanwhile() =>
+        Gen.Int.Sample(seed => Run(seed, loss: 0.02, writes: true), iter: 100);
 
-    /// <summary>One replica has lost a sibling that its vector covers: nothing but the record hash tells.</summary>
+    /// <summary>One replica has lost a sibling that its version vector covers. Only the record hash reveals this.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -45,7 +48,7 @@ public class ExchangeTests
     }
 
     [Fact]
-    public void Pull_should_take_what_is_lacking_and_give_nothing()
+    public void Pull_should_fetch_missing_records_and_send_nothing()
     {
         var (near, far) = (new MemoryReplica(SmallBits, 1), new MemoryReplica(SmallBits, 1));
         near.Set("mine"u8.ToArray(), Write(null, A, "x"));
@@ -58,11 +61,11 @@ public class ExchangeTests
         Assert.Null(far.Of("mine"u8.ToArray()));
     }
 
-    /// <summary>Of 300 records one can be neither sent nor taken; what depends on the exchange must know that it is not over.</summary>
+    /// <summary>One of 300 records cannot be transferred. The exchange must report that it is incomplete.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Record_that_cannot_be_brought_over_should_hold_up_no_other(bool isBothWays)
+    public void Untransferable_record_should_not_block_the_others(bool isBothWays)
     {
         var mode = isBothWays ? ExchangeMode.Both : ExchangeMode.Give;
         var (near, far) = (new MemoryReplica(SmallBits, 1), new MemoryReplica(SmallBits, 1));
@@ -72,7 +75,7 @@ public class ExchangeTests
         var report = Exchange(near, far, mode).Report;
 
         Assert.Equal((ExchangeOutcome.Failed, RefusalReason.Unreadable), (report.Outcome, report.Refusal));
-        Assert.Contains("2 records cannot be brought over", report.Detail, StringComparison.Ordinal);
+        Assert.Contains("2 records could not be transferred", report.Detail, StringComparison.Ordinal);
         Assert.Equal(298, near.Records.Intersect(far.Records).Count());
     }
 
@@ -135,7 +138,7 @@ public class ExchangeTests
     [InlineData(10)]
     [InlineData(100)]
     [InlineData(10_000)]
-    public void Differences_among_many_keys_should_be_mended_in_one_round_for_three_times_their_bytes(int differences)
+    public void Differences_among_many_keys_should_be_repaired_in_one_round_within_three_times_their_size(int differences)
     {
         var keys = int.Parse(Environment.GetEnvironmentVariable("AKKAKV_EXCHANGE_KEYS") ?? "100000", CultureInfo.InvariantCulture);
         const int Partitions = 256;
@@ -152,7 +155,7 @@ public class ExchangeTests
         var differing = 0L;
         foreach (var i in Enumerable.Range(0, keys).OrderBy(_ => random.Next()).Take(differences))
         {
-            // Newer here, newer there, written on both sides at once.
+            // Records that are newer locally, newer remotely, and concurrent.
             var before = near.Of(Key(i))!;
             var how = random.Next(3);
             if (how != 0) near.Set(Key(i), Write(before, A, value));
@@ -176,14 +179,14 @@ public class ExchangeTests
     }
 
     [Fact]
-    public void Trees_of_other_sizes_should_be_refused_and_not_compared()
+    public void Trees_of_other_sizes_should_be_rejected_and_not_compared()
     {
         var (near, far) = (new MemoryReplica(SmallBits, 1), new MemoryReplica(SmallBits + 2, 1));
         var report = Exchange(near, new MemoryLink(far, new Random(1)), 0, 1, SmallBits, ExchangeMode.Both);
         Assert.Equal((ExchangeOutcome.Failed, RefusalReason.NotComparable), (report.Outcome, report.Refusal!.Value));
     }
 
-    /// <summary>A difference in one partition must not be seen, or mended, by an exchange of another.</summary>
+    /// <summary>An exchange must neither see nor repair differences in another partition.</summary>
     [Fact]
     public void Exchange_should_keep_to_its_partition()
     {
@@ -200,7 +203,7 @@ public class ExchangeTests
     private void Run(int seed, double loss, bool writes)
     {
         var random = new Random(seed);
-        // An odd number of bits: a partition whose highest nodes are two.
+        // With an odd number of bits, a partition has two top-level tree nodes.
         var bits = SmallBits - random.Next(2);
         var (near, far) = (new MemoryReplica(bits, 1 << random.Next(3)), new MemoryReplica(bits, 1 << random.Next(3)));
         var keys = random.Next(1, 400);
@@ -221,10 +224,11 @@ public class ExchangeTests
 
         if (writes)
         {
-            // What was written behind an exchange's back, the next one finds.
+            // The next exchange finds writes that the previous one missed.
             writesLeft = 0;
             var calm = new MemoryLink(far, random);
-            for (var partition = 0; partition < partitions; partition++) Exchange(near, calm, partition, partitions, bits, ExchangeMode.Both);
+            for (var partition = 0; partition < partitions; partition++)
+                Exchange(near, calm, partition, partitions, bits, ExchangeMode.Both);
         }
 
         Assert.Equal(near.Records, far.Records);
@@ -242,8 +246,9 @@ public class ExchangeTests
                     far.Set(key, Write(far.Of(key), B, "b"));
                     break;
                 case 2:
-                    // A writer without a context of what it supersedes: siblings.
-                    near.Set(key, Record.Write(near.Of(key), VersionVector.Empty, Version(A, Next(near.Of(key), A), VersionVector.Empty, "c")));
+                    // A write without a context creates siblings.
+                    near.Set(
+                        key, Record.Write(near.Of(key), VersionVector.Empty, Version(A, Next(near.Of(key), A), VersionVector.Empty, "c")));
                     break;
                 default:
                     var record = Write(Merged(near.Of(key), far.Of(key)), B, "both");

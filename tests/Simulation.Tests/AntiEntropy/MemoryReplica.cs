@@ -5,7 +5,9 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What one replica holds, in memory: rows by their leaves, and the leaves of several stores kept up as a node does.</summary>
+/// <summary>
+/// An in-memory replica: rows grouped by leaf, with the Merkle tree leaves of several stores maintained as on a real node.
+/// </summary>
 internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter, IRegisterSettler
 {
     private static readonly IComparer<byte[]> ByBytes = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
@@ -32,10 +34,10 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
 
     public RepairServer Side { get; }
 
-    /// <summary>Keys whose records it does not take.</summary>
+    /// <summary>Keys whose records this replica rejects.</summary>
     public Func<byte[], bool> Refuses { get; set; } = _ => false;
 
-    /// <summary>Has the owners agree on a strong key.</summary>
+    /// <summary>Settles strong keys.</summary>
     public Action<ReadOnlyMemory<byte>> Settles { get; set; } = _ => throw new InvalidOperationException("No key is to be settled.");
 
     /// <summary>Records by key, for comparing replicas.</summary>
@@ -46,10 +48,10 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
 
     public Record? Of(byte[] key) => Get(RowKey.Of(key)) is { } bytes ? RecordCodec.Decode(bytes) : null;
 
-    /// <summary>Puts a record in the place of what is held.</summary>
+    /// <summary>Replaces the stored record.</summary>
     public void Set(byte[] key, Record record) => SetRow(key, RecordCodec.Encode(record));
 
-    /// <summary>The same with an encoded record.</summary>
+    /// <summary>Replaces the stored record with an encoded one.</summary>
     public void SetRow(byte[] key, byte[] row)
     {
         var rowKey = RowKey.Of(key);
@@ -62,7 +64,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
         (_rows[_shape.LeafOf(token)] ??= new SortedList<byte[], byte[]>(ByBytes))[rowKey] = row;
     }
 
-    /// <summary>Merges a record, as a replica that is sent one.</summary>
+    /// <summary>Merges a record, as a replica does when it receives one.</summary>
     public void Merge(byte[] key, Record record) => Set(key, Of(key) is { } held ? Record.Merge(held, record) : record);
 
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
@@ -83,7 +85,9 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey)
     {
         var key = rowKey.ToArray();
-        return _rows[_shape.LeafOf(RowKey.TokenOf(key))] is { } rows && rows.TryGetValue(key, out var value) ? (ReadOnlyMemory<byte>?)value : null;
+        return _rows[_shape.LeafOf(RowKey.TokenOf(key))] is { } rows && rows.TryGetValue(key, out var value)
+            ? (ReadOnlyMemory<byte>?)value
+            : null;
     }
 
     public Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation)
@@ -107,14 +111,14 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
         return Task.CompletedTask;
     }
 
-    /// <summary>Nothing is held to a rate here.</summary>
+    /// <summary>A rate limiter that never waits.</summary>
     public ValueTask SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 }
 
-/// <summary>The network between two replicas: every message is encoded, counted and decoded; some are lost, and writes come in between.</summary>
+/// <summary>The network between two replicas. Encodes, counts and decodes every message, drops some, and interleaves writes.</summary>
 internal sealed class MemoryLink(MemoryReplica target, Random random, double loss = 0, Action? between = null) : IRepairSide
 {
-    /// <summary>Bytes that went over it, both ways, as items of a lane's frames.</summary>
+    /// <summary>Bytes transferred in both directions, measured as lane frame items.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The longest message.</summary>
@@ -133,8 +137,9 @@ internal sealed class MemoryLink(MemoryReplica target, Random random, double los
     private IProtocolMessage Carry(IProtocolMessage message)
     {
         var bytes = ProtocolCodec.Encode(message);
-        // With a number as an caller marks it.
-        var item = new LaneItem(3UL << 56 | 5UL << 48 | (uint)Messages, ProtocolCodec.KindOf(message), TimeSpan.FromSeconds(30), bytes, bytes.Length);
+        // Include a request number, as a real caller does.
+        var item = new LaneItem(
+            3UL << 56 | 5UL << 48 | (uint)Messages, ProtocolCodec.KindOf(message), TimeSpan.FromSeconds(30), bytes, bytes.Length);
         Bytes += ProtocolCodec.Encode(new LaneFrame(0, 0, [item], 0, default)).Length;
         LongestBytes = Math.Max(LongestBytes, bytes.Length);
         Messages++;

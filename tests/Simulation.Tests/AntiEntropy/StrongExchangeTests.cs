@@ -3,7 +3,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Two owners of strong keys that differ. Nothing is merged: the register with the higher ballot goes to the other side.</summary>
+/// <summary>
+/// Two owners with different strong keys. Nothing is merged: the register with the higher ballot is copied to the other side.
+/// </summary>
 public sealed class StrongExchangeTests
 {
     private const int LeafBits = 8;
@@ -57,7 +59,8 @@ public sealed class StrongExchangeTests
     private static RegisterRecord Held(MemoryReplica owner, string key) => RegisterCodec.Decode(owner.Get(RowKey.Of(Key(key)))!.Value);
 
     private static void Accept(MemoryReplica owner, string key, ulong round, string value) => owner.SetRow(
-        Key(key), RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(round, 1), new Register { IsDeleted = false, Value = Encoding.UTF8.GetBytes(value) })));
+        Key(key), RegisterCodec.Encode(
+            RegisterRecord.Proposed(new Ballot(round, 1), new Register { IsDeleted = false, Value = Encoding.UTF8.GetBytes(value) })));
 
     private ExchangeReport Exchange()
     {

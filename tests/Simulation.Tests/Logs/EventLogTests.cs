@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// The log of one persistent actor with three writers at once, over the whole simulated protocol with its faults. What one of them was told
-/// is written is in every recovery from then on, with the same content, and so is what was recovered once.
+/// One persistent actor's log with three concurrent writers, over the simulated protocol with fault injection. Every acknowledged or
+/// recovered event must appear unchanged in all later recoveries.
 /// </summary>
 public sealed class EventLogTests(ITestOutputHelper output)
 {
@@ -19,7 +19,7 @@ public sealed class EventLogTests(ITestOutputHelper output)
         "written", "recovered", "stopped", "second writer", nameof(RequestTimeout), nameof(NotEnoughReplicas));
 
     [Fact]
-    public void Reads_that_need_not_meet_the_writes_should_be_caught()
+    public void Non_overlapping_quorums_should_be_caught()
     {
         var caught = Enumerable.Range(1, DefaultSeeds).Count(seed =>
         {
@@ -42,7 +42,8 @@ public sealed class EventLogTests(ITestOutputHelper output)
         var model = new LogModel();
         var faults = new FaultSchedule(simulation);
         faults.Begin();
-        List<LogWriter> writers = [.. ((string[])["a", "b", "c"]).Select(name => new LogWriter(simulation, model, name, lives: 8, settings))];
+        List<LogWriter> writers =
+            [.. ((string[])["a", "b", "c"]).Select(name => new LogWriter(simulation, model, name, lives: 8, settings))];
         simulation.RunUntil(() => writers.TrueForAll(writer => writer.Done.IsCompleted), "all writers were done");
         faults.End();
         writers.Add(new LogWriter(simulation, model, "d", lives: 2, settings));

@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What one log must be to everybody: what somebody was told is written, or has recovered, is in every later recovery.</summary>
+/// <summary>The model of one log: every acknowledged or recovered event appears in all later recoveries.</summary>
 internal sealed class LogModel
 {
     private readonly SortedDictionary<long, string> _certain = [];
@@ -8,19 +8,19 @@ internal sealed class LogModel
 
     public IReadOnlyDictionary<string, int> Sightings => _sightings;
 
-    /// <summary>Events that are certain now.</summary>
+    /// <summary>The number of events known to be committed.</summary>
     public long Certain => _certain.Count;
 
     public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
 
-    /// <summary>A writer was told that an event is written.</summary>
+    /// <summary>Records an acknowledged event.</summary>
     public void Acknowledged(long sequenceNr, string content)
     {
         if (!_certain.TryAdd(sequenceNr, content) && _certain[sequenceNr] != content)
             throw new SimulationFault($"{content} was acknowledged as event {sequenceNr}, which is {_certain[sequenceNr]}.");
     }
 
-    /// <summary>A recovery has ended that began when so many events were certain.</summary>
+    /// <summary>Checks a finished recovery against the events that were committed when it began.</summary>
     public void Recovered(IReadOnlyList<string> events, long certainBefore)
     {
         if (events.Count < certainBefore)

@@ -2,10 +2,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What the random tests of logs share.</summary>
+/// <summary>Shared setup for the randomized log tests.</summary>
 internal static class LogSeeds
 {
-    /// <summary>Short times and small pages, so that a run meets many limits.</summary>
+    /// <summary>Short timeouts and small pages, so that a run hits many limits.</summary>
     public static PersistenceSettings Settings { get; } = new()
     {
         RequestTimeout = TimeSpan.FromMilliseconds(400),
@@ -14,7 +14,7 @@ internal static class LogSeeds
         ReadAhead = 8,
     };
 
-    /// <summary>Runs a simulation whose tasks go on at once, in the order of its events.</summary>
+    /// <summary>Runs a simulation whose continuations execute synchronously, in event order.</summary>
     public static T InOrder<T>(Func<T> run)
     {
         var context = SynchronizationContext.Current;

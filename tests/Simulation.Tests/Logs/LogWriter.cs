@@ -5,8 +5,8 @@ using Google.Protobuf;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A persistent actor, again and again: recovers, writes some events, is stopped by a failure or by chance, and recovers. Several of the same
-/// id at once are what must not be, and what is.
+/// A persistent actor in a loop: it recovers, writes some events, and stops on a failure or at random. Running several with the same ID
+/// simulates competing writers.
 /// </summary>
 internal sealed class LogWriter
 {
@@ -88,7 +88,8 @@ internal sealed class LogWriter
         for (var count = _simulation.Chance.Between(1, 4); count > 0; count--)
         {
             entry.Last = ++last;
-            entry.Events.Add(new Event { SequenceNr = last, Manifest = $"{_name}{++_written}", Payload = new Payload { Data = ByteString.Empty } });
+            entry.Events.Add(
+                new Event { SequenceNr = last, Manifest = $"{_name}{++_written}", Payload = new Payload { Data = ByteString.Empty } });
         }
 
         return entry;

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The way into the cluster of a process that dies after some requests: the next one is not sent, and no answer comes any more.</summary>
+/// <summary>The store of a process that crashes after some requests. Later requests are not sent and never complete.</summary>
 internal sealed class MortalStore(IKeyValueStore store, int requests) : IKeyValueStore
 {
     private readonly TaskCompletionSource _death = new();
@@ -14,12 +14,14 @@ internal sealed class MortalStore(IKeyValueStore store, int requests) : IKeyValu
 
     public Task WhenServing => store.WhenServing;
 
-    public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) => LiveAsync(() => store.SendAsync(request, cancellationToken));
+    public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
+        LiveAsync(() => store.SendAsync(request, cancellationToken));
 
     public Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
         LiveAsync(() => store.ReadAsync(gets, cancellationToken));
 
-    public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => LiveAsync(() => store.ScanAsync(scan, cancellationToken));
+    public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) =>
+        LiveAsync(() => store.ScanAsync(scan, cancellationToken));
 
     private async Task<T> LiveAsync<T>(Func<Task<T>> send)
     {

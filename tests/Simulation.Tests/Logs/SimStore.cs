@@ -4,10 +4,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The way of one process into a simulated cluster: each request to any node, and an answer, or none in time.</summary>
+/// <summary>One process's access to a simulated cluster. Each request goes to a random node and may time out.</summary>
 internal sealed class SimStore(Simulation simulation) : IKeyValueStore
 {
-    /// <summary>What each value ends with here: the model tells writes apart by their values.</summary>
+    /// <summary>A suffix that makes each value unique, because the model identifies writes by value.</summary>
     private const int MarkBytes = 36;
 
     private readonly Dictionary<string, DotSet> _known = [];
@@ -18,7 +18,7 @@ internal sealed class SimStore(Simulation simulation) : IKeyValueStore
     public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken)
     {
         var write = WriteOf(ref request);
-        // Continuations run where the answer arrives: the run is one thread.
+        // Continuations run inline when the response arrives, because the simulation is single-threaded.
         var answer = new TaskCompletionSource<ClientReply>();
         var call = new Call
         {
@@ -63,20 +63,21 @@ internal sealed class SimStore(Simulation simulation) : IKeyValueStore
 
     private static ClientReply WithoutMarks(ClientReply reply) => reply is not Found found ? reply : found with
     {
-        Versions = [.. found.Versions.Select(version => version.IsDeleted ? version : version with { Value = version.Value[..^MarkBytes] })],
+        Versions =
+            [.. found.Versions.Select(version => version.IsDeleted ? version : version with { Value = version.Value[..^MarkBytes] })],
     };
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Convert.ToBase64String(bytes.Span);
 }
 
-/// <summary>The time of a run: what waits, waits for its events.</summary>
+/// <summary>A time provider driven by simulation events.</summary>
 internal sealed class SimTime(EventQueue events) : TimeProvider
 {
     public override long TimestampFrequency => 1_000_000;
 
     public override long GetTimestamp() => events.Now;
 
-    /// <summary>Completes when so much of it has passed.</summary>
+    /// <summary>Completes after the given simulated time.</summary>
     public Task PassAsync(long microseconds)
     {
         var passed = new TaskCompletionSource();

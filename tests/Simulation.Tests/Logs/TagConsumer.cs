@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A projection: consumes the events of the tag, stops now and then, and goes on behind its last offset.</summary>
+/// <summary>A projection that consumes the tag's events, stops occasionally, and resumes after its last offset.</summary>
 internal sealed class TagConsumer
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(50);
@@ -21,22 +21,24 @@ internal sealed class TagConsumer
         _model = model;
         _time = new SimTime(simulation.Events);
         var requests = new PersistenceRequests(
-            new SimStore(simulation), settings, new WriteIdSource(simulation.Chance.Guid()), _time, () => simulation.Chance.Between(0, 1000) / 1000.0);
+            new SimStore(simulation), settings, new WriteIdSource(simulation.Chance.Guid()), _time, () =>
+                simulation.Chance.Between(0, 1000) / 1000.0);
         _reader = new TagReader(
-            new LogReader(TagIndex.Kind, requests, settings, simulation.Chance.Guid), new LogReader("journal", requests, settings, simulation.Chance.Guid),
+            new LogReader(TagIndex.Kind, requests, settings, simulation.Chance.Guid),
+            new LogReader("journal", requests, settings, simulation.Chance.Guid),
             requests, settings);
         _ = FollowAsync();
     }
 
     public IReadOnlyList<FoundEvent> Consumed => _consumed;
 
-    /// <summary>Consumes what there is now, and follows live events no more.</summary>
+    /// <summary>Stops following live events and consumes the remaining ones.</summary>
     public async Task CatchUpAsync()
     {
         _isClosing = true;
         while (!await ConsumeAsync(refresh: null, int.MaxValue).ConfigureAwait(false))
         {
-            // The cluster is not whole yet.
+            // The cluster has not fully recovered yet.
         }
     }
 
@@ -49,7 +51,7 @@ internal sealed class TagConsumer
         }
     }
 
-    /// <summary>Goes on behind the last offset. False if the stream failed.</summary>
+    /// <summary>Resumes after the last offset. Returns false if the stream failed.</summary>
     private async Task<bool> ConsumeAsync(TimeSpan? refresh, int most)
     {
         try

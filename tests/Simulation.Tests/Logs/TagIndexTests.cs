@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Several processes write events with one tag and die in the middle, over the whole simulated protocol with its faults. Consumers that stop and go on
-/// get every event of every actor once, in one order.
+/// Several processes write events with one tag and crash mid-write, over the simulated protocol with fault injection. Consumers that stop
+/// and resume receive every event exactly once, in the same order.
 /// </summary>
 public sealed class TagIndexTests(ITestOutputHelper output)
 {
@@ -14,7 +14,7 @@ public sealed class TagIndexTests(ITestOutputHelper output)
     private static PersistenceSettings Settings => LogSeeds.Settings;
 
     [Fact]
-    public void Consumers_of_a_tag_should_get_each_event_once_in_one_order_whoever_dies() =>
+    public void Tag_consumers_should_get_each_event_once_in_the_same_order_despite_crashes() =>
         Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed), "written", "consumed", "died", "consumer failed", nameof(RequestTimeout));
 
     private static IReadOnlyDictionary<string, int> Run(int seed) => LogSeeds.InOrder(() =>
@@ -42,7 +42,8 @@ public sealed class TagIndexTests(ITestOutputHelper output)
         }
     });
 
-    private static async Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> RecoverAllAsync(Simulation simulation, IEnumerable<string> ids)
+    private static async Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> RecoverAllAsync(
+        Simulation simulation, IEnumerable<string> ids)
     {
         var requests = new PersistenceRequests(
             new SimStore(simulation), Settings, new WriteIdSource(simulation.Chance.Guid()), new SimTime(simulation.Events), () => 0.5);
@@ -58,7 +59,7 @@ public sealed class TagIndexTests(ITestOutputHelper output)
                 }
                 catch (AkkaKvException)
                 {
-                    // The cluster is not whole yet.
+                    // The cluster has not fully recovered yet.
                 }
             }
         }

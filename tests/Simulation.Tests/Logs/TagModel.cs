@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What the index of a tag must be to everybody: each event once, under one offset for ever, and none that an actor does not have.</summary>
+/// <summary>The model of a tag index: each event appears once, at a permanent offset, and only if its actor's log contains it.</summary>
 internal sealed class TagModel
 {
     private readonly Dictionary<long, string> _byOffset = [];
@@ -13,17 +13,17 @@ internal sealed class TagModel
 
     public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
 
-    /// <summary>An actor was told that an event is written, or has recovered it.</summary>
+    /// <summary>Records an event that was acknowledged or recovered.</summary>
     public void Certain(string content) => _certain.Add(content);
 
-    /// <summary>A consumer got an event.</summary>
+    /// <summary>Records an event that a consumer received.</summary>
     public void Consumed(long offset, string content)
     {
         if (!_byOffset.TryAdd(offset, content) && _byOffset[offset] != content)
             throw new SimulationFault($"Offset {offset} is {_byOffset[offset]} to one consumer, and {content} to another.");
     }
 
-    /// <summary>Compares what a consumer got from first to last with what all actors recover in the end.</summary>
+    /// <summary>Compares everything that a consumer received with the actors' final recoveries.</summary>
     public void Compare(IReadOnlyList<FoundEvent> consumed, IReadOnlyDictionary<string, IReadOnlyList<string>> recovered)
     {
         for (var place = 1; place < consumed.Count; place++)

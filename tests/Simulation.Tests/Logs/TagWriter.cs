@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A process with some persistent actors that write events with one tag at the same time. It dies, and is started again.</summary>
+/// <summary>A process whose persistent actors concurrently write events with one tag. It crashes and restarts.</summary>
 internal sealed class TagWriter
 {
     /// <summary>The tag of all events.</summary>
@@ -29,7 +29,7 @@ internal sealed class TagWriter
 
     public Task Done { get; }
 
-    /// <summary>What a recovery finds of an actor.</summary>
+    /// <summary>Recovers an actor's events.</summary>
     public static async Task<IReadOnlyList<string>> RecoverAsync(EventLog log, string id)
     {
         var highest = await log.ReadHighestAsync(id, CancellationToken.None).ConfigureAwait(false);
@@ -54,7 +54,7 @@ internal sealed class TagWriter
         }
     }
 
-    /// <summary>Recovers, writes some events, and is stopped by a failure or by chance.</summary>
+    /// <summary>Recovers, writes some events, and stops on a failure or at random.</summary>
     private async Task ActAsync(EventLog log, string id, Func<bool> isAlive)
     {
         await _time.PassAsync(_simulation.Chance.Between(1_000, 100_000)).ConfigureAwait(false);
@@ -73,7 +73,7 @@ internal sealed class TagWriter
         }
         catch (Exception e) when (e is AkkaKvException or SecondWriterException or TagBusyException)
         {
-            // The clock of a dead process goes on here.
+            // In the simulation, a crashed process's timers keep running.
             if (isAlive()) _model.Sight(e is AkkaKvException { Failure: var failure } ? failure.Error : e.GetType().Name);
         }
     }

@@ -6,9 +6,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>
-/// What must hold of every claim, whatever the nodes: 1 to 100 of them, on 1 to 5 racks in 1 to 3 data centres, with weights 1 to 8.
-/// </summary>
+/// <summary>Properties of every placement, for 1 to 100 nodes on 1 to 5 racks in 1 to 3 data centers, with weights from 1 to 8.</summary>
 public sealed class ClaimPlannerTests
 {
     private static readonly Gen<Cluster> Clusters = Any(maximumNodes: 100);
@@ -19,7 +17,7 @@ public sealed class ClaimPlannerTests
     public ClaimPlannerTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
-    public void Every_data_centre_should_have_its_n_distinct_owners_in_as_many_racks_as_there_are() => Clusters.Sample(cluster =>
+    public void Every_data_center_should_have_its_n_distinct_owners_in_as_many_racks_as_there_are() => Clusters.Sample(cluster =>
     {
         var claim = cluster.Claim();
         foreach (var dataCenter in cluster.Replicas)
@@ -41,7 +39,7 @@ public sealed class ClaimPlannerTests
         Assert.Equal(cluster.Claim().SelectMany(owners => owners), cluster.Claim().SelectMany(owners => owners)), iter: 20, threads: 1);
 
     [Fact]
-    public void Load_should_be_within_a_twentieth_of_the_best_that_n_weights_and_racks_allow() => Clusters.Sample(cluster =>
+    public void Load_should_be_within_5_percent_of_the_optimum_for_n_weights_and_racks() => Clusters.Sample(cluster =>
     {
         var loads = cluster.Loads(cluster.Claim());
         foreach (var dataCenter in cluster.Replicas)
@@ -53,7 +51,7 @@ public sealed class ClaimPlannerTests
     }, iter: 40, threads: 1);
 
     [Fact]
-    public void Equal_nodes_on_equal_racks_should_be_loaded_within_a_twentieth_of_the_mean()
+    public void Equal_nodes_on_equal_racks_should_be_within_5_percent_of_the_mean_load()
     {
         var worst = (Ratio: 0.0, Shape: "");
         foreach (var nodes in (int[])[1, 2, 3, 4, 5, 6, 7, 9, 10, 12, 15, 20, 30, 40, 60, 100])
@@ -62,11 +60,13 @@ public sealed class ClaimPlannerTests
             {
                 for (var replicas = 1; replicas <= Math.Min(5, nodes); replicas++)
                 {
-                    var cluster = new Cluster([.. Enumerable.Range(0, nodes).Select(place => Member(place, "dc1", $"r{place % racks}", 1))], replicas);
+                    var cluster = new Cluster(
+                        [.. Enumerable.Range(0, nodes).Select(place => Member(place, "dc1", $"r{place % racks}", 1))], replicas);
                     var loads = cluster.Loads(cluster.Claim()).Values;
                     var ratio = loads.Max() / loads.Average();
                     if (ratio > worst.Ratio) worst = (ratio, $"{nodes} nodes, {racks} racks, N={replicas}, Q={cluster.Partitions}");
-                    Assert.True(ratio <= 1.05, $"{ratio:0.000} of the mean: {nodes} nodes, {racks} racks, N={replicas}, Q={cluster.Partitions}");
+                    Assert.True(
+                        ratio <= 1.05, $"{ratio:0.000} of the mean: {nodes} nodes, {racks} racks, N={replicas}, Q={cluster.Partitions}");
                 }
             }
         }
@@ -75,7 +75,7 @@ public sealed class ClaimPlannerTests
     }
 
     [Fact]
-    public void First_owners_should_be_dealt_in_proportion_to_what_nodes_own() => SmallClusters.Sample(cluster =>
+    public void Primary_owners_should_be_proportional_to_owned_partitions() => SmallClusters.Sample(cluster =>
     {
         var claim = cluster.Claim();
         var loads = cluster.Loads(claim);
@@ -94,7 +94,7 @@ public sealed class ClaimPlannerTests
     }, iter: 40, threads: 1);
 
     [Fact]
-    public void Node_that_comes_or_goes_should_move_no_more_than_a_tenth_above_its_share()
+    public void Join_or_leave_should_move_at_most_10_percent_more_than_the_nodes_share()
     {
         var forced = 0.0;
         var worst = (Ratio: 0.0, Shape: "");
@@ -104,15 +104,18 @@ public sealed class ClaimPlannerTests
             {
                 for (var replicas = 1; replicas <= Math.Min(3, nodes); replicas++)
                 {
-                    var few = new Cluster([.. Enumerable.Range(0, nodes).Select(place => Member(place, "dc1", $"r{place % racks}", 1))], replicas);
+                    var few = new Cluster(
+                        [.. Enumerable.Range(0, nodes).Select(place => Member(place, "dc1", $"r{place % racks}", 1))], replicas);
                     var many = few with { Members = few.Members.Add(Member(nodes, "dc1", $"r{nodes % racks}", 1)) };
                     Measure(few, many, "joins");
-                    Measure(many, few with { Members = [.. few.Members, many.Members[^1] with { State = RingMemberState.Removed }] }, "leaves");
+                    Measure(
+                        many, few with { Members = [.. few.Members, many.Members[^1] with { State = RingMemberState.Removed }] }, "leaves");
                 }
             }
         }
 
-        _output.WriteLine($"moves at worst {worst.Ratio:0.000} of the least: {worst.Shape}; {forced:0.000} where a rack is in every partition");
+        _output.WriteLine(
+            $"moves at worst {worst.Ratio:0.000} of the least: {worst.Shape}; {forced:0.000} where a rack is in every partition");
 
         void Measure(Cluster before, Cluster after, string what)
         {
@@ -120,13 +123,14 @@ public sealed class ClaimPlannerTests
             var claim = ClaimPlanner.Claim(after.Members, before.Partitions, after.Replicas, previous);
             var moved = claim.Zip(previous, (now, then) => now.Except(then).Count()).Sum();
             var (had, has) = (before.Loads(previous), after.Loads(claim));
-            // Whoever has more than before must have got it from somewhere: no claim with these loads moves less.
+            // Every partition that a node gains has to move, so this is a lower bound for these loads.
             var least = after.Members.Sum(member => Math.Max(0, has.GetValueOrDefault(member) - had.GetValueOrDefault(member)));
             var ratio = (double)moved / Math.Max(1, least);
             var shape = $"{what} {before.Members.Length} nodes, {after.Racks} racks, N={after.N}: {moved} moves, {least} at least";
-            // Where a rack must come to be in every partition, owners of other racks give way to it and get theirs elsewhere; the sum does
-            // not see that these moves are forced.
-            var isForced = after.Racks > 1 && has.GroupBy(load => load.Key.Rack).Any(rack => rack.Sum(load => load.Value) == before.Partitions);
+            // When a rack must be added to every partition, owners on other racks are displaced and gain partitions elsewhere. The sum does
+            // not account for these forced moves.
+            var isForced = after.Racks > 1
+                && has.GroupBy(load => load.Key.Rack).Any(rack => rack.Sum(load => load.Value) == before.Partitions);
             if (isForced) forced = Math.Max(forced, ratio);
             else if (ratio > worst.Ratio) worst = (ratio, shape);
             Assert.True(moved <= (isForced ? 1.35 : 1.1) * least, shape);
@@ -136,7 +140,8 @@ public sealed class ClaimPlannerTests
     }
 
     [Fact]
-    public void Claim_after_any_change_should_be_as_good_as_a_first_one() => Gen.Select(SmallClusters, Gen.Int[0, 1000]).Sample((cluster, which) =>
+    public void Claim_after_any_change_should_be_as_good_as_a_first_one() =>
+        Gen.Select(SmallClusters, Gen.Int[0, 1000]).Sample((cluster, which) =>
     {
         var previous = cluster.Claim();
         var gone = which % cluster.Members.Length;
@@ -174,7 +179,7 @@ public sealed class ClaimPlannerTests
     }
 
     [Fact]
-    public void Shape_that_cannot_be_should_be_explained()
+    public void Impossible_placement_should_be_explained()
     {
         ImmutableArray<RingMember> members = [Member(0, "east", "r1", 1), Member(1, "east", "r2", 1), Member(2, "west", "r1", 1)];
         var few = Assert.IsType<TooFewNodes>(PlacementError.Of(members, [new("east", 2), new("west", 2)]));
@@ -190,7 +195,7 @@ public sealed class ClaimPlannerTests
     }
 
     [Fact]
-    public void Fallbacks_should_be_of_the_own_data_centre_first_and_spread_over_racks() => SmallClusters.Sample(cluster =>
+    public void Fallbacks_should_prefer_the_local_data_center_and_spread_over_racks() => SmallClusters.Sample(cluster =>
     {
         var ring = cluster.Ring();
         foreach (var near in ring.DataCenters)
@@ -199,8 +204,10 @@ public sealed class ClaimPlannerTests
             var abroad = fallbacks.FindIndex(member => ring.DataCenterOf(member) != near);
             Assert.True(abroad < 0 || fallbacks.Skip(abroad).All(member => ring.DataCenterOf(member) != near));
             if (fallbacks.Count == 0) continue;
-            var taken = ring.OwnersIn(0, ring.DataCenterOf(fallbacks[0])).GroupBy(owner => owner.Rack).ToDictionary(rack => rack.Key, rack => rack.Count());
-            var least = fallbacks.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(fallbacks[0])).Min(member => taken.GetValueOrDefault(member.Rack));
+            var taken = ring.OwnersIn(0, ring.DataCenterOf(fallbacks[0])).GroupBy(owner => owner.Rack)
+                .ToDictionary(rack => rack.Key, rack => rack.Count());
+            var least = fallbacks.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(fallbacks[0]))
+                .Min(member => taken.GetValueOrDefault(member.Rack));
             Assert.Equal(least, taken.GetValueOrDefault(fallbacks[0].Rack));
         }
     }, iter: 40, threads: 1);
@@ -211,7 +218,8 @@ public sealed class ClaimPlannerTests
         var ring = cluster.Ring();
         for (var partition = 0; partition < ring.Document.Partitions.Length; partition++)
         {
-            var walk = ring.OwnersOf(partition).Concat(ring.FallbacksOf(partition, ring.DataCenters[^1])).Select(member => member.Name).ToList();
+            var walk = ring.OwnersOf(partition).Concat(ring.FallbacksOf(partition, ring.DataCenters[^1])).Select(member => member.Name)
+                .ToList();
             Assert.Equal(walk.Count, walk.Distinct().Count());
             Assert.Equal(cluster.Members.Length, walk.Count);
         }
@@ -231,7 +239,7 @@ public sealed class ClaimPlannerTests
     }, iter: 30, threads: 1);
 
     [Fact]
-    public void Ring_that_contradicts_itself_should_be_refused()
+    public void Ring_that_contradicts_itself_should_be_rejected()
     {
         var ring = new Cluster([.. Enumerable.Range(0, 3).Select(place => Member(place, "dc1", "r1", 1))], 2).Ring().Document;
         Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [.. ring.Partitions.Skip(1)] }));
@@ -253,7 +261,7 @@ public sealed class ClaimPlannerTests
         select new Cluster(
             [.. drawn.Select((node, place) => Member(place, $"dc{place % dataCenters}", $"r{node.Item2}", node.Item1))], replicas);
 
-    /// <summary>Nodes, of which each data centre is to hold N replicas.</summary>
+    /// <summary>A set of nodes, with N replicas in each data center.</summary>
     private sealed record Cluster(ImmutableArray<RingMember> Members, int N)
     {
         public int Partitions => (int)BitOperations.RoundUpToPowerOf2((uint)(20 * Members.Length));
@@ -271,8 +279,8 @@ public sealed class ClaimPlannerTests
             claim.SelectMany(owners => owners).GroupBy(place => Members[place]).ToDictionary(group => group.Key, group => group.Count());
 
         /// <summary>
-        /// The least greatest load per weight of any assignment of whole partitions, found by trying loads: under a bound b a node takes
-        /// at most Q and floor(b * weight), a rack at most Q if there are N racks; and with fewer racks each takes at least Q.
+        /// The minimum, over all assignments of whole partitions, of the maximum load per weight, found by trying bounds. Under a bound b,
+        /// a node takes at most min(Q, floor(b * weight)). A rack takes at most Q if there are N racks, and at least Q if there are fewer.
         /// </summary>
         public double LeastLoadPerWeight(DataCenterReplicas dataCenter)
         {
@@ -291,7 +299,8 @@ public sealed class ClaimPlannerTests
 
             bool IsPossible(double bound)
             {
-                var rooms = racks.Select(rack => rack.Sum(member => Math.Min(Partitions, (long)Math.Floor(bound * member.Weight + 1e-9)))).ToList();
+                var rooms = racks.Select(rack => rack.Sum(member => Math.Min(Partitions, (long)Math.Floor(bound * member.Weight + 1e-9))))
+                    .ToList();
                 return racks.Count >= dataCenter.Replicas
                     ? rooms.Sum(room => Math.Min(Partitions, room)) >= (long)Partitions * dataCenter.Replicas
                     : rooms.TrueForAll(room => room >= Partitions) && rooms.Sum() >= (long)Partitions * dataCenter.Replicas;

@@ -5,8 +5,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Rings of many epochs, each decided by the members of the one before: the real <see cref="EpochVote"/> and <see cref="EpochProposer"/>, messages in
-/// any order, twice or never, crashes at any moment, members that come and go with the rings.
+/// Decides a sequence of rings with the real <see cref="EpochVote"/> and <see cref="EpochProposer"/>, under reordered, duplicated and lost
+/// messages, crashes at any point, and changing membership.
 /// </summary>
 public sealed class EpochDecisionTests
 {
@@ -37,7 +37,7 @@ public sealed class EpochDecisionTests
     [Fact]
     public void claimant_gone()
     {
-        // n1, which has proposed everything so far, dies for good with a move pending: n2 takes the next step and has n1 replaced.
+        // n1, the proposer so far, fails permanently with a move pending. n2 takes the next step and replaces n1.
         var first = RingChange.Apply(RingOf(4), [new JoinEdit(Card(5))]);
         var voters = first.Members.Where(member => member.ReplicaId.Value != 1)
             .ToDictionary(member => member.ReplicaId.Value, member => new EpochVote(member.ReplicaId, first.Epoch + 1, new RingAcceptor(member.ReplicaId)));
@@ -70,7 +70,8 @@ public sealed class EpochDecisionTests
         ImmutableArray<RingMember> members =
         [
             .. Enumerable.Range(1, nodes).Select(number =>
-                new RingMember($"n{number}", new ReplicaId((ulong)number), "127.0.0.1", 4000 + number, "dc1", "r1", 1, RingMemberState.Member)),
+                new RingMember(
+                    $"n{number}", new ReplicaId((ulong)number), "127.0.0.1", 4000 + number, "dc1", "r1", 1, RingMemberState.Member)),
         ];
         return new RingDocument
         {
@@ -89,10 +90,10 @@ public sealed class EpochDecisionTests
     {
         None,
 
-        /// <summary>A vote is told before it is on disk.</summary>
+        /// <summary>A vote is sent before it is persisted.</summary>
         VoteNotDurable,
 
-        /// <summary>A member votes on an epoch though it does not have the ring before it.</summary>
+        /// <summary>A member votes on an epoch without having the previous ring.</summary>
         VotersOfTheOwnRing,
     }
 
@@ -150,7 +151,7 @@ public sealed class EpochDecisionTests
         {
             var member = _members[node];
             if (!member.Ring.Members[node].IsPresent) return;
-            // Whoever goes has no vote on the next ring; a new number makes each wish another.
+            // A removed member has no vote on the next ring. A new generation makes each proposal unique.
             var other = _chance.Between(0, Nodes - 1);
             var state = member.Ring.Members[other].State == RingMemberState.Member && member.Ring.Members.Count(one => one.IsPresent) > 3
                 ? RingMemberState.Lost : RingMemberState.Member;
@@ -163,7 +164,7 @@ public sealed class EpochDecisionTests
             member.Round = Math.Max(member.Round, member.Vote.Epoch == wished.Epoch ? member.Vote.Acceptor.Promised.Round : 0) + 1;
             member.Attempt = new EpochProposer(member.Ring, RingCodec.Encode(wished), new Ballot(member.Round, (ulong)node + 1));
             member.Replaced = member.Ring;
-            // Its own vote is the first, and on disk before anybody hears of the ballot.
+            // The proposer votes first and persists its vote before any other node sees the ballot.
             if (member.Vote.Take(member.Attempt.Begin(), member.Ring, out _) is { } own) _messages.Add((node, node, own));
             member.Keep();
             Tell(node, member.Attempt.Begin());
@@ -201,14 +202,14 @@ public sealed class EpochDecisionTests
             var ring = member.Ring;
             if (_bug == Bug.VotersOfTheOwnRing)
             {
-                // As if it had whatever ring the proposer has: its vote on an epoch is forgotten when another is asked for.
+                // Pretend to have the proposer's ring, so a vote on one epoch is forgotten when another epoch is requested.
                 var epoch = asked is EpochPrepare prepare ? prepare.Epoch : ((EpochAccept)asked).Epoch;
                 ring = ring with { Epoch = epoch - 1 };
             }
 
             if (member.Vote.Take(asked, ring, out _) is not { } answer)
             {
-                // It has an older ring than the proposer, which sends it that.
+                // The voter's ring is older, so the proposer sends its own.
                 _messages.Add((to, from, new RingDecided(RingCodec.Encode(_members[from].Ring))));
                 return;
             }

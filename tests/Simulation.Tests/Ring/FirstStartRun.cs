@@ -4,10 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// The first start of a cluster: nodes come up in any order within some seconds, three of ten messages are lost, the others late and out of
-/// order, some nodes die on the way and start again, and for a while two of them may claim.
+/// The first start of a cluster. Nodes start in any order within a few seconds, 30% of messages are lost and the rest delayed and
+/// reordered, some nodes crash and restart, and two nodes may propose at once for a while.
 /// </summary>
-/// <remarks>Runs the real <see cref="FoundingProposal"/> and <see cref="RingAcceptor"/>. Votes and rings are on disk before they are told.</remarks>
+/// <remarks>
+/// Runs the real <see cref="FoundingProposal"/> and <see cref="RingAcceptor"/>. Votes and rings are persisted before they are sent.
+/// </remarks>
 internal sealed class FirstStartRun
 {
     private const double Loss = 0.3;
@@ -39,8 +41,9 @@ internal sealed class FirstStartRun
         {
             var start = _chance.Between(0, 10_000) * Millisecond;
             _events.After(start, () => Start(node));
-            // The first one claims; another one does as long as it takes itself for the oldest.
-            node.ClaimsUntil = node.Number == 0 ? long.MaxValue : node.Number == second && _chance.Of(0.5) ? _chance.Between(0, 30_000) * Millisecond : 0;
+            // The first node proposes. Another does too while it believes that it is the oldest.
+            node.ClaimsUntil = node.Number == 0 ? long.MaxValue : node.Number == second
+                && _chance.Of(0.5) ? _chance.Between(0, 30_000) * Millisecond : 0;
             if (_chance.Of(0.1)) _events.After(start + _chance.Between(1, 15_000) * Millisecond, () => Kill(node));
         }
 
@@ -53,7 +56,8 @@ internal sealed class FirstStartRun
         return TimeSpan.FromMicroseconds(_events.Now - _nodes.Max(node => node.StartedAt));
     }
 
-    private SimulationFault Fault(string what) => new(string.Create(CultureInfo.InvariantCulture, $"Seed {_seed}, {_nodes.Length} nodes: {what}."));
+    private SimulationFault Fault(string what) =>
+        new(string.Create(CultureInfo.InvariantCulture, $"Seed {_seed}, {_nodes.Length} nodes: {what}."));
 
     private void Start(Node node)
     {
@@ -100,7 +104,7 @@ internal sealed class FirstStartRun
 
     private void Send(Node from, Node to, IControlMessage message)
     {
-        // A node reaches itself.
+        // Messages to self are never lost.
         if (from != to && _chance.Of(Loss)) return;
         var delay = from == to ? 0 : _chance.Of(0.02) ? _chance.Between(1000, 10_000) : _chance.Between(1, 100);
         _events.After(delay * Millisecond, () => Receive(to, from, message));
@@ -152,21 +156,21 @@ internal sealed class FirstStartRun
 
         public MemberCard Card { get; } = new($"n{number}", (ulong)number + 1, "host", 1000 + number, "dc1", "r1", 1);
 
-        /// <summary>Counts its starts and ends.</summary>
+        /// <summary>Incremented on every start and stop.</summary>
         public int Life { get; set; }
 
         public long StartedAt { get; set; }
 
         public long ClaimsUntil { get; set; }
 
-        /// <summary>Null while it does not run.</summary>
+        /// <summary>Null while the node is down.</summary>
         public RingAcceptor? Acceptor { get; set; }
 
         public FoundingProposal? Claim { get; set; }
 
         public (Ballot Promised, Ballot Accepted, byte[] Ring) Disk { get; set; } = (default, default, []);
 
-        /// <summary>On disk, too.</summary>
+        /// <summary>Also persisted.</summary>
         public byte[]? Ring { get; set; }
     }
 }

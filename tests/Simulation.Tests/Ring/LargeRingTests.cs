@@ -3,10 +3,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>As many partitions as there may be: their ring is made, changed, read and sent like a small one.</summary>
+/// <summary>A ring with the maximum partition count can be created, changed, decoded and sent like a small one.</summary>
 public sealed class LargeRingTests
 {
-    private static readonly long FrameBytes = NodeSettings.FromHocon("akkakv.node.name = n1").Config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size")!.Value;
+    private static readonly long FrameBytes = NodeSettings.FromHocon("akkakv.node.name = n1").Config.GetByteSize(
+        "akka.remote.dot-netty.tcp.maximum-frame-size")!.Value;
 
     [Fact]
     public void Ring_of_65536_partitions_should_be_changed_and_sent_while_all_of_them_move()
@@ -15,7 +16,7 @@ public sealed class LargeRingTests
         var next = RingChange.Apply(ring, [new JoinEdit(Card("n9", 9))]);
         Assert.Equal(PartitionCut.Most * 3 / 5, new RingPlan(ring, next).Moves, PartitionCut.Most / 100.0);
 
-        // Every node is replaced, after an operator has gone on without a majority: the largest numbers that a ring of these has.
+        // Replace every node after a forced recovery, which produces the largest encoded numbers.
         var moving = RingChange.Apply(
             ring with { Epoch = RingChange.RecoveryEpochs * 1000 },
             [.. ring.Members.Select(member => new ReplaceEdit(member.ReplicaId, Card(member.Name + "b", 100 + member.ReplicaId.Value), IsLost: false))]);
@@ -26,9 +27,9 @@ public sealed class LargeRingTests
     }
 
     [Fact]
-    public void Ring_that_is_not_refused_as_too_large_should_fit_into_a_message()
+    public void Ring_that_is_not_rejected_as_too_large_should_fit_into_a_message()
     {
-        // Places in the list of members that take two bytes each, in the phase and an epoch that take most.
+        // Two-byte member indexes, and the phase and epoch with the longest encodings.
         var owners = Enumerable.Range(200, 30).ToImmutableArray();
         var one = new Partition(owners, long.MaxValue) { Next = [.. owners.Select(place => place + 30)], Phase = MovePhase.Moved };
         var ring = RingOf(nodes: 3, dataCenters: 1, PartitionCut.Least) with { Partitions = [.. Enumerable.Repeat(one, 1024)] };
@@ -42,9 +43,9 @@ public sealed class LargeRingTests
     }
 
     [Fact]
-    public void Ring_that_older_releases_would_not_be_sent_should_need_a_feature()
+    public void Ring_too_large_for_older_releases_should_need_a_feature()
     {
-        // 4,096 partitions at rest or moving are no matter for them, 8,192 are while all of them move.
+        // Older releases accept 4,096 partitions, moving or not, but not 8,192 that are all moving.
         var small = RingOf(nodes: 3, dataCenters: 1, 4096);
         Assert.Empty(RingChange.Apply(small, [new ReplaceEdit(new ReplicaId(1), Card("n4", 4), IsLost: false)]).Features);
         var larger = RingChange.Apply(small, [new PartitionsEdit(8192)]);
@@ -59,7 +60,8 @@ public sealed class LargeRingTests
         ImmutableArray<RingMember> members =
         [
             .. Enumerable.Range(0, nodes).Select(place => new RingMember(
-                $"n{place + 1}", new ReplicaId((ulong)place + 1), "10.0.0.1", 4053 + place, $"dc{place % dataCenters + 1}", "r1", 1, RingMemberState.Member)),
+                $"n{place + 1}", new ReplicaId((ulong)place + 1), "10.0.0.1", 4053
+                    + place, $"dc{place % dataCenters + 1}", "r1", 1, RingMemberState.Member)),
         ];
         var byDataCenter = ClaimPlanner.ReplicasOf(members, replicas, ImmutableDictionary<string, int>.Empty);
         return new RingDocument

@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Edits of the members become moves of partitions, and moves come to their end.</summary>
+/// <summary>Membership edits produce partition moves, and the moves complete.</summary>
 public sealed class RingChangeTests
 {
     private const int Runs = 200;
 
     [Fact]
-    public void Any_edits_in_any_order_should_come_to_rest_with_valid_rings_all_along()
+    public void Any_sequence_of_edits_should_converge_through_valid_rings()
     {
         for (var seed = 1; seed <= Runs; seed++)
         {
@@ -44,7 +44,7 @@ public sealed class RingChangeTests
     }
 
     [Fact]
-    public void Replacement_should_take_exactly_the_places_of_whom_it_replaces()
+    public void Replacement_should_take_over_exactly_the_replaced_members_partitions()
     {
         var ring = RingOf(4, 64);
         var next = RingChange.Apply(ring, [new ReplaceEdit(new ReplicaId(2), Card(9) with { Name = "n2" }, IsLost: true)]);
@@ -54,16 +54,16 @@ public sealed class RingChangeTests
             Assert.Equal(before.Owners.Contains(1) ? MovePhase.Pending : MovePhase.None, after.Phase);
         }
 
-        // Whom it replaces is gone: it pulls from all others.
+        // The replaced member is lost, so the new one streams from all other owners.
         var moving = next.Partitions.First(partition => partition.Phase == MovePhase.Pending);
         Assert.Equal(moving.Owners.Where(place => place != 1), RingMoves.SourcesOf(next, moving, 4));
         Assert.Null(new Ring(next).MemberOf(new ReplicaId(2)));
     }
 
     [Fact]
-    public void Replacement_should_not_wait_for_a_move_that_waits_for_whom_it_replaces()
+    public void Replacement_should_not_wait_for_a_move_blocked_by_the_replaced_member()
     {
-        // n4 joins, and dies before it has anything.
+        // n4 joins and fails before it has received any data.
         var joining = RingChange.Apply(RingOf(3, 16), [new JoinEdit(Card(4))]);
         var next = RingChange.Apply(joining, [new ReplaceEdit(new ReplicaId(4), Card(5), IsLost: true)]);
         Assert.All(next.Partitions, partition => Assert.DoesNotContain(3, partition.Target));
@@ -78,7 +78,8 @@ public sealed class RingChangeTests
         var ring = RingChange.Apply(RingOf(5, 64), [new LeaveEdit("n1"), new LeaveEdit("n2"), new JoinEdit(Card(6))]);
         foreach (var partition in ring.Partitions.Where(partition => partition.Phase == MovePhase.Pending))
         {
-            var sources = RingMoves.ArrivalsOf(partition).Select(arrival => RingMoves.SourcesOf(ring, partition, arrival).Single()).ToList();
+            var sources = RingMoves.ArrivalsOf(partition).Select(arrival => RingMoves.SourcesOf(ring, partition, arrival).Single())
+                .ToList();
             Assert.Equal(sources.Distinct(), sources);
             Assert.Equal(partition.Owners.Except(partition.Next).Order(), sources.Order());
         }
@@ -97,7 +98,8 @@ public sealed class RingChangeTests
         Assert.Equal(["1,2,3:2"], Groups(pending.RequirementOf(0, Consistency.Default, 2, "")));
         Assert.Equal(["1,2,3:3", "1,2,4:3"], Groups(pending.RequirementOf(0, Consistency.All, 2, "", isWrite: true)));
 
-        var moved = new Ring(document with { Partitions = document.Partitions.SetItem(0, document.Partitions[0] with { Phase = MovePhase.Moved }) });
+        var moved = new Ring(
+            document with { Partitions = document.Partitions.SetItem(0, document.Partitions[0] with { Phase = MovePhase.Moved }) });
         Assert.Equal([1, 2, 4], Ids(moved.OwnerIdsOf(0)));
         Assert.Equal([1, 2, 4, 3], Ids(moved.WriterIdsOf(0)));
         Assert.Equal(["1,2,4:2"], Groups(moved.RequirementOf(0, Consistency.Default, 2, "")));
@@ -109,7 +111,8 @@ public sealed class RingChangeTests
     [InlineData(2, 2, true)]
     [InlineData(1, 2, false)]
     [InlineData(1, 3, true)]
-    public void Move_should_be_done_when_fewer_than_r_old_owners_may_still_answer_by_the_older_ring(int readQuorum, int persisted, bool isDone)
+    public void Move_should_be_done_when_fewer_than_r_old_owners_may_still_answer_by_the_older_ring(
+        int readQuorum, int persisted, bool isDone)
     {
         var document = RingOf(4, 8) with { ReadQuorum = readQuorum, Epoch = 7 };
         document = document with { Partitions = [new Partition([0, 1, 2], 7) { Next = [0, 1, 3], Phase = MovePhase.Moved }, .. document.Partitions.Skip(1)] };
@@ -121,7 +124,7 @@ public sealed class RingChangeTests
     }
 
     [Fact]
-    public void Cancelled_moves_should_leave_the_old_owners()
+    public void Canceled_moves_should_leave_the_old_owners()
     {
         var ring = RingOf(3, 16);
         var joining = RingChange.Apply(ring, [new JoinEdit(Card(4))]);
@@ -132,7 +135,7 @@ public sealed class RingChangeTests
     }
 
     [Fact]
-    public void Recovered_ring_should_be_of_what_is_left_and_grow_again()
+    public void Recovered_ring_should_use_the_survivors_and_grow_again()
     {
         var ring = RingChange.Recovered(RingOf(5, 16), ["n1", "n2", "n3"]);
         Assert.Equal(1 + RingChange.RecoveryEpochs, ring.Epoch);
@@ -149,7 +152,7 @@ public sealed class RingChangeTests
     }
 
     [Fact]
-    public void More_partitions_should_move_nothing_and_fewer_as_little_as_the_lists_need()
+    public void Split_should_move_nothing_and_merge_should_move_the_minimum()
     {
         var ring = RingOf(5, 64);
         var more = RingChange.Apply(ring, [new PartitionsEdit(256)]);
@@ -162,17 +165,18 @@ public sealed class RingChangeTests
         var joined = Finished(fewer);
         Assert.Equal(ring.Partitions.Select(partition => partition.Owners), joined.Partitions.Select(partition => partition.Owners));
 
-        // Lists that differ have to become one: at most one of two moves.
+        // Differing owner lists must merge, so at most one partition in each pair moves.
         var half = RingChange.Apply(ring, [new PartitionsEdit(32)]);
         Assert.InRange(MovesOf(half), 1, 32 * 3);
         Assert.Contains(half.Partitions, partition => partition.Phase == MovePhase.Pending);
-        var loads = Finished(half).Partitions.SelectMany(partition => partition.Owners).GroupBy(owner => owner).Select(owner => owner.Count()).ToList();
+        var loads = Finished(half).Partitions.SelectMany(partition => partition.Owners).GroupBy(owner => owner)
+            .Select(owner => owner.Count()).ToList();
         Assert.Equal(32, Finished(half).Partitions.Length);
         Assert.InRange(loads.Max() - loads.Min(), 0, 1);
     }
 
     [Fact]
-    public void Change_to_fewer_partitions_should_bear_other_changes_and_be_given_up_when_it_is_cancelled()
+    public void Merge_should_tolerate_other_changes_and_be_cancelable()
     {
         var half = RingChange.Apply(RingOf(5, 64), [new PartitionsEdit(32)]);
         var joined = Finished(RingChange.Apply(half, [new JoinEdit(Card(6)), new LeaveEdit("n1")]));
@@ -180,11 +184,11 @@ public sealed class RingChangeTests
         Assert.DoesNotContain(joined.Partitions, partition => partition.Owners.Contains(0));
         Assert.Equal((64, 0), (RingChange.Cancelled(half).Partitions.Length, RingChange.Cancelled(half).PartitionsWanted));
         Assert.Equal(0, RingChange.Apply(half, [new PartitionsEdit(64)]).PartitionsWanted);
-        Assert.Contains("when none moves", Assert.Throws<RingChangeException>(() => RingChange.Apply(half, [new PartitionsEdit(128)])).Message, StringComparison.Ordinal);
+        Assert.Contains("while partition moves are in progress", Assert.Throws<RingChangeException>(() => RingChange.Apply(half, [new PartitionsEdit(128)])).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Edits_that_cannot_be_should_say_why()
+    public void Invalid_edits_should_explain_why()
     {
         var ring = RingOf(3, 16);
         Assert.Contains("power of two", Fault(new PartitionsEdit(24)), StringComparison.Ordinal);
@@ -192,9 +196,10 @@ public sealed class RingChangeTests
         Assert.Contains("3 replicas", Fault(new LeaveEdit("n1")), StringComparison.Ordinal);
         Assert.Contains("n9", Fault(new LeaveEdit("n9")), StringComparison.Ordinal);
         Assert.Contains("already", Fault(new JoinEdit(Card(2))), StringComparison.Ordinal);
-        Assert.Contains("called 'n2'", Fault(new JoinEdit(Card(7) with { Name = "n2" })), StringComparison.Ordinal);
+        Assert.Contains("named 'n2'", Fault(new JoinEdit(Card(7) with { Name = "n2" })), StringComparison.Ordinal);
         Assert.Contains("empty data directory", Assert.Throws<RingChangeException>(() => RingChange.Apply(
-            ring with { Members = ring.Members.SetItem(2, ring.Members[2] with { State = RingMemberState.Removed }) }, [new JoinEdit(Card(3))])).Message, StringComparison.Ordinal);
+            ring with { Members = ring.Members.SetItem(2, ring.Members[2] with { State = RingMemberState.Removed }) },
+            [new JoinEdit(Card(3))])).Message, StringComparison.Ordinal);
 
         string Fault(RingEdit edit) => Assert.Throws<RingChangeException>(() => RingChange.Apply(ring, [edit])).Message;
     }
@@ -216,7 +221,8 @@ public sealed class RingChangeTests
                     1 => RingChange.Apply(ring, [new LeaveEdit(name)]),
                     2 => RingChange.Apply(ring, [new ReplaceEdit(ring.Members[place].ReplicaId, Card(++named), chance.Of(0.5))]),
                     3 => RingChange.Apply(ring, [new RemoveEdit(name)]),
-                    5 => RingChange.Apply(ring, [new PartitionsEdit(chance.Of(0.5) ? Math.Min(64, ring.Partitions.Length * 2) : ring.Partitions.Length / 2)]),
+                    5 => RingChange.Apply(
+                        ring, [new PartitionsEdit(chance.Of(0.5) ? Math.Min(64, ring.Partitions.Length * 2) : ring.Partitions.Length / 2)]),
                     6 => RingChange.Apply(ring, [new ReplicasEdit(chance.Between(1, 5))]),
                     4 => chance.Of(0.3) ? RingChange.Cancelled(ring) : ring,
                     _ => RingMoves.Next(ring, Progress.Of(ring, chance)) ?? ring,
@@ -234,17 +240,19 @@ public sealed class RingChangeTests
         Assert.All(ring.Partitions, partition => Assert.Equal(MovePhase.None, partition.Phase));
         Assert.Equal(0, ring.PartitionsWanted);
         Assert.True(RingCopies.IsComplete(ring), "Some partitions have fewer owners than there are nodes for.");
-        Assert.All(ring.Members, member => Assert.Contains(member.State, (RingMemberState[])[RingMemberState.Member, RingMemberState.Removed]));
+        Assert.All(
+            ring.Members, member => Assert.Contains(member.State, (RingMemberState[])[RingMemberState.Member, RingMemberState.Removed]));
         Assert.All(ring.Partitions, partition => Assert.All(partition.Owners, owner => Assert.Equal(RingMemberState.Member, ring.Members[owner].State)));
     }
 
-    /// <summary>A step never changes who may answer reads but from the old owners to the new ones that have everything.</summary>
+    /// <summary>A step only ever switches reads from the old owners to new owners that have all data.</summary>
     private static void Verify(RingDocument before, RingDocument after)
     {
         _ = new Ring(after);
         if (ReferenceEquals(before, after)) return;
         Assert.Equal(before.Epoch + 1, after.Epoch);
-        Assert.Equal(before.Members.Select(member => member.ReplicaId), after.Members.Take(before.Members.Length).Select(member => member.ReplicaId));
+        Assert.Equal(before.Members.Select(member => member.ReplicaId), after.Members.Take(before.Members.Length)
+            .Select(member => member.ReplicaId));
         if (before.Partitions.Length != after.Partitions.Length)
         {
             VerifyCut(before, after);
@@ -265,14 +273,15 @@ public sealed class RingChangeTests
         }
     }
 
-    /// <summary>Whoever goes by the ring before asks the same nodes for every token, and is not refused for it.</summary>
+    /// <summary>A node that uses the previous ring contacts the same nodes for every token, and is not rejected.</summary>
     private static void VerifyCut(RingDocument before, RingDocument after)
     {
         Assert.All(before.Partitions, partition => Assert.Equal(MovePhase.None, partition.Phase));
         var most = Math.Max(before.Partitions.Length, after.Partitions.Length);
         for (var part = 0; part < most; part++)
         {
-            var (old, now) = (before.Partitions[part * before.Partitions.Length / most], after.Partitions[part * after.Partitions.Length / most]);
+            var (old, now) =
+                (before.Partitions[part * before.Partitions.Length / most], after.Partitions[part * after.Partitions.Length / most]);
             Assert.Equal(old.Owners.Order(), now.Owners.Order());
             if (now.Phase == MovePhase.None) Assert.InRange(now.ChangedInEpoch, old.ChangedInEpoch, before.Epoch);
         }
@@ -304,7 +313,8 @@ public sealed class RingChangeTests
         ImmutableArray<RingMember> members =
         [
             .. Enumerable.Range(1, nodes).Select(number =>
-                new RingMember($"n{number}", new ReplicaId((ulong)number), "127.0.0.1", 4000 + number, "dc1", "r1", 1, RingMemberState.Member)),
+                new RingMember(
+                    $"n{number}", new ReplicaId((ulong)number), "127.0.0.1", 4000 + number, "dc1", "r1", 1, RingMemberState.Member)),
         ];
         var lists = ClaimPlanner.Claim(members, partitions, [new DataCenterReplicas("dc1", 3)]);
         return new RingDocument

@@ -3,11 +3,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A ring works towards the number of copies that was asked for, in every data centre, and says where it falls short.</summary>
+/// <summary>A ring converges on the configured replica count in every data center and reports under-replication.</summary>
 public sealed class RingCopiesTests
 {
     /// <summary>
-    /// Nodes by data centre, then steps; after each of them, once its moves are done: owners of every partition by data centre, asked / there, W and R.
+    /// Each case lists the nodes per data center, then the steps. After each step's moves, it expects the configured and actual owner
+    /// counts per data center, W and R.
     /// </summary>
     [Theory]
     [InlineData("e e e", "remove n3", "e 2/3 W2 R2", "join e", "e 3/3 W2 R2")]
@@ -17,7 +18,7 @@ public sealed class RingCopiesTests
     [InlineData("e e e", "join w", "e 3/3 w 1/3 W2 R2", "join w", "e 3/3 w 2/3 W2 R2", "join w", "e 3/3 w 3/3 W2 R2", "join n", "e 3/3 w 3/3 n 1/3 W2 R2")]
     [InlineData("e e e", "join w", "e 3/3 w 1/3 W2 R2", "replicas w=1", "e 3/3 w 1/1 W2 R2", "remove n4", "e 3/3 w 0/1 W2 R2", "replicas w=0", "e 3/3 W2 R2")]
     [InlineData("e e w w", "replicas 2", "e 2/2 w 2/2 W2 R2", "recover n1 n2", "e 0/2 w 2/2 W2 R2", "join e", "e 1/2 w 2/2 W2 R2")]
-    public void Ring_should_have_as_many_copies_as_were_asked_for_or_as_there_are_nodes(string nodes, params string[] script)
+    public void Ring_should_have_the_configured_replica_count_capped_by_the_node_count(string nodes, params string[] script)
     {
         var ring = Founded(nodes.Split(' '));
         for (var step = 0; step < script.Length; step += 2)
@@ -25,7 +26,8 @@ public sealed class RingCopiesTests
             var words = script[step].Split(' ');
             ring = Finished(words[0] == "recover" ? RingChange.Recovered(ring, words[1..]) : RingChange.Apply(ring, [EditOf(ring, words)]));
             Assert.Equal($"{script[step]}: {script[step + 1]}", $"{script[step]}: {Text(ring)}");
-            var isShort = RingCopies.Wanted(ring).Any(wished => ring.Members.Count(member => IsIn(ring, member, wished.Name)) < wished.Replicas);
+            var isShort = RingCopies.Wanted(ring)
+                .Any(wished => ring.Members.Count(member => IsIn(ring, member, wished.Name)) < wished.Replicas);
             Assert.Equal(isShort, RingCopies.Findings(ring).Any());
         }
     }
@@ -53,12 +55,12 @@ public sealed class RingCopiesTests
     }
 
     [Fact]
-    public void Nobody_who_is_there_should_leave_where_a_copy_would_go_with_it()
+    public void Leave_should_be_rejected_if_it_would_drop_a_replica()
     {
         var ring = Founded("e", "e", "e");
         Assert.Contains("akkakv cluster replicas", Fault(new LeaveEdit("n3")), StringComparison.Ordinal);
         Assert.Equal("e 2/2 W2 R2", Text(Finished(RingChange.Apply(ring, [new ReplicasEdit(2), new LeaveEdit("n3")]))));
-        Assert.Contains("data centre 'w'", Fault(ReplicasEdit.Parse(["w=2"])), StringComparison.Ordinal);
+        Assert.Contains("Data center 'w'", Fault(ReplicasEdit.Parse(["w=2"])), StringComparison.Ordinal);
         Assert.Contains("1 to 100", Fault(new ReplicasEdit(101)), StringComparison.Ordinal);
         Assert.Contains("still has members", Fault(new ReplicasEdit(0)), StringComparison.Ordinal);
 
@@ -72,17 +74,17 @@ public sealed class RingCopiesTests
     [InlineData("e=-1")]
     [InlineData("3.0")]
     [InlineData("99999999999")]
-    public void What_is_no_number_of_copies_should_be_refused(string text) => Assert.Throws<FormatException>(() => ReplicasEdit.Parse([text]));
+    public void Invalid_replica_count_should_be_rejected(string text) => Assert.Throws<FormatException>(() => ReplicasEdit.Parse([text]));
 
     [Fact]
-    public void Members_of_the_first_release_should_be_able_to_go_by_a_ring_that_is_recovered_beside_them()
+    public void Recovered_ring_should_be_usable_by_members_on_the_first_release()
     {
         var ring = RingChange.Recovered(Founded("e", "e", "e"), ["n2", "n3"], isLowered: true);
         Assert.Empty(ring.Features);
         Assert.All(ring.Partitions, partition => Assert.Single(partition.Target));
         Assert.Equal(1, ring.Replicas);
 
-        // That is what the first release has left behind; the later one asks for the copies again by itself.
+        // The first release left the ring in this state. Later releases restore the replica count automatically.
         ring = Finished(RingChange.Apply(Finished(ring), [new JoinEdit(Card(4, "e")), new JoinEdit(Card(5, "e"))]));
         Assert.Equal("e 1/1 W2 R2", Text(ring));
         ring = Finished(RingChange.Apply(ring, [RingCopies.Lowered(ring)!]));
@@ -91,7 +93,7 @@ public sealed class RingCopiesTests
     }
 
     [Fact]
-    public void Data_centre_that_comes_should_be_read_when_it_has_everything_and_never_be_asked_before()
+    public void New_data_center_should_serve_reads_only_once_it_has_all_data()
     {
         var joining = RingChange.Apply(Founded("e", "e", "e"), [new JoinEdit(Card(4, "w")), new JoinEdit(Card(5, "w"))]);
         var ring = new Ring(joining);
@@ -102,14 +104,14 @@ public sealed class RingCopiesTests
             Assert.Equal((3, 2), (group.Owners.Length, group.Required));
         }
 
-        // It pulls from all: each of the old owners may lack a write.
+        // The new owner streams from all old owners, because any one of them may be missing a write.
         var partition = joining.Partitions[0];
         Assert.Equal([3, 4], RingMoves.PullersOf(joining, partition));
         Assert.Equal(3, RingMoves.SourcesOf(joining, partition, 3).Length);
     }
 
     [Fact]
-    public void Change_of_the_number_should_be_given_up_whole()
+    public void Canceling_a_replica_count_change_should_revert_it_completely()
     {
         var three = Founded("e", "e", "e", "e");
         var cancelled = RingChange.Cancelled(RingChange.Apply(three, [new ReplicasEdit(1)]));
@@ -117,13 +119,13 @@ public sealed class RingCopiesTests
         cancelled = RingChange.Cancelled(RingChange.Apply(three, [new JoinEdit(Card(5, "w"))]));
         Assert.Equal("e 3/3 W2 R2", Text(cancelled));
 
-        // What nodes are lacking for is still asked for.
+        // The configured count is kept even though there are too few nodes.
         var two = Finished(RingChange.Apply(Founded("e", "e", "e"), [new RemoveEdit("n1")]));
         Assert.Equal("e 2/3 W2 R2", Text(RingChange.Cancelled(RingChange.Apply(two, [new JoinEdit(Card(4, "e"))]))));
     }
 
     [Fact]
-    public void Reads_should_meet_writes_while_the_number_of_copies_changes()
+    public void Reads_should_overlap_writes_while_the_replica_count_changes()
     {
         for (var before = 1; before <= 7; before++)
         {
@@ -143,7 +145,8 @@ public sealed class RingCopiesTests
                         continue;
                     }
 
-                    // Of a write by the old ring, read at the old owners; of one by the new ring, read by the old one; and at the owners that stay.
+                    // Check three overlaps: an old-ring write read at the old owners, a new-ring write read under the old ring, and a read
+                    // at the remaining owners.
                     Assert.True(write + now.Of(now.Read, before) > before, what);
                     Assert.True(now.Of(now.Write, before) + read > before, what);
                     if (after < before && !now.MustGather(before, after)) Assert.True(write - (before - after) + now.Read > after, what);
@@ -169,10 +172,11 @@ public sealed class RingCopiesTests
     private static bool IsIn(RingDocument ring, RingMember member, string dataCenter) =>
         member.TakesShare && (ring.DataCenters.IsEmpty || member.DataCenter == dataCenter);
 
-    private static MemberCard Card(int number, string dataCenter) => new($"n{number}", (ulong)number, "127.0.0.1", 4000 + number, dataCenter, "r1", 1);
+    private static MemberCard Card(int number, string dataCenter) =>
+        new($"n{number}", (ulong)number, "127.0.0.1", 4000 + number, dataCenter, "r1", 1);
 
     /// <summary>
-    /// One data centre as the first release has made it: with three copies, or as many as there are nodes, whatever its members call theirs.
+    /// A single-data-center ring as the first release created it: up to three replicas, ignoring the members' data center names.
     /// </summary>
     private static RingDocument Founded(params string[] dataCenters)
     {

@@ -3,32 +3,32 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What is wrong on purpose in a <see cref="RingDecisionRun"/>.</summary>
+/// <summary>A bug planted in a <see cref="RingDecisionRun"/>.</summary>
 internal enum RingBug
 {
     None,
 
-    /// <summary>A claimant that starts again counts its ballots from 1 again.</summary>
+    /// <summary>A restarted proposer counts its ballots from 1 again.</summary>
     BallotsCountedAnew,
 
-    /// <summary>A vote is told before it is on disk.</summary>
+    /// <summary>A vote is sent before it is persisted.</summary>
     VoteNotDurable,
 
-    /// <summary>A ring that was found accepted is put to the voters of another.</summary>
+    /// <summary>A previously accepted ring is proposed to another ring's voters.</summary>
     FoundRingPutToOthers,
 
-    /// <summary>One vote less than needed is enough.</summary>
+    /// <summary>The quorum is one vote too small.</summary>
     OneVoteShort,
 }
 
 /// <summary>
-/// Rings being decided: the real <see cref="RingProposer"/> and <see cref="RingAcceptor"/>, several claimants at once, messages in any
-/// order, twice or never, and crashes at any moment. Votes are on disk before they are told.
+/// Decides rings with the real <see cref="RingProposer"/> and <see cref="RingAcceptor"/>, under competing proposers, reordered, duplicated
+/// and lost messages, and crashes at any point. Votes are persisted before they are sent.
 /// </summary>
 /// <remarks>
-/// A ring here is a number, and a list of its members. The first ring needs the votes of all its members; if one of them has accepted a
-/// ring with other members, that ring is wished for in the next attempt, and put to its own members. A later ring needs a majority of
-/// the ring that it replaces. Invariant: rings that were decided and have a member in common are one ring.
+/// A ring here is a number and a member list. The first ring needs the votes of all its members. If one of them has accepted a ring with
+/// different members, the next attempt proposes that ring to its own members. A later ring needs a majority of the ring that it replaces.
+/// Invariant: decided rings that share a member are identical.
 /// </remarks>
 internal sealed class RingDecisionRun
 {
@@ -51,7 +51,7 @@ internal sealed class RingDecisionRun
         _voters = [.. Enumerable.Range(1, _nodes).Select(id => new Voter(new RingAcceptor(new ReplicaId((ulong)id))))];
     }
 
-    /// <summary>The rings that some claimant has seen decided.</summary>
+    /// <summary>The rings that any proposer has seen decided.</summary>
     public HashSet<int> Decided { get; } = [];
 
     public void Run()
@@ -78,7 +78,7 @@ internal sealed class RingDecisionRun
 
     private ImmutableSortedSet<ulong> MembersOf(int ring) => _rings[ring];
 
-    /// <summary>Who is asked about a ring: its own members if it is the first, else those of the ring before, who are everybody.</summary>
+    /// <summary>A ring's voters: its own members for the first ring, otherwise the previous ring's members, which are all nodes.</summary>
     private ImmutableSortedSet<ulong> VotersOf(int ring) =>
         _isFounding ? MembersOf(ring) : [.. Enumerable.Range(1, _nodes).Select(id => (ulong)id)];
 
@@ -93,7 +93,7 @@ internal sealed class RingDecisionRun
         voter.Voters = voters;
         voter.Attempt = new RingProposer(new Ballot(voter.Round, (ulong)node + 1), BitConverter.GetBytes(ring), Math.Max(1, required));
 
-        // Its own vote is the first, and on disk before anybody hears of the ballot: so the ballot is never used again.
+        // The proposer votes first and persists its vote before any other node sees the ballot, so the ballot is never reused.
         voter.Acceptor.Prepare(voter.Attempt.Begin());
         voter.Keep();
         Tell(node, voter.Attempt.Begin());
@@ -101,7 +101,7 @@ internal sealed class RingDecisionRun
 
     private int NewRing(int node)
     {
-        // Claimants see different nodes present.
+        // Proposers see different sets of nodes.
         var members = Enumerable.Range(1, _nodes).Select(id => (ulong)id).Where(id => id == (ulong)node + 1 || _chance.Of(0.7));
         _rings.Add([.. members]);
         return _rings.Count - 1;
@@ -194,7 +194,7 @@ internal sealed class RingDecisionRun
 
         public int? Found { get; set; }
 
-        /// <summary>The last that it used, as far as it remembers.</summary>
+        /// <summary>The last ballot round that it remembers using.</summary>
         public ulong Round { get; set; }
 
         public void Keep() => Disk = (Acceptor.Promised, Acceptor.Accepted, Acceptor.AcceptedRing);

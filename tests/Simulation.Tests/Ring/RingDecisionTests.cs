@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A ring is decided once, whoever claims, dies, or is heard late.</summary>
+/// <summary>A ring is decided only once, despite competing proposers, crashes and late messages.</summary>
 public sealed class RingDecisionTests
 {
     private const int Runs = 3_000;
@@ -43,8 +43,8 @@ public sealed class RingDecisionTests
     [Fact]
     public void Ballot_used_twice_would_decide_twice()
     {
-        // Why a claimant must know its last ballot after a restart: here it proposes two rings under one, and a late message of the first
-        // attempt replaces what was decided by the second.
+        // Shows why a proposer must remember its last ballot across restarts. Here it proposes two rings under one ballot, and a late
+        // message from the first attempt overwrites the second attempt's decision.
         var acceptors = Acceptors(3);
         var ballot = new Ballot(1, 1);
         var before = Propose(acceptors, new RingProposer(ballot, First, required: 3));
@@ -71,8 +71,8 @@ public sealed class RingDecisionTests
     [Fact]
     public void claimant_dies_mid_epoch()
     {
-        // 1 and 2 of five have accepted the first claimant's ring, and it died; its message to one of the others is still under way.
-        // Another claimant proposes. Prepares arrive in every order, the late message at every moment, at each of the others.
+        // Acceptors 1 and 2 of five accepted the first proposer's ring before it died, and its message to another acceptor is still in
+        // flight. A second proposer starts. Try every order of prepares, and every arrival time and recipient for the late message.
         foreach (var order in Permutations([1, 2, 3, 4, 5]))
         {
             foreach (var late in new[] { 3, 4, 5 })
@@ -89,7 +89,7 @@ public sealed class RingDecisionTests
         var claimant = new RingProposer(new Ballot(1, 1), First, required: 3);
         var accept = Propose(acceptors, claimant);
 
-        // Two of three accept; nobody is told that anything was decided, and nobody routes.
+        // Two of three accept. No decision is announced, and no node routes requests.
         Assert.Null(claimant.Take(acceptors[1].Accept(accept)));
         Assert.Null(claimant.Take(acceptors[2].Accept(accept)));
         Assert.Null(claimant.Decided);
@@ -128,7 +128,7 @@ public sealed class RingDecisionTests
         var isFirstChosen = accepted.Values.Count(ballots => ballots.Contains(dead.Ballot)) >= 3;
         if (isFirstChosen) Assert.Equal(First, claimant.Decided);
 
-        // Whoever comes after them finds the same.
+        // A later proposer finds the same ring.
         var third = new RingProposer(new Ballot(3, 3), [3], required: 3);
         foreach (var id in order)
         {

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What strong keys require of moves, in rings whose W and R require less.</summary>
+/// <summary>The constraints that strong keys put on moves, in rings whose W and R require less.</summary>
 public sealed class StrongOwnersTests
 {
     private const int LongestList = 7;
@@ -11,14 +11,16 @@ public sealed class StrongOwnersTests
     private static readonly ImmutableArray<ConflictRule> Strong = [new([.. "lock/"u8], ConflictPolicy.Strong)];
 
     [Fact]
-    public void Majorities_should_meet_unless_the_remaining_owners_gather()
+    public void Majorities_should_intersect_unless_the_remaining_owners_gather()
     {
         for (var before = 1; before <= LongestList; before++)
         {
             for (var after = 1; after <= before; after++)
             {
-                var partition = new Partition([.. Enumerable.Range(0, before)], 1) { Next = [.. Enumerable.Range(0, after)], Phase = MovePhase.Pending };
-                // What a majority of the old owners has agreed on may be at all owners that go. What is left must meet every majority of the rest.
+                var partition = new Partition(
+                    [.. Enumerable.Range(0, before)], 1) { Next = [.. Enumerable.Range(0, after)], Phase = MovePhase.Pending };
+                // A value committed by an old majority may be on all departing owners. Its remaining copies must intersect every new
+                // majority.
                 var left = (before / 2) + 1 - (before - after);
                 var meets = left + (after / 2) + 1 > after;
                 Assert.True(meets || StrongOwners.MustGather(partition), $"{before} owners become {after}.");
@@ -37,7 +39,7 @@ public sealed class StrongOwnersTests
         Assert.Equal([0, 2, 3, 4], RingMoves.SourcesOf(strong, partition, 1).AsEnumerable());
     }
 
-    /// <summary>A lost disk may come back, and its node may then answer by the ring that it has.</summary>
+    /// <summary>A lost disk may come back, and its node may then serve requests under its old ring.</summary>
     [Theory]
     [InlineData(true, false, false, false)]
     [InlineData(true, false, true, false)]
@@ -54,7 +56,7 @@ public sealed class StrongOwnersTests
     }
 
     [Fact]
-    public void Recovery_should_go_on_where_a_majority_of_the_owners_was_removed_as_lost()
+    public void Recovery_should_continue_where_a_majority_of_the_owners_was_removed_as_lost()
     {
         var ring = RingOf(5, 2, 2, new Partition([0, 1, 2], 1), new Partition([0, 3, 4], 1)) with { ConflictRules = Strong };
         ring = RingChange.Apply(ring, [new RemoveEdit("n2"), new RemoveEdit("n3")]);
@@ -78,7 +80,8 @@ public sealed class StrongOwnersTests
     {
         ClusterId = new Guid(1, 2, 3, new byte[8]),
         Epoch = 5,
-        Members = [.. Enumerable.Range(1, nodes).Select(number => new RingMember($"n{number}", new ReplicaId((ulong)number), "", 1, "", "", 1, RingMemberState.Member))],
+        Members = [.. Enumerable.Range(1, nodes)
+            .Select(number => new RingMember($"n{number}", new ReplicaId((ulong)number), "", 1, "", "", 1, RingMemberState.Member))],
         Partitions = partitions,
         Replicas = partitions[0].Target.Length,
         WriteQuorum = writeQuorum,

@@ -3,12 +3,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One member's vote on the ring that follows its present one: a Paxos acceptor for that epoch only. Pure. The caller must make its state
-/// durable before it sends an answer.
+/// One member's vote on the next ring: a Paxos acceptor for a single epoch. Pure. The caller must persist the acceptor's state before
+/// sending a response.
 /// </summary>
 /// <remarks>
-/// The members of ring n vote on the ring of epoch n+1, so a node needs ring n to vote. When a node has ring n+1, that vote is over, and a
-/// proposer that still asks gets the decided ring.
+/// The members of ring n vote on ring n+1, so a node needs ring n to vote. Once a node has ring n+1, that vote is over, and a late proposer
+/// receives the decided ring.
 /// </remarks>
 internal sealed class EpochVote
 {
@@ -29,28 +29,28 @@ internal sealed class EpochVote
     public RingAcceptor Acceptor { get; private set; }
 
     /// <summary>Handles a proposer's message.</summary>
-    /// <param name="asked">An <see cref="EpochPrepare"/> or <see cref="EpochAccept"/>.</param>
-    /// <param name="ring">This node's present ring.</param>
-    /// <param name="isChanged">True if the state must be made durable before the answer is sent.</param>
-    /// <returns>The answer; null if this node does not have the ring that should be replaced, and so cannot vote.</returns>
-    public IControlMessage? Take(IControlMessage asked, RingDocument ring, out bool isChanged)
+    /// <param name="request">An <see cref="EpochPrepare"/> or <see cref="EpochAccept"/>.</param>
+    /// <param name="ring">This node's current ring.</param>
+    /// <param name="isChanged">True if the state must be persisted before the response is sent.</param>
+    /// <returns>The response, or null if this node cannot vote because it does not have the ring being replaced.</returns>
+    public IControlMessage? Take(IControlMessage request, RingDocument ring, out bool isChanged)
     {
         isChanged = false;
-        var epoch = asked is EpochPrepare prepared ? prepared.Epoch : ((EpochAccept)asked).Epoch;
+        var epoch = request is EpochPrepare prepared ? prepared.Epoch : ((EpochAccept)request).Epoch;
         if (epoch <= ring.Epoch) return new RingDecided(RingCodec.Encode(ring));
         if (epoch > ring.Epoch + 1) return null;
         if (Epoch != epoch) (Epoch, Acceptor) = (epoch, new RingAcceptor(_self));
-        var answer = asked switch
+        var response = request switch
         {
             EpochPrepare prepare => Acceptor.Prepare(prepare.Prepare),
-            _ => Acceptor.Accept(((EpochAccept)asked).Accept),
+            _ => Acceptor.Accept(((EpochAccept)request).Accept),
         };
-        isChanged = answer is not RingReject;
-        return answer switch
+        isChanged = response is not RingReject;
+        return response switch
         {
             RingPromise promise => new EpochPromise(epoch, promise),
             RingAccepted accepted => new EpochAccepted(epoch, accepted),
-            _ => new EpochReject(epoch, (RingReject)answer),
+            _ => new EpochReject(epoch, (RingReject)response),
         };
     }
 }

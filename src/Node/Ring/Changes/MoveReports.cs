@@ -3,28 +3,28 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Collects the members' reports about the present moves, and decides the next step from them. Not thread-safe.</summary>
+/// <summary>Collects the members' partition move reports and derives the next step from them. Not thread-safe.</summary>
 internal sealed class MoveReports : IMoveProgress
 {
     private const int EntryBytes = sizeof(int) + sizeof(long);
 
     private readonly Dictionary<ulong, (MoveReport Report, HashSet<(int Partition, long Epoch)> Pulled, long At)> _reports = [];
 
-    /// <summary>The ring for which the reports allow no step. It is not examined again until a new report arrives.</summary>
-    private RingDocument? _atRest;
+    /// <summary>A ring for which no step is possible. It is not evaluated again until a new report arrives.</summary>
+    private RingDocument? _idleRing;
 
     /// <summary>The latest report of each member.</summary>
     public IEnumerable<MoveReport> Latest => _reports.Values.Select(known => known.Report);
 
-    /// <summary>Encodes the partitions that a member has pulled, for its report.</summary>
+    /// <summary>Encodes the list of partitions that a member has received, for its report.</summary>
     public static byte[] Encode(IEnumerable<(int Partition, long Epoch)> pulled)
     {
         var entries = pulled.ToList();
         var bytes = new byte[entries.Count * EntryBytes];
-        for (var place = 0; place < entries.Count; place++)
+        for (var index = 0; index < entries.Count; index++)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(place * EntryBytes), entries[place].Partition);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(place * EntryBytes + sizeof(int)), entries[place].Epoch);
+            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(index * EntryBytes), entries[index].Partition);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(index * EntryBytes + sizeof(int)), entries[index].Epoch);
         }
 
         return bytes;
@@ -37,7 +37,7 @@ internal sealed class MoveReports : IMoveProgress
         foreach (var gone in _reports.Keys.Where(replica => !present.Contains(replica)).ToList()) _reports.Remove(gone);
     }
 
-    /// <summary>Handles a report. Members only report completed work, which stays completed, so a late report does no harm.</summary>
+    /// <summary>Records a report. Members report only completed work, which is never undone, so a late report is harmless.</summary>
     public void Take(MoveReport report, long now)
     {
         if (_reports.TryGetValue(report.Replica, out var known) && known.Report.PersistedEpoch == report.PersistedEpoch
@@ -47,7 +47,7 @@ internal sealed class MoveReports : IMoveProgress
             return;
         }
 
-        _atRest = null;
+        _idleRing = null;
         var pulled = new HashSet<(int, long)>();
         for (var at = 0; at + EntryBytes <= report.Pulled.Length; at += EntryBytes)
         {
@@ -62,9 +62,9 @@ internal sealed class MoveReports : IMoveProgress
     /// <summary>The ring after all steps that are possible now; null if there are none.</summary>
     public RingDocument? Next(RingDocument ring)
     {
-        if (ReferenceEquals(ring, _atRest)) return null;
+        if (ReferenceEquals(ring, _idleRing)) return null;
         var next = RingMoves.Next(ring, this);
-        if (next is null) _atRest = ring;
+        if (next is null) _idleRing = ring;
         return next;
     }
 

@@ -1,53 +1,59 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Globalization;
 using System.Numerics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Changes the number of partitions, by splitting or joining them. Pure. The number of a partition has another meaning in the ring that
-/// results.
-/// </summary>
+/// <summary>Changes the partition count by splitting or merging partitions. Pure. The resulting ring renumbers its partitions.</summary>
 /// <remarks>
-/// <para><em>Splitting</em>: each part inherits the owners of the whole, and the epoch in which they last changed. So no row moves, no
-/// request becomes too old, and nodes with the previous ring ask the same owners. It happens in one step, and only while no partition
-/// moves, because moves are identified by partition numbers.</para>
-/// <para><em>Joining</em>: partitions must have the same owners before they can become one. The ring states the number of partitions to
-/// reach (<see cref="RingDocument.PartitionsWanted"/>). The plan gives all partitions of a group the same owners, and they move like any
-/// others. When no partition moves any more, the next ring joins each group. The result counts as changed in the latest epoch of its
-/// parts.</para>
-/// <para>State that belongs to ranges is stored by tokens, not by partition numbers: dot epochs, purge numbers, hints, lost rows and
-/// leaves. What is stored by number, such as which owners were compared, is forgotten.</para>
+/// <para><em>Splitting</em>: each child inherits its parent's owners and the epoch in which they last changed. No rows move, no request
+/// becomes stale, and nodes that still use the previous ring contact the same owners. A split takes one step and is allowed only while no
+/// partition is moving, because moves are identified by partition number.</para>
+/// <para><em>Merging</em>: partitions can merge only once they have the same owners. The ring records the target count
+/// (<see cref="RingDocument.PartitionsWanted"/>). The plan assigns the same owners to all partitions in a group, and they move as usual.
+/// When all moves have finished, the next ring merges each group. The merged partition takes the latest change epoch of its parts.</para>
+/// <para>Per-range state is keyed by token rather than partition number: dot epochs, purge numbers, hints, lost rows and Merkle tree
+/// leaves. State that is keyed by number, such as which owners have been compared, is discarded.</para>
 /// </remarks>
 internal static class PartitionCut
 {
-    /// <summary>The lowest number of partitions.</summary>
+    /// <summary>The minimum partition count.</summary>
     public const int Least = 8;
 
-    /// <summary>The highest number of partitions. It is the lowest number of leaves that a node's hash tree may have.</summary>
+    /// <summary>The maximum partition count, which equals the minimum number of leaves in a node's Merkle tree.</summary>
     public const int Most = 65536;
 
-    /// <summary>Splits the partitions, or starts to join them. REQUIRES: the epoch is already that of the new ring.</summary>
+    /// <summary>Splits the partitions or starts a merge. <paramref name="ring"/> already carries the new epoch.</summary>
     public static RingDocument Apply(RingDocument ring, int wanted)
     {
-        var (most, least) = (Most.ToString(CultureInfo.InvariantCulture), Least.ToString(CultureInfo.InvariantCulture));
+        Debug.Assert(ring.Partitions.All(partition => partition.ChangedInEpoch < ring.Epoch));
         if (wanted is < Least or > Most || !BitOperations.IsPow2(wanted))
-            throw new RingChangeException($"The number of partitions must be a power of two from {least} to {most}, not {wanted.ToString(CultureInfo.InvariantCulture)}.");
+        {
+            throw new RingChangeException(string.Create(
+                CultureInfo.InvariantCulture, $"The number of partitions must be a power of two from {Least} to {Most}, not {wanted}."));
+        }
+
         if (wanted < ring.Partitions.Length) return ring with { PartitionsWanted = wanted };
         if (wanted > ring.Partitions.Length && ring.Partitions.Any(partition => partition.Phase != MovePhase.None))
-            throw new RingChangeException("Partitions can only be split when none moves. Try again when the present moves are done.");
+        {
+            throw new RingChangeException(
+                "Cannot split partitions while partition moves are in progress. Retry when 'akkakv cluster moves' shows none.");
+        }
+
         var parts = wanted / ring.Partitions.Length;
-        return ring with { PartitionsWanted = 0, Partitions = [.. ring.Partitions.SelectMany(partition => Enumerable.Repeat(partition, parts))] };
+        var split = ring.Partitions.SelectMany(partition => Enumerable.Repeat(partition, parts));
+        return ring with { PartitionsWanted = 0, Partitions = [.. split] };
     }
 
-    /// <summary>How many partitions will be joined to one; 1 if none will.</summary>
+    /// <summary>How many partitions will merge into one, or 1 if no merge is pending.</summary>
     public static int GroupOf(RingDocument ring) => ring.PartitionsWanted == 0 ? 1 : ring.Partitions.Length / ring.PartitionsWanted;
 
-    /// <summary>True if all lists of each group have the same owners, in any order.</summary>
+    /// <summary>True if all partitions within each group have the same owners, in any order.</summary>
     public static bool AreAlike(IReadOnlyList<ImmutableArray<int>> lists, int group) => group == 1 || lists.Chunk(group).All(AreAlike);
 
-    /// <summary>Joins each group to one partition. Null if that is not possible yet, or not wanted.</summary>
+    /// <summary>Merges each group into one partition. Returns null if no merge is pending or it is not possible yet.</summary>
     public static RingDocument? Joined(RingDocument ring)
     {
         var group = GroupOf(ring);
@@ -57,11 +63,12 @@ internal static class PartitionCut
         {
             Epoch = ring.Epoch + 1,
             PartitionsWanted = 0,
-            Partitions = [.. ring.Partitions.Chunk(group).Select(parts => new Partition(parts[0].Owners, parts.Max(part => part.ChangedInEpoch)))],
+            Partitions =
+                [.. ring.Partitions.Chunk(group).Select(parts => new Partition(parts[0].Owners, parts.Max(part => part.ChangedInEpoch)))],
         };
     }
 
-    /// <summary>True if partitions of a group have different owners ahead, and all of them can be planned again now.</summary>
+    /// <summary>True if some group's partitions have different target owners and can all be replanned now.</summary>
     public static bool IsDue(RingDocument ring)
     {
         var group = GroupOf(ring);
@@ -69,16 +76,14 @@ internal static class PartitionCut
             parts.All(part => part.Phase != MovePhase.Moved) && !AreAlike([.. parts.Select(part => part.Target)]));
     }
 
-    /// <summary>
-    /// One list of owners for each group, for the planner to keep as far as possible. Owners of the most parts come first.
-    /// </summary>
+    /// <summary>One owner list per group, for the planner to preserve where possible. Nodes that own the most parts come first.</summary>
     public static ImmutableArray<ImmutableArray<int>> Merged(IReadOnlyList<ImmutableArray<int>> lists, int group) =>
     [
         .. lists.Chunk(group).Select(parts => parts.SelectMany(owners => owners)
             .GroupBy(owner => owner).OrderByDescending(owner => owner.Count()).Select(owner => owner.Key).ToImmutableArray()),
     ];
 
-    /// <summary>Gives the list of each group to all of its parts.</summary>
+    /// <summary>Copies each group's owner list to all partitions in the group.</summary>
     public static ImmutableArray<ImmutableArray<int>> Spread(ImmutableArray<ImmutableArray<int>> lists, int group) =>
         [.. lists.SelectMany(list => Enumerable.Repeat(list, group))];
 

@@ -1,66 +1,77 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Creates the ring document that follows another one: edits of the members result in moves of partitions. Pure. The new document is only a
-/// proposal until it is decided.
+/// Computes the next ring document by turning membership edits into partition moves. Pure. The result is only a proposal until the members
+/// accept it.
 /// </summary>
 /// <remarks>
-/// <para>The members describe the target, and the partitions describe the present state. An edit changes the members. Then
-/// <see cref="Replanned"/> gives the partitions the owners that follow from them. While a partition is *pending*, it can be sent to other
-/// owners at any time, because its old owners still have everything. In the phase *moved* it must first finish, and is then planned again
-/// (<see cref="RingMoves"/>). So an edit never has to wait for an earlier one. In particular, a replacement does not wait for a move that
-/// waits for the member that it replaces.</para>
-/// <para>Invariants: the place of a member in the list never changes its meaning. Each change raises the ring epoch by one. A partition
-/// records the epoch in which its owners or its phase last changed.</para>
+/// <para>The member list describes the desired state, and the partitions describe the current state. An edit changes the members, and
+/// <see cref="Replanned"/> then assigns owners to match. A <em>pending</em> partition can be redirected at any time, because its old owners
+/// still have all data. A <em>moved</em> partition must finish first and is replanned afterward (<see cref="RingMoves"/>). An edit
+/// therefore never waits for an earlier one. In particular, a replacement is not blocked by a move that is waiting for the member being
+/// replaced.</para>
+/// <para>Invariants: a member's index in the list never changes. Each change increments the ring epoch. Each partition records the epoch in
+/// which its owners or phase last changed.</para>
 /// </remarks>
 internal static class RingChange
 {
-    /// <summary>How far an operator's recovery raises the epoch. No decision of the lost majority can reach it.</summary>
+    /// <summary>How far a forced recovery advances the epoch: beyond anything that the lost majority could have decided.</summary>
     public const long RecoveryEpochs = 1_000_000;
 
-    /// <summary>
-    /// Applies edits to a ring, all of them together. Throws <see cref="RingChangeException"/> if one of them is impossible.
-    /// </summary>
+    /// <summary>Applies edits to a ring atomically. Throws <see cref="RingChangeException"/> if any of them is invalid.</summary>
     public static RingDocument Apply(RingDocument ring, IReadOnlyCollection<RingEdit> edits)
     {
         var members = edits.Aggregate(ring.Members, Edited);
         if (members.GroupBy(member => member.Name).FirstOrDefault(named => named.Count(member => member.TakesShare) > 1) is { } duplicates)
-            throw new RingChangeException($"Two members would be called '{duplicates.Key}'.");
+        {
+            throw new RingChangeException(
+                $"Two members would be named '{duplicates.Key}'. Set a unique akkakv.node.name, or replace the existing member.");
+        }
+
         if (edits.Any(edit => edit is PlaceEdit) && ring.Partitions.Any(partition => partition.Phase == MovePhase.Moved))
-            throw new RingChangeException("The data centre and the rack of a member can only change while no partition moves. Try again when the present moves are done.");
+        {
+            throw new RingChangeException(
+                "Cannot change a member's data center or rack while partition moves are in progress. "
+                + "Retry when 'akkakv cluster moves' shows none.");
+        }
+
         var next = ring with { Epoch = ring.Epoch + 1, Members = members };
         if (edits.Any(edit => edit is JoinEdit)) next = RingCopies.WithNewDataCenters(next);
         next = edits.OfType<ReplicasEdit>().Aggregate(next, RingCopies.Asked);
-        // If members are lost, there may be fewer nodes than replicas, and the ring continues with what it has. But no member may leave if
-        // that would cause it.
-        var stayed = RingCopies.Possible(next with { Members = edits.Where(edit => edit is not (LeaveEdit or PlaceEdit)).Aggregate(ring.Members, Edited) });
-        if (RingCopies.Validate(next, stayed) is { } fault)
-            throw new RingChangeException(fault.Message) { IsIncomplete = !ring.DataCenters.IsEmpty };
+        // Losing members may leave fewer nodes than replicas, and the ring then runs with the nodes that remain. A voluntary change must
+        // not cause that.
+        var involuntary = edits.Where(edit => edit is not (LeaveEdit or PlaceEdit));
+        var stayed = RingCopies.Possible(next with { Members = involuntary.Aggregate(ring.Members, Edited) });
+        if (RingCopies.Validate(next, stayed) is { } error)
+            throw new RingChangeException(error.Message) { IsIncomplete = !ring.DataCenters.IsEmpty };
         foreach (var cut in edits.OfType<PartitionsEdit>()) next = PartitionCut.Apply(next, cut.Partitions);
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
-        return RingSize.Marked(Planned(next, isRebalanced: edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit))));
+        var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit));
+        return RingSize.Marked(Planned(next, isRebalanced));
     }
 
     /// <summary>
-    /// Plans new owners for partitions that need them: one of their owners is leaving or lost, they have too few or too many, or they
-    /// should be joined with partitions that have other owners. Nothing else moves. Null if there is nothing to plan.
+    /// Plans new owners for partitions that have a leaving or lost owner, have too few or too many owners, or must merge with partitions
+    /// that have different owners. Nothing else moves. Returns null if there is nothing to plan.
     /// </summary>
     public static RingDocument? Replanned(RingDocument ring)
     {
         var possible = RingCopies.Possible(ring);
-        var isDue = PartitionCut.IsDue(ring) || ring.Partitions.Any(partition => partition.Phase != MovePhase.Moved && !IsRight(ring, possible, partition.Target));
+        var isDue = PartitionCut.IsDue(ring)
+            || ring.Partitions.Any(partition => partition.Phase != MovePhase.Moved && !IsRight(ring, possible, partition.Target));
         if (!isDue || possible.IsEmpty || PlacementError.Of(ClaimantsOf(ring), possible) is not null) return null;
         var next = Planned(ring with { Epoch = ring.Epoch + 1 }, isRebalanced: false);
         return next.Partitions.SequenceEqual(ring.Partitions) ? null : next;
     }
 
     /// <summary>
-    /// Cancels all pending moves. Members that were joining and own nothing yet are removed, members that were leaving stay, and the number
-    /// of partitions no longer changes. Partitions in the phase *moved* still finish, and so do the moves of a recovery.
+    /// Cancels all pending moves. Joining members that own nothing yet are removed, leaving members stay, and a pending partition merge is
+    /// abandoned. Partitions in the <em>moved</em> phase still finish, as do moves started by a recovery.
     /// </summary>
     public static RingDocument Cancelled(RingDocument ring)
     {
@@ -71,49 +82,54 @@ internal static class RingChange
                 ? new Partition(partition.Owners, epoch) : partition),
         ];
         var owners = partitions.SelectMany(partition => partition.Target).ToHashSet();
-        RingMember Kept(RingMember member, int place) => member.State switch
+        RingMember Kept(RingMember member, int index) => member.State switch
         {
             RingMemberState.Leaving => member with { State = RingMemberState.Member },
-            RingMemberState.Joining when !owners.Contains(place) => member with { State = RingMemberState.Removed },
+            RingMemberState.Joining when !owners.Contains(index) => member with { State = RingMemberState.Removed },
             _ => member,
         };
-        return RingCopies.AsHeld(ring with { Epoch = epoch, Members = [.. ring.Members.Select(Kept)], Partitions = partitions, PartitionsWanted = 0 });
+        return RingCopies.AsHeld(
+            ring with { Epoch = epoch, Members = [.. ring.Members.Select(Kept)], Partitions = partitions, PartitionsWanted = 0 });
     }
 
     /// <summary>
-    /// The ring that an operator writes after a majority of the members was lost for good. Each partition is owned by its remaining owners
-    /// until new copies exist. No vote decides this ring. Writes that only the lost members had acknowledged are lost.
-    /// <see cref="RingRecovery"/> adds what strong keys need.
+    /// The ring that an operator forces, without a vote, after a majority of the members is permanently lost. Each partition is served by
+    /// its surviving owners until new replicas exist. Writes acknowledged only by the lost members are lost. <see cref="RingRecovery"/>
+    /// adds the safeguards for strong keys.
     /// </summary>
     /// <param name="ring">The newest known ring.</param>
     /// <param name="lost">The names of the lost members.</param>
     /// <param name="isLowered">
-    /// True to lower N to the number of remaining nodes. Members of the first release need this, because they reject a ring with fewer
-    /// owners than N. Otherwise the ring gets its missing copies when nodes join.
+    /// True to lower N to the number of remaining nodes. Nodes that run the first release need this, because they reject a ring with fewer
+    /// than N owners. Otherwise the missing replicas are created when nodes join.
     /// </param>
     public static RingDocument Recovered(RingDocument ring, IReadOnlyCollection<string> lost, bool isLowered = false)
     {
         var epoch = ring.Epoch + RecoveryEpochs;
-        // Members that were removed as lost may be named too: with strong keys, their partitions may wait for this.
-        if (lost.FirstOrDefault(name => !ring.Members.Any(member => member.Name == name && member.State != RingMemberState.Removed)) is { } unknown)
-            throw new RingChangeException($"There is no member '{unknown}'.");
+        // Members already marked as lost may be named too, because partitions with strong keys may be waiting for this recovery.
+        bool IsMember(string name) => ring.Members.Any(member => member.Name == name && member.State != RingMemberState.Removed);
+        if (lost.FirstOrDefault(name => !IsMember(name)) is { } unknown) throw NoSuchMember(unknown);
         ImmutableArray<RingMember> members =
-            [.. ring.Members.Select(member => lost.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member)];
-        if (!members.Any(member => member.TakesShare)) throw new RingChangeException("No member would be left.");
+        [
+            .. ring.Members.Select(member =>
+                lost.Contains(member.Name) && member.IsPresent ? member with { State = RingMemberState.Lost } : member),
+        ];
+        if (!members.Any(member => member.TakesShare))
+            throw new RingChangeException("Cannot mark every member as lost. At least one member must remain.");
         var next = ring with { Epoch = epoch, Members = members, PartitionsWanted = 0 };
         var possible = RingCopies.Possible(next);
         ImmutableArray<Partition> Left(ImmutableArray<Partition> partitions) =>
-            [.. partitions.Select(partition => new Partition([.. partition.Readers.Where(place => members[place].IsPresent)], epoch))];
+            [.. partitions.Select(partition => new Partition([.. partition.Readers.Where(index => members[index].IsPresent)], epoch))];
 
         var left = Left(ring.Partitions);
         var lists = Claimed(next, possible, [.. left.Select(partition => partition.Owners)]);
         next = next with
         {
-            Partitions = [.. left.Select((partition, place) => partition.Owners.IsEmpty
-                ? new Partition(lists[place], epoch) : MovedTo(partition, lists[place], epoch))],
+            Partitions = [.. left.Select((partition, index) => partition.Owners.IsEmpty
+                ? new Partition(lists[index], epoch) : MovedTo(partition, lists[index], epoch))],
         };
         return isLowered
-            ? next with { Replicas = possible.Sum(wished => wished.Replicas), DataCenters = ring.DataCenters.IsEmpty ? [] : possible }
+            ? next with { Replicas = possible.Sum(desired => desired.Replicas), DataCenters = ring.DataCenters.IsEmpty ? [] : possible }
             : Marked(next);
     }
 
@@ -126,30 +142,30 @@ internal static class RingChange
             case LeaveEdit { Name: var name }:
                 return With(members, name, member => member.IsPresent
                     ? member with { State = RingMemberState.Leaving }
-                    : throw new RingChangeException($"'{name}' has left the ring already."));
+                    : throw new RingChangeException($"'{name}' has already left the ring."));
             case RemoveEdit { Name: var name }:
                 return With(members, name, member => member with { State = RingMemberState.Lost });
             case WeightEdit { Name: var name, Weight: var weight }:
-                if (weight is < 1 or > 1000) throw new RingChangeException($"The weight {weight} is not from 1 to 1000.");
+                if (weight is < 1 or > 1000) throw new RingChangeException($"The weight must be from 1 to 1000, not {weight}.");
                 return With(members, name, member => member with { Weight = weight });
             case PlaceEdit { Name: var name, DataCenter: var dataCenter, Rack: var rack }:
                 return With(members, name, member => member with { DataCenter = dataCenter, Rack = rack });
             case PartitionsEdit or ReplicasEdit or RuleEdit:
                 return members;
             case AddressEdit address:
-                var at = PlaceOf(members, member => member.ReplicaId == address.Replica, address.Replica.ToString());
+                var at = IndexOf(members, member => member.ReplicaId == address.Replica, address.Replica.ToString());
                 return members.SetItem(at, members[at] with { Host = address.Host, Port = address.Port });
             case ReplaceEdit replace:
-                var place = PlaceOf(members, member => member.ReplicaId == replace.Replica, replace.Replica.ToString());
-                var replaced = members[place] with { State = replace.IsLost ? RingMemberState.Lost : RingMemberState.Leaving };
+                var index = IndexOf(members, member => member.ReplicaId == replace.Replica, replace.Replica.ToString());
+                var replaced = members[index] with { State = replace.IsLost ? RingMemberState.Lost : RingMemberState.Leaving };
                 var replacement = JoiningMember(members, replace.Card) with
                 {
                     DataCenter = replaced.DataCenter,
                     Rack = replaced.Rack,
                     Weight = replaced.Weight,
-                    Replaces = place,
+                    Replaces = index,
                 };
-                return members.SetItem(place, replaced).Add(replacement);
+                return members.SetItem(index, replaced).Add(replacement);
             default:
                 throw new ArgumentException($"{edit.GetType()} is not a known edit.", nameof(edit));
         }
@@ -160,8 +176,9 @@ internal static class RingChange
         if (members.FirstOrDefault(member => member.ReplicaId.Value == card.Replica) is { } known)
         {
             throw new RingChangeException(known.IsPresent
-                ? $"'{card.Name}' is in the ring already."
-                : $"The replica {known.ReplicaId} of '{card.Name}' has left the ring or was removed. Start the node with an empty data directory.");
+                ? $"'{card.Name}' is already in the ring."
+                : $"'{card.Name}' (replica {known.ReplicaId}) has left the ring or was removed. "
+                    + "To join again, start the node with an empty data directory.");
         }
 
         return new RingMember(
@@ -170,25 +187,30 @@ internal static class RingChange
 
     private static ImmutableArray<RingMember> With(ImmutableArray<RingMember> members, string name, Func<RingMember, RingMember> change)
     {
-        var place = PlaceOf(members, member => member.Name == name, name);
-        return members.SetItem(place, change(members[place]));
+        var index = IndexOf(members, member => member.Name == name, name);
+        return members.SetItem(index, change(members[index]));
     }
 
-    /// <summary>The place of the latest member that matches. Earlier ones with the same name have left or are leaving.</summary>
-    private static int PlaceOf(ImmutableArray<RingMember> members, Func<RingMember, bool> isIt, string what)
+    /// <summary>The index of the most recent matching member. Earlier members with the same name have left or are leaving.</summary>
+    private static int IndexOf(ImmutableArray<RingMember> members, Func<RingMember, bool> matches, string what)
     {
-        for (var place = members.Length - 1; place >= 0; place--)
+        for (var index = members.Length - 1; index >= 0; index--)
         {
-            if (members[place].State != RingMemberState.Removed && isIt(members[place])) return place;
+            if (members[index].State != RingMemberState.Removed && matches(members[index])) return index;
         }
 
-        throw new RingChangeException($"There is no member '{what}'.");
+        throw NoSuchMember(what);
     }
 
-    /// <summary>Moves partitions to the owners that follow from the members. REQUIRES: the epoch is already that of the new ring.</summary>
+    private static RingChangeException NoSuchMember(string name) =>
+        new($"There is no member '{name}'. Run 'akkakv status' to list the members.");
+
+    /// <summary>Starts the partition moves that the member list calls for. <paramref name="ring"/> already carries the new epoch.</summary>
     private static RingDocument Planned(RingDocument ring, bool isRebalanced)
     {
-        ImmutableArray<ImmutableArray<int>> lists = [.. ring.Partitions.Select(partition => WithSuccessors(ring.Members, partition.Target))];
+        Debug.Assert(ring.Partitions.All(partition => partition.ChangedInEpoch <= ring.Epoch));
+        ImmutableArray<ImmutableArray<int>> lists =
+            [.. ring.Partitions.Select(partition => WithSuccessors(ring.Members, partition.Target))];
         var group = PartitionCut.GroupOf(ring);
         var possible = RingCopies.Possible(ring);
         var isComplete = lists.All(list => IsRight(ring, possible, list)) && PartitionCut.AreAlike(lists, group);
@@ -198,33 +220,35 @@ internal static class RingChange
         {
             Partitions =
             [
-                .. ring.Partitions.Select((partition, place) =>
-                    partition.Phase == MovePhase.Moved ? partition : MovedTo(partition, lists[place], ring.Epoch)),
+                .. ring.Partitions.Select((partition, index) =>
+                    partition.Phase == MovePhase.Moved ? partition : MovedTo(partition, lists[index], ring.Epoch)),
             ],
         });
     }
 
     /// <summary>True if no owner in a list is leaving or lost, and the list has as many owners as possible.</summary>
     private static bool IsRight(RingDocument ring, ImmutableArray<DataCenterReplicas> possible, ImmutableArray<int> owners) =>
-        owners.All(place => ring.Members[place].TakesShare) && RingCopies.IsFull(ring, possible, owners);
+        owners.All(index => ring.Members[index].TakesShare) && RingCopies.IsFull(ring, possible, owners);
 
-    /// <summary>Marks a ring with <see cref="NodeFeature.WantedReplicas"/> if its lists have another length than N.</summary>
+    /// <summary>Marks a ring with <see cref="NodeFeature.WantedReplicas"/> if the length of any owner list differs from N.</summary>
     private static RingDocument Marked(RingDocument ring)
     {
         var wanted = RingCopies.Wanted(ring);
-        return ring.Partitions.All(partition => RingCopies.IsFull(ring, wanted, partition.Target)) ? ring : ring.Needing(NodeFeature.WantedReplicas);
+        return ring.Partitions.All(partition => RingCopies.IsFull(ring, wanted, partition.Target))
+            ? ring
+            : ring.Needing(NodeFeature.WantedReplicas);
     }
 
-    /// <summary>Replaces owners that leave or are lost by their successors, if they have any.</summary>
+    /// <summary>Substitutes each leaving or lost owner with its replacement, if it has one.</summary>
     private static ImmutableArray<int> WithSuccessors(ImmutableArray<RingMember> members, ImmutableArray<int> owners) =>
     [
         .. owners.Select(owner =>
         {
             if (members[owner].TakesShare) return owner;
             var successor = -1;
-            for (var place = 0; place < members.Length; place++)
+            for (var index = 0; index < members.Length; index++)
             {
-                if (members[place].Replaces == owner && members[place].TakesShare && !owners.Contains(place)) successor = place;
+                if (members[index].Replaces == owner && members[index].TakesShare && !owners.Contains(index)) successor = index;
             }
 
             return successor < 0 ? owner : successor;
@@ -235,20 +259,18 @@ internal static class RingChange
         RingDocument ring, ImmutableArray<DataCenterReplicas> replicas, IReadOnlyList<ImmutableArray<int>> previous)
     {
         var claimants = ClaimantsOf(ring);
-        if (replicas.IsEmpty) throw new RingChangeException("No member would be left to own partitions.");
-        if (PlacementError.Of(claimants, replicas) is { } fault) throw new RingChangeException(fault.Message);
+        if (replicas.IsEmpty) throw new RingChangeException("No member would remain to own partitions. Add a node first.");
+        if (PlacementError.Of(claimants, replicas) is { } error) throw new RingChangeException(error.Message);
         return ClaimPlanner.Claim(claimants, previous.Count, replicas, previous);
     }
 
-    /// <summary>
-    /// The members for the planner. In a ring with only one data centre, the data centres that its members name do not matter.
-    /// </summary>
+    /// <summary>The planner's view of the members. A single-data-center ring ignores their data center names.</summary>
     private static ImmutableArray<RingMember> ClaimantsOf(RingDocument ring) =>
         ring.DataCenters.IsEmpty ? [.. ring.Members.Select(member => member with { DataCenter = "" })] : ring.Members;
 
     private static Partition MovedTo(Partition partition, ImmutableArray<int> target, long epoch)
     {
-        // Another order of the same owners does not justify a move.
+        // Reordering the same owners does not justify a move.
         if (partition.Target.Order().SequenceEqual(target.Order())) return partition;
         if (!partition.Survivors.IsEmpty) return partition with { Next = target, ChangedInEpoch = epoch };
         return partition.Owners.Order().SequenceEqual(target.Order())

@@ -4,48 +4,45 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Calculates how many replicas a ring should have in each data centre, how many it can have with its present nodes, and where it has too
-/// few. Pure.
-/// </summary>
+/// <summary>Calculates the configured and achievable replica counts for each data center, and reports under-replication. Pure.</summary>
 /// <remarks>
-/// The ring document states the configured numbers (<see cref="RingDocument.Replicas"/>, <see cref="RingDocument.DataCenters"/>). A
-/// partition's list of owners may be shorter while there are too few nodes, and every plan completes such lists when it can
-/// (<see cref="RingChange"/>). A ring with lists of another length than N needs <see cref="NodeFeature.WantedReplicas"/>, because the first
-/// release considers it damaged.
+/// The ring document holds the configured counts (<see cref="RingDocument.Replicas"/>, <see cref="RingDocument.DataCenters"/>). A
+/// partition's owner list may be shorter while there are too few nodes, and every plan fills such lists when it can
+/// (<see cref="RingChange"/>). A ring whose list lengths differ from N needs <see cref="NodeFeature.WantedReplicas"/>, because the first
+/// release treats it as corrupt.
 /// </remarks>
 internal static class RingCopies
 {
-    /// <summary>The highest number of replicas in a data centre.</summary>
+    /// <summary>The maximum replica count per data center.</summary>
     public const int Most = 100;
 
-    /// <summary>The configured N of each data centre. A ring with only one has an entry with an empty name.</summary>
+    /// <summary>The configured N for each data center. A single-data-center ring has one entry with an empty name.</summary>
     public static ImmutableArray<DataCenterReplicas> Wanted(RingDocument ring) =>
         ring.DataCenters.IsEmpty ? [new DataCenterReplicas("", ring.Replicas)] : ring.DataCenters;
 
-    /// <summary>
-    /// The number of replicas that each data centre can have with its present nodes. Data centres without nodes are omitted.
-    /// </summary>
+    /// <summary>The replica count that each data center can hold with its current nodes. Omits data centers without nodes.</summary>
     public static ImmutableArray<DataCenterReplicas> Possible(RingDocument ring) =>
-        [.. Wanted(ring).Select(wished => wished with { Replicas = Math.Min(wished.Replicas, NodesIn(ring, wished.Name)) }).Where(wished => wished.Replicas > 0)];
+        [
+            .. Wanted(ring).Select(desired => desired with { Replicas = Math.Min(desired.Replicas, NodesIn(ring, desired.Name)) })
+                .Where(desired => desired.Replicas > 0),
+        ];
 
-    /// <summary>
-    /// A fault if a data centre has fewer nodes than the number of replicas that it could have without the change; null if there is none.
-    /// </summary>
+    /// <summary>Returns an error if a data center has too few nodes for the replicas that it could hold without the change.</summary>
     public static PlacementError? Validate(RingDocument ring, ImmutableArray<DataCenterReplicas> before)
     {
-        var lacking = before.FirstOrDefault(wished => NodesIn(ring, wished.Name) < wished.Replicas);
+        var lacking = before.FirstOrDefault(desired => NodesIn(ring, desired.Name) < desired.Replicas);
         return lacking is null ? null : new TooFewNodes(lacking.Name, NodesIn(ring, lacking.Name), lacking.Replicas);
     }
 
     /// <summary>W and R of a ring.</summary>
-    public static DefaultQuorums QuorumsOf(RingDocument ring) => new(Wanted(ring).Max(wished => wished.Replicas), ring.WriteQuorum, ring.ReadQuorum);
+    public static DefaultQuorums QuorumsOf(RingDocument ring) =>
+        new(Wanted(ring).Max(desired => desired.Replicas), ring.WriteQuorum, ring.ReadQuorum);
 
-    /// <summary>Filters owners by data centre. Returns all of them if the ring has only one data centre.</summary>
+    /// <summary>Filters owners by data center. Returns all of them if the ring has only one data center.</summary>
     public static IEnumerable<int> In(RingDocument ring, IEnumerable<int> owners, string dataCenter) =>
-        owners.Where(place => ring.DataCenters.IsEmpty || ring.Members[place].DataCenter == dataCenter);
+        owners.Where(index => ring.DataCenters.IsEmpty || ring.Members[index].DataCenter == dataCenter);
 
-    /// <summary>True if every key has at least two owners, so that the others have what one of them has lost.</summary>
+    /// <summary>True if every key has at least two owners, so data lost by one owner can be restored from another.</summary>
     public static bool AreSeveral(RingDocument ring) => ring.Replicas > 1 && ring.Partitions.All(partition => partition.Readers.Length > 1);
 
     /// <summary>True if every partition has, or will have after its move, as many owners as possible.</summary>
@@ -57,61 +54,69 @@ internal static class RingCopies
 
     /// <summary>True if a list has as many owners as possible.</summary>
     public static bool IsFull(RingDocument ring, ImmutableArray<DataCenterReplicas> possible, ImmutableArray<int> owners) =>
-        owners.Length == possible.Sum(wished => wished.Replicas)
-        && (possible.Length == 1 || possible.All(wished => In(ring, owners, wished.Name).Count() == wished.Replicas));
+        owners.Length == possible.Sum(desired => desired.Replicas)
+        && (possible.Length == 1 || possible.All(desired => In(ring, owners, desired.Name).Count() == desired.Replicas));
 
-    /// <summary>Changes the configured numbers of replicas. The partitions stay as they are.</summary>
+    /// <summary>Changes the configured replica counts without changing any partition.</summary>
     public static RingDocument Asked(RingDocument ring, ReplicasEdit edit)
     {
         var names = NamesOf(ring);
         if (edit.ByDataCenter.Keys.FirstOrDefault(name => !names.Contains(name)) is { } unknown)
-            throw new RingChangeException($"No member is in data centre '{unknown}'; the data centres are {string.Join(", ", names)}. Let a node join there first.");
-        // A ring with only one data centre also accepts the name that its members give to theirs.
-        var before = Wanted(ring).ToDictionary(wished => wished.Name, wished => wished.Replicas);
-        return With(ring, [.. names.Select(name => new DataCenterReplicas(
-            name, edit.ByDataCenter.TryGetValue(name, out var replicas) ? replicas : edit.Everywhere ?? before.GetValueOrDefault(name, ring.Replicas)))]);
+        {
+            throw new RingChangeException(
+                $"Data center '{unknown}' has no members. Add a node there first. Known data centers: {string.Join(", ", names)}.");
+        }
+
+        // A single-data-center ring also accepts the data center name that its members use.
+        var before = Wanted(ring).ToDictionary(desired => desired.Name, desired => desired.Replicas);
+        int ReplicasIn(string name) => edit.ByDataCenter.TryGetValue(name, out var replicas)
+            ? replicas
+            : edit.Everywhere ?? before.GetValueOrDefault(name, ring.Replicas);
+        return With(ring, [.. names.Select(name => new DataCenterReplicas(name, ReplicasIn(name)))]);
     }
 
     /// <summary>
-    /// Configures data centres that have just got their first node. They hold as many replicas as the data centre with the most, like the
-    /// data centres of a new ring.
+    /// Configures data centers that have just received their first node. Each gets the highest replica count of any existing data center,
+    /// so all start out equal, as in a new ring.
     /// </summary>
     public static RingDocument WithNewDataCenters(RingDocument ring)
     {
         var (names, wanted) = (NamesOf(ring), Wanted(ring));
         if (names.Length == wanted.Length) return ring;
-        var most = wanted.Max(wished => wished.Replicas);
-        return With(ring, [.. names.Select(name => wanted.FirstOrDefault(wished => wished.Name == name) ?? new DataCenterReplicas(name, most))]);
+        var most = wanted.Max(desired => desired.Replicas);
+        return With(
+            ring, [.. names.Select(name => wanted.FirstOrDefault(desired => desired.Name == name) ?? new DataCenterReplicas(name, most))]);
     }
 
     /// <summary>Drops the data centers that need no replicas and whose nodes have all left.</summary>
     public static RingDocument WithoutRetired(RingDocument ring) =>
-        ring.DataCenters.Any(wished => wished.Replicas == 0) ? Numbered(ring, ring.DataCenters) : ring;
+        ring.DataCenters.Any(desired => desired.Replicas == 0) ? Numbered(ring, ring.DataCenters) : ring;
 
     /// <summary>
-    /// Sets N to the number of owners that the partitions have, if a cancelled change of N left another number than the nodes allow.
+    /// Resets N to the partitions' actual owner count if a canceled change of N left it different from what the nodes allow.
     /// </summary>
     public static RingDocument AsHeld(RingDocument ring)
     {
-        DataCenterReplicas Held(DataCenterReplicas wished)
+        DataCenterReplicas Held(DataCenterReplicas desired)
         {
-            var counts = ring.Partitions.Select(partition => In(ring, partition.Target, wished.Name).Count()).Distinct().ToList();
-            // The retirement of this data center was cancelled.
-            if (wished.Replicas == 0 && NodesIn(ring, wished.Name) > 0) return wished with { Replicas = Math.Max(1, counts.Max()) };
-            return counts.Count > 1 || counts[0] == Math.Min(wished.Replicas, NodesIn(ring, wished.Name)) && counts[0] > 0 ? wished : wished with { Replicas = counts[0] };
+            var counts = ring.Partitions.Select(partition => In(ring, partition.Target, desired.Name).Count()).Distinct().ToList();
+            // The retirement of this data center was canceled.
+            if (desired.Replicas == 0 && NodesIn(ring, desired.Name) > 0) return desired with { Replicas = Math.Max(1, counts.Max()) };
+            var isConsistent = counts[0] == Math.Min(desired.Replicas, NodesIn(ring, desired.Name)) && counts[0] > 0;
+            return counts.Count > 1 || isConsistent ? desired : desired with { Replicas = counts[0] };
         }
 
         ImmutableArray<DataCenterReplicas> held = [.. Wanted(ring).Select(Held)];
         if (held.SequenceEqual(Wanted(ring))) return ring;
-        // The cancelled change had split one data centre into several.
-        return held.Any(wished => wished.Replicas == 0 && NodesIn(ring, wished.Name) > 0)
-            ? Numbered(ring, [new DataCenterReplicas("", held.Sum(wished => wished.Replicas))])
+        // The canceled change had split one data center into several.
+        return held.Any(desired => desired.Replicas == 0 && NodesIn(ring, desired.Name) > 0)
+            ? Numbered(ring, [new DataCenterReplicas("", held.Sum(desired => desired.Replicas))])
             : Numbered(ring, held);
     }
 
     /// <summary>
-    /// The edit that restores N after the first release has recovered a ring; null for any other ring. That release lowered N for good to
-    /// the number of remaining nodes, but kept W and R. N follows from them as W + R - 1.
+    /// The edit that restores N in a ring recovered by the first release, or null for any other ring. That release permanently lowered N to
+    /// the number of remaining nodes but kept W and R, so the original N is W + R - 1.
     /// </summary>
     public static ReplicasEdit? Lowered(RingDocument ring)
     {
@@ -120,32 +125,33 @@ internal static class RingCopies
         return isLowered ? new ReplicasEdit(ring.WriteQuorum + ring.ReadQuorum - 1) : null;
     }
 
-    /// <summary>Data centres with fewer copies than configured, each with the next step, in sentences for the operator.</summary>
+    /// <summary>Describes each under-replicated data center and the operator's next step.</summary>
     public static IEnumerable<(string DataCenter, string What, string NextStep)> Findings(RingDocument ring)
     {
-        foreach (var wished in Wanted(ring))
+        foreach (var desired in Wanted(ring))
         {
-            var least = ring.Partitions.Min(partition => In(ring, partition.Readers, wished.Name).Count(place => ring.Members[place].IsPresent));
-            if (least >= wished.Replicas) continue;
-            var (where, nodes) = (wished.Name.Length == 0 ? "" : $" in data centre '{wished.Name}'", NodesIn(ring, wished.Name));
-            var what = Text($"Some keys have {least} of {wished.Replicas} copies{where}: ");
-            yield return nodes < wished.Replicas
-                ? (wished.Name, what + Text($"they need {wished.Replicas} nodes{where}, and there are {nodes}."), "Let nodes join, or set a lower number of copies (akkakv cluster replicas).")
-                : (wished.Name, what + "the others are being made.", "");
+            var least = ring.Partitions.Min(
+                partition => In(ring, partition.Readers, desired.Name).Count(index => ring.Members[index].IsPresent));
+            if (least >= desired.Replicas) continue;
+            var (where, nodes) = (desired.Name.Length == 0 ? "" : $" in data center '{desired.Name}'", NodesIn(ring, desired.Name));
+            var what = Text($"Some keys have only {least} of {desired.Replicas} replicas{where}. ");
+            yield return nodes < desired.Replicas
+                ? (desired.Name, what + Text($"Full replication needs {desired.Replicas} nodes{where} (currently {nodes})."),
+                    "Add nodes, or lower the replica count with 'akkakv cluster replicas'.")
+                : (desired.Name, what + "The missing replicas are being created.", "");
         }
 
-        if (!ring.DataCenters.IsEmpty || ring.Members.Where(member => member.TakesShare).Select(member => member.DataCenter).Distinct().Count() < 2) yield break;
+        var dataCenters = ring.Members.Where(member => member.TakesShare).Select(member => member.DataCenter).Distinct();
+        if (!ring.DataCenters.IsEmpty || dataCenters.Count() < 2) yield break;
         yield return (
-            "", "Members are in several data centres, but the ring treats them as one: a data centre may hold no copy of some keys.",
-            Text($"'akkakv cluster replicas {ring.Replicas}' gives {ring.Replicas} copies to each."));
+            "", "The members span several data centers, but the ring treats them as one. A data center may have no replica of some keys.",
+            Text($"Run 'akkakv cluster replicas {ring.Replicas}' to keep {ring.Replicas} replicas in each data center."));
     }
 
-    /// <summary>
-    /// The data centres that the ring names, then those in which other members own partitions, in the order of the members.
-    /// </summary>
+    /// <summary>The ring's configured data centers, followed by any others with active members, in member order.</summary>
     private static ImmutableArray<string> NamesOf(RingDocument ring) =>
     [
-        .. ring.DataCenters.Select(wished => wished.Name)
+        .. ring.DataCenters.Select(desired => desired.Name)
             .Concat(ring.Members.Where(member => member.TakesShare).Select(member => member.DataCenter)).Distinct(),
     ];
 
@@ -155,43 +161,45 @@ internal static class RingCopies
     private static int NodesIn(RingDocument ring, string dataCenter) =>
         ring.Members.Count(member => member.TakesShare && (ring.DataCenters.IsEmpty || member.DataCenter == dataCenter));
 
-    private static RingDocument With(RingDocument ring, ImmutableArray<DataCenterReplicas> asked)
+    private static RingDocument With(RingDocument ring, ImmutableArray<DataCenterReplicas> requested)
     {
-        if (asked.FirstOrDefault(wished => wished.Replicas is < 0 or > Most) is { } wrong)
-            throw new RingChangeException(Text($"A key can have 1 to {Most} copies in a data centre, not {wrong.Replicas}."));
-        if (asked.Select(wished => wished.Replicas).SequenceEqual(Wanted(ring).Select(wished => wished.Replicas))) return ring;
-        var gone = asked.Where(wished => wished.Replicas == 0).Select(wished => wished.Name).ToList();
-        if (gone.FirstOrDefault(name => NodesIn(ring, name) > 0) is { } inhabited)
+        if (requested.FirstOrDefault(desired => desired.Replicas is < 0 or > Most) is { } wrong)
+            throw new RingChangeException(Text($"The replica count must be from 1 to {Most} per data center, not {wrong.Replicas}."));
+        if (requested.Select(desired => desired.Replicas).SequenceEqual(Wanted(ring).Select(desired => desired.Replicas))) return ring;
+        var gone = requested.Where(desired => desired.Replicas == 0).Select(desired => desired.Name).ToList();
+        if (gone.FirstOrDefault(name => NodesIn(ring, name) > 0) is { } occupied)
         {
             throw new RingChangeException(
-                $"Data center '{inhabited}' still has members, so it needs at least 1 copy. To retire it, stage 'akkakv cluster leave' for each.")
+                $"Data center '{occupied}' still has members, so it needs at least 1 replica. "
+                + "To retire it, stage 'akkakv cluster leave' for each member.")
             {
-                IsIncomplete = !ring.DataCenters.IsEmpty && gone.Count < asked.Length,
+                IsIncomplete = !ring.DataCenters.IsEmpty && gone.Count < requested.Length,
             };
         }
 
-        var next = Numbered(ring, asked);
+        var next = Numbered(ring, requested);
         var (before, after) = (QuorumsOf(ring), QuorumsOf(next));
-        if (Wanted(ring).Any(wished => wished.Replicas > 0 && !after.MayFollow(before, wished.Replicas)))
+        if (Wanted(ring).Any(desired => desired.Replicas > 0 && !after.MayFollow(before, desired.Replicas)))
         {
-            throw new RingChangeException(Text(
-                $"With W={before.Write} and R={before.Read} reads could miss writes on the way from {before.Replicas} to {after.Replicas} copies. Change the number by 1 at a time."));
+            throw new RingChangeException(
+                Text($"Changing from {before.Replicas} to {after.Replicas} replicas in one step could make reads miss writes ")
+                + Text($"(W={before.Write}, R={before.Read}). Change the replica count by 1 at a time."));
         }
 
         return next;
     }
 
-    /// <summary>Sets other numbers of replicas, with the quorums that give the same guarantees.</summary>
-    private static RingDocument Numbered(RingDocument ring, ImmutableArray<DataCenterReplicas> asked)
+    /// <summary>Sets the replica counts and adjusts the quorums to keep the same guarantees.</summary>
+    private static RingDocument Numbered(RingDocument ring, ImmutableArray<DataCenterReplicas> requested)
     {
-        if (asked.All(wished => wished.Replicas == 0)) throw new RingChangeException("No copy would be left.");
+        if (requested.All(desired => desired.Replicas == 0)) throw new RingChangeException("At least one data center must keep a replica.");
         // A data center stays listed until its nodes have left, so that quorums remain local while its partitions move.
-        ImmutableArray<DataCenterReplicas> left = [.. asked.Where(wished => wished.Replicas > 0 || IsRetiring(ring, wished.Name))];
-        var quorums = QuorumsOf(ring).For(left.Max(wished => wished.Replicas));
+        ImmutableArray<DataCenterReplicas> left = [.. requested.Where(desired => desired.Replicas > 0 || IsRetiring(ring, desired.Name))];
+        var quorums = QuorumsOf(ring).For(left.Max(desired => desired.Replicas));
         return ring.Needing(NodeFeature.WantedReplicas) with
         {
-            Replicas = left.Sum(wished => wished.Replicas),
-            // A ring with one data centre keeps the format of older releases, which has no list of them.
+            Replicas = left.Sum(desired => desired.Replicas),
+            // A single-data-center ring keeps the format of older releases, which has no data center list.
             DataCenters = left.Length > 1 ? left : [],
             WriteQuorum = quorums.Write,
             ReadQuorum = quorums.Read,

@@ -8,15 +8,15 @@ namespace AkkaKv.Node;
 /// <param name="After">The number of its partitions after the change.</param>
 internal sealed record PlannedShare(RingMember Member, int Before, int After);
 
-/// <summary>The partitions that one member pulls from another.</summary>
-/// <param name="Source">The member that sends.</param>
-/// <param name="Target">The member that pulls.</param>
+/// <summary>The partitions that one member streams from another.</summary>
+/// <param name="Source">The sender.</param>
+/// <param name="Target">The receiver.</param>
 /// <param name="Partitions">The number of partitions.</param>
 internal sealed record PlannedStream(RingMember Source, RingMember Target, int Partitions);
 
-/// <summary>The effects of a change of the ring, for an operator to see before committing it. Pure.</summary>
-/// <param name="Before">The present ring.</param>
-/// <param name="After">The ring that would follow it.</param>
+/// <summary>The effects of a ring change, for an operator to review before committing it. Pure.</summary>
+/// <param name="Before">The current ring.</param>
+/// <param name="After">The resulting ring.</param>
 internal sealed record RingPlan(RingDocument Before, RingDocument After)
 {
     /// <summary>Why the plan cannot be committed until more edits are staged; null if it can.</summary>
@@ -29,15 +29,16 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
         {
             var before = Counted(Before);
             var after = Counted(After);
-            return After.Members.Select((member, place) => new PlannedShare(member, before.GetValueOrDefault(place), after.GetValueOrDefault(place)))
+            return After.Members.Select(
+                (member, index) => new PlannedShare(member, before.GetValueOrDefault(index), after.GetValueOrDefault(index)))
                 .Where(share => share.Before + share.After > 0 || share.Member.IsPresent);
         }
     }
 
-    /// <summary>The number of copies of partitions that new owners must get.</summary>
+    /// <summary>The number of partition replicas that new owners must receive.</summary>
     public int Moves => After.Partitions.Sum(partition => RingMoves.ArrivalsOf(partition).Count());
 
-    /// <summary>Which members pull from which.</summary>
+    /// <summary>The transfers between members.</summary>
     public IEnumerable<PlannedStream> Streams => After.Partitions
         .Where(partition => partition.Phase == MovePhase.Pending)
         .SelectMany(partition => RingMoves.PullersOf(After, partition)
@@ -46,7 +47,7 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
         .OrderBy(pairs => pairs.Key)
         .Select(pairs => new PlannedStream(After.Members[pairs.Key.Source], After.Members[pairs.Key.Target], pairs.Count()));
 
-    /// <summary>The number of failures at which W and R can still be met, now and during the change.</summary>
+    /// <summary>How many node failures the ring tolerates while meeting W and R, now and during the change.</summary>
     public (int Now, int Meanwhile) FailuresSurvived => (RingMoves.FailuresSurvived(Before), RingMoves.FailuresSurvived(After));
 
     /// <summary>Plans a list of edits. Throws <see cref="RingChangeException"/> if they are invalid, not merely incomplete.</summary>
@@ -63,14 +64,16 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
     }
 
     /// <summary>A lower bound for the duration of the moves.</summary>
-    /// <param name="bytesPerPartition">The estimated size of one copy of a partition.</param>
-    /// <param name="bytesPerSecond">The rate at which each node pulls.</param>
+    /// <param name="bytesPerPartition">The estimated size of one partition replica.</param>
+    /// <param name="bytesPerSecond">The transfer rate of each receiving node.</param>
     public TimeSpan Time(long bytesPerPartition, long bytesPerSecond)
     {
-        var most = Streams.GroupBy(stream => stream.Target).Select(streams => streams.Sum(stream => (double)stream.Partitions)).DefaultIfEmpty(0).Max();
+        var most = Streams.GroupBy(stream => stream.Target).Select(streams => streams.Sum(stream => (double)stream.Partitions))
+            .DefaultIfEmpty(0).Max();
         return TimeSpan.FromSeconds(Math.Min(most * bytesPerPartition / bytesPerSecond, TimeSpan.FromDays(3650).TotalSeconds));
     }
 
     private static Dictionary<int, int> Counted(RingDocument ring) =>
-        ring.Partitions.SelectMany(partition => partition.Target).GroupBy(place => place).ToDictionary(owner => owner.Key, owner => owner.Count());
+        ring.Partitions.SelectMany(partition => partition.Target).GroupBy(index => index)
+            .ToDictionary(owner => owner.Key, owner => owner.Count());
 }

@@ -5,8 +5,8 @@ namespace AkkaKv.Node;
 /// <summary>Builds the rings that an operator forces with <c>akkakv cluster recover</c>, and protects strong keys in them. Pure.</summary>
 /// <remarks>
 /// <para>After a recovery, an acknowledged strong write may be on a single survivor, so a majority of the survivors can miss it. An
-/// affected partition therefore lists its <see cref="Partition.Survivors"/> and starts a move, even if its owners stay the same. While
-/// the move is pending, every survivor must vote. The pull settles each key that any survivor holds, and then majorities suffice
+/// affected partition therefore lists its <see cref="Partition.Survivors"/> and starts a move, even if its owners stay the same. While the
+/// move is pending, every survivor must vote. The transfer settles each key that any survivor holds, after which majorities suffice
 /// again.</para>
 /// <para>No survivor knows the revisions of lost writes, so all strong keys continue from <see cref="RingDocument.RevisionFloor"/>.</para>
 /// </remarks>
@@ -20,7 +20,7 @@ internal static class RingRecovery
     {
         var next = RingChange.Recovered(ring, lost);
         return WithSurvivors(ring, next, partition =>
-            partition.Phase != MovePhase.None || partition.Owners.Any(place => !next.Members[place].IsPresent));
+            partition.Phase != MovePhase.None || partition.Owners.Any(index => !next.Members[index].IsPresent));
     }
 
     /// <summary>The ring after all members were restored from backups, which may have been taken at different times.</summary>
@@ -53,7 +53,7 @@ internal static class RingRecovery
 
         Partition Gathering(Partition before, Partition after)
         {
-            var survivors = before.Holders.Where(place => next.Members[place].IsPresent).ToList();
+            var survivors = before.Holders.Where(index => next.Members[index].IsPresent).ToList();
             return isAffected(before) && survivors.Count > 0
                 ? after with { Next = after.Target, Phase = MovePhase.Pending, Survivors = [.. survivors] }
                 : after;

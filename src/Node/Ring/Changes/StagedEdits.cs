@@ -39,7 +39,7 @@ internal sealed class StagedEdits
         }
     }
 
-    /// <summary>Removes edits that were committed or cancelled.</summary>
+    /// <summary>Removes edits that were committed or canceled.</summary>
     public void Remove(IEnumerable<RingEdit> edits)
     {
         lock (_gate)

@@ -1,17 +1,17 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Assigns the partitions of one data centre to its nodes. Each partition gets N distinct nodes, on distinct racks if there are enough.
-/// Each node gets exactly its target number of partitions, and as few partitions as possible move from their present owners.
+/// Assigns the partitions of one data center to its nodes. Each partition gets N distinct nodes, on distinct racks if there are enough.
+/// Each node gets exactly its target number of partitions, and as few partitions as possible move from their current owners.
 /// </summary>
 /// <remarks>
-/// <para>Present owners stay where the rules allow it. Free places go to the nodes that are furthest below their targets. Ties are broken
-/// in a pseudo-random order that differs from partition to partition. So each node shares its keys with many others, and no single node
-/// takes over all the load of one that fails.</para>
-/// <para>A free place may fit only nodes that have reached their targets. Then a chain of swaps (<see cref="SwapChain"/>) makes room. A
-/// chain of partitions that were assigned in this run is preferred, because it moves no additional data. At the end, cycles of swaps undo
-/// moves that were not necessary (<see cref="SwapCycle"/>).</para>
-/// <para>Invariant: no partition ever breaks the rule of racks, and every partition can always be completed.</para>
+/// <para>Current owners stay where the rules allow. Free slots go to the nodes that are furthest below their targets. Ties are broken in a
+/// pseudo-random order that varies by partition, so each node shares its keys with many others and no single node absorbs the whole load of
+/// a failed one.</para>
+/// <para>If only nodes that have reached their targets fit a free slot, a chain of swaps (<see cref="SwapChain"/>) frees capacity. Chains
+/// of partitions assigned in this run are preferred, because they move no additional data. Finally, cycles of swaps undo unnecessary moves
+/// (<see cref="SwapCycle"/>).</para>
+/// <para>Invariant: no partition ever violates the rack constraint, and every partition can always be completed.</para>
 /// </remarks>
 internal sealed class ClaimDeal
 {
@@ -23,15 +23,15 @@ internal sealed class ClaimDeal
     private readonly List<int>[] _held;
     private readonly int[] _rackLeft;
 
-    // By the node that gives up a partition and the node that takes it: how many of the first node's partitions, counted from the start of
-    // its list, the second one cannot take. Without this, each search for a swap would examine the same partitions again.
+    // Indexed by [from, to]: how many leading entries in the first node's partition list the second node cannot take. Without this, every
+    // swap search would examine the same partitions again.
     private readonly int[,] _skipped;
 
-    // The present owners. A node that keeps such a partition needs no data moved.
+    // The current owners. Keeping one of these assignments moves no data.
     private readonly HashSet<(int Partition, int Node)> _presentOwners = [];
 
     /// <summary>
-    /// Starts with the present owners in <paramref name="kept"/>, as far as the rules allow. Nodes are identified by their places in
+    /// Starts from the current owners in <paramref name="kept"/>, as far as the rules allow. Nodes are identified by their indexes in
     /// <paramref name="nodes"/>.
     /// </summary>
     public ClaimDeal(IReadOnlyList<ClaimNode> nodes, int replicas, IReadOnlyList<IReadOnlyList<int>> kept)
@@ -56,7 +56,7 @@ internal sealed class ClaimDeal
     }
 
     /// <summary>Assigns all partitions.</summary>
-    /// <returns>For each partition, places in the list of nodes, with the first owner first.</returns>
+    /// <returns>For each partition, indexes into the node list, with the primary owner first.</returns>
     public IReadOnlyList<IReadOnlyList<int>> Run()
     {
         for (var rack = 0; rack < _racks; rack++)
@@ -86,7 +86,8 @@ internal sealed class ClaimDeal
         var left = _owners.Length - partition;
         var best = candidates.Where(node => Lacks(node) > 0)
             .DefaultIfEmpty(-1)
-            .MaxBy(node => node < 0 ? default : (MustBeIn(node, left), (Lacks(node) - Mix(partition, _nodes[node].Place)) / _targets[node]));
+            .MaxBy(
+                node => node < 0 ? default : (MustBeIn(node, left), (Lacks(node) - Mix(partition, _nodes[node].Place)) / _targets[node]));
         if (best >= 0)
         {
             Apply(new SwapChain.Link(partition, -1, best));
@@ -97,7 +98,7 @@ internal sealed class ClaimDeal
         var chain = Chain(candidates.Select(node => new SwapChain.Link(partition, -1, node)));
         if (chain.Count == 0)
         {
-            // One node exceeds its target. This is corrected when all places are filled.
+            // One node exceeds its target. This is corrected after all slots are filled.
             chain = [new SwapChain.Link(partition, -1, candidates.MinBy(node => (double)(_held[node].Count + 1) / _nodes[node].Weight))];
         }
 
@@ -105,7 +106,7 @@ internal sealed class ClaimDeal
         _rackLeft[_nodes[chain[^1].To].Rack]--;
     }
 
-    /// <summary>True if the node, or its rack, needs all the partitions that are left in order to reach its target.</summary>
+    /// <summary>True if the node or its rack needs all remaining partitions to reach its target.</summary>
     private bool MustBeIn(int node, int left) => Lacks(node) >= left || (_racks >= _replicas && _rackLeft[_nodes[node].Rack] >= left);
 
     /// <summary>Takes a partition from a node that exceeds its target. Returns false if no chain of swaps allows it.</summary>
@@ -119,8 +120,7 @@ internal sealed class ClaimDeal
     }
 
     /// <summary>
-    /// Undoes unnecessary moves: applies cycles of swaps that save some, as long as there are any. Every node keeps its number of
-    /// partitions.
+    /// Undoes unnecessary moves by applying swap cycles until none reduces the move count. Every node keeps its partition count.
     /// </summary>
     private void UndoMoves()
     {
@@ -131,9 +131,9 @@ internal sealed class ClaimDeal
         while (SwapCycle.Find(costs) is { Count: > 0 } cycle)
         {
             var done = new List<SwapChain.Link>();
-            for (var place = 0; place < cycle.Count; place++)
+            for (var index = 0; index < cycle.Count; index++)
             {
-                var (from, to) = (cycle[place], cycle[(place + 1) % cycle.Count]);
+                var (from, to) = (cycle[index], cycle[(index + 1) % cycle.Count]);
                 if (Fits(partitions[from, to], from, to))
                 {
                     done.Add(new SwapChain.Link(partitions[from, to], from, to));
@@ -143,13 +143,15 @@ internal sealed class ClaimDeal
 
                 // Another swap of this cycle changed the same partition, and the rules do not allow both. Undo the cycle and exclude this
                 // swap.
-                for (var last = done.Count - 1; last >= 0; last--) Apply(new SwapChain.Link(done[last].Partition, done[last].To, done[last].From));
+                for (var last = done.Count - 1; last >= 0; last--)
+                    Apply(new SwapChain.Link(done[last].Partition, done[last].To, done[last].From));
                 done.Clear();
                 costs[from, to] = SwapCycle.None;
                 break;
             }
 
-            foreach (var node in done.SelectMany(link => _owners[link.Partition]).Concat(done.Select(link => link.From)).Distinct().ToList()) FindCheapestSwaps(node);
+            var affected = done.SelectMany(link => _owners[link.Partition]).Concat(done.Select(link => link.From)).Distinct().ToList();
+            foreach (var node in affected) FindCheapestSwaps(node);
         }
 
         // Finds the cheapest swap by which each other node can replace this one.
@@ -181,18 +183,18 @@ internal sealed class ClaimDeal
     private IEnumerable<int> Swaps(int from, int to)
     {
         var (held, isFirst) = (_held[from], true);
-        for (var place = _skipped[from, to]; place < held.Count; place++)
+        for (var index = _skipped[from, to]; index < held.Count; index++)
         {
-            if (!Fits(held[place], from, to)) continue;
-            if (isFirst) _skipped[from, to] = place;
+            if (!Fits(held[index], from, to)) continue;
+            if (isFirst) _skipped[from, to] = index;
             isFirst = false;
-            yield return held[place];
+            yield return held[index];
         }
 
         if (isFirst) _skipped[from, to] = held.Count;
     }
 
-    /// <summary>True if a partition may get a node, in place of another owner or, if that is -1, in addition to its owners.</summary>
+    /// <summary>True if a node may replace an owner of a partition, or be added as an owner if <paramref name="instead"/> is -1.</summary>
     private bool Fits(int partition, int instead, int node)
     {
         var owners = _owners[partition];
@@ -213,11 +215,11 @@ internal sealed class ClaimDeal
     private int RacksOf(List<int> owners, int without)
     {
         var count = 0;
-        for (var place = 0; place < owners.Count; place++)
+        for (var index = 0; index < owners.Count; index++)
         {
-            var isNew = owners[place] != without;
-            for (var before = 0; isNew && before < place; before++)
-                isNew = owners[before] == without || _nodes[owners[before]].Rack != _nodes[owners[place]].Rack;
+            var isNew = owners[index] != without;
+            for (var before = 0; isNew && before < index; before++)
+                isNew = owners[before] == without || _nodes[owners[before]].Rack != _nodes[owners[index]].Rack;
             if (isNew) count++;
         }
 
@@ -233,11 +235,11 @@ internal sealed class ClaimDeal
         else
         {
             _owners[link.Partition][_owners[link.Partition].IndexOf(link.From)] = link.To;
-            var place = _held[link.From].IndexOf(link.Partition);
-            _held[link.From].RemoveAt(place);
+            var index = _held[link.From].IndexOf(link.Partition);
+            _held[link.From].RemoveAt(index);
             for (var node = 0; node < _nodes.Count; node++)
             {
-                if (_skipped[link.From, node] > place) _skipped[link.From, node]--;
+                if (_skipped[link.From, node] > index) _skipped[link.From, node]--;
             }
         }
 
@@ -245,29 +247,29 @@ internal sealed class ClaimDeal
         ResetSkips(link.Partition);
     }
 
-    /// <summary>A partition has new owners, so nodes that it could not get before may be possible now.</summary>
+    /// <summary>After a partition's owners change, nodes that were skipped for it may be eligible again.</summary>
     private void ResetSkips(int partition)
     {
         var owners = _owners[partition];
         foreach (var owner in owners)
         {
-            var place = -1;
+            var index = -1;
             for (var node = 0; node < _nodes.Count; node++)
             {
                 if (_skipped[owner, node] == 0 || owners.Contains(node)) continue;
-                if (place < 0) place = _held[owner].IndexOf(partition);
-                _skipped[owner, node] = Math.Min(_skipped[owner, node], place);
+                if (index < 0) index = _held[owner].IndexOf(partition);
+                _skipped[owner, node] = Math.Min(_skipped[owner, node], index);
             }
         }
     }
 
     /// <summary>
-    /// A pseudo-random number from 0 to below 1, which is the same on every machine (the finisher of SplitMix64; Steele et al., 2014).
+    /// A pseudo-random number in [0, 1) that is the same on every machine (the SplitMix64 finalizer; Steele et al., 2014).
     /// Without it, nodes with equal targets would always be assigned together and share all their keys.
     /// </summary>
-    private static double Mix(int partition, int place)
+    private static double Mix(int partition, int index)
     {
-        var mixed = ((ulong)(uint)partition << 32 | (uint)place) + 0x9E3779B97F4A7C15;
+        var mixed = ((ulong)(uint)partition << 32 | (uint)index) + 0x9E3779B97F4A7C15;
         mixed = (mixed ^ mixed >> 30) * 0xBF58476D1CE4E5B9;
         mixed = (mixed ^ mixed >> 27) * 0x94D049BB133111EB;
         return ((mixed ^ mixed >> 31) >> 11) * (1.0 / (1UL << 53));

@@ -1,17 +1,17 @@
 namespace AkkaKv.Node;
 
-/// <summary>A node of one data centre, as the assignment of partitions sees it.</summary>
-/// <param name="Place">Its place in the ring's list of members.</param>
-/// <param name="Rack">Its rack, numbered from 0 within the data centre.</param>
+/// <summary>The planner's view of a node in one data center.</summary>
+/// <param name="Place">Its index in the ring's member list.</param>
+/// <param name="Rack">Its rack, numbered from 0 within the data center.</param>
 /// <param name="Weight">Its share relative to other nodes; at least 1.</param>
 internal readonly record struct ClaimNode(int Place, int Rack, int Weight);
 
 /// <summary>
-/// Calculates how many partitions each node of a data centre should own: in proportion to its weight, as far as racks and the number of
+/// Calculates how many partitions each node of a data center should own: in proportion to its weight, as far as racks and the number of
 /// partitions allow.
 /// </summary>
 /// <remarks>
-/// <para>Partitions are given one by one to the node with the lowest load for its weight (D'Hondt's method). This minimises the greatest
+/// <para>Partitions are given one by one to the node with the lowest load for its weight (D'Hondt's method). This minimizes the greatest
 /// load per weight. It still does with the limits for racks, because they apply to disjoint groups of nodes.</para>
 /// <para>With N racks or more, a partition has at most one owner on each rack, so a rack gets at most Q partitions. With fewer racks, a
 /// partition has at least one owner on each rack, so a rack gets at least Q.</para>
@@ -24,7 +24,7 @@ internal static class ClaimTargets
     /// <param name="nodes">The nodes; at least <paramref name="replicas"/>.</param>
     /// <param name="partitions">The number of partitions (Q).</param>
     /// <param name="replicas">The number of replicas (N).</param>
-    /// <param name="held">The number of partitions that each node owns now. It decides ties: the node that owns more keeps them.</param>
+    /// <param name="held">The number of partitions that each node owns now. Ties go to the node that would keep a partition.</param>
     public static int[] Of(IReadOnlyList<ClaimNode> nodes, int partitions, int replicas, IReadOnlyList<int> held)
     {
         var targets = new int[nodes.Count];

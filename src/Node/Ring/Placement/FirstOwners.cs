@@ -1,8 +1,8 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Chooses the first owner of each partition, which orders the partition's writes while it is up. Every node becomes the first owner of the
-/// same share of its partitions. This moves no data, and as few first owners as possible change.
+/// Chooses each partition's primary (first) owner, which orders the partition's writes while it is up. Every node is the primary for the
+/// same fraction of its partitions. This moves no data and changes as few primaries as possible.
 /// </summary>
 internal sealed class FirstOwners
 {
@@ -10,11 +10,10 @@ internal sealed class FirstOwners
     private readonly List<int>[] _firsts;
     private readonly int[] _targets;
 
-    // By the present first owner and the node that should replace it: how many of the former's partitions, counted from the start of its
-    // list, the latter does not own.
+    // Indexed by [from, to]: how many leading entries in the first node's list of primary partitions the second node does not own.
     private readonly int[,] _skipped;
 
-    /// <summary>Starts with the present owners of each partition; the first in each list is the present first owner.</summary>
+    /// <summary>Starts from each partition's current owners, with the current primary first.</summary>
     public FirstOwners(List<int>[] owners, int[] loads)
     {
         _owners = owners;
@@ -22,8 +21,8 @@ internal sealed class FirstOwners
         _skipped = new int[loads.Length, loads.Length];
         for (var partition = 0; partition < owners.Length; partition++) _firsts[owners[partition][0]].Add(partition);
 
-        // Each target is load / N, rounded down. The nodes with the greatest remainders get one more, and ties go to those that are the
-        // first owner more often now.
+        // Each target is load / N, rounded down. The nodes with the largest remainders get one more, and ties go to the nodes that are
+        // currently primary most often.
         var replicas = owners[0].Count;
         _targets = [.. loads.Select(load => load / replicas)];
         var missing = owners.Length - _targets.Sum();
@@ -34,7 +33,7 @@ internal sealed class FirstOwners
         }
     }
 
-    /// <summary>Moves the chosen first owners to the front of the lists.</summary>
+    /// <summary>Moves the chosen primaries to the front of the lists.</summary>
     public void Balance()
     {
         for (var node = 0; node < _firsts.Length; node++)
@@ -55,11 +54,11 @@ internal sealed class FirstOwners
             var owners = _owners[link.Partition];
             owners.Remove(link.To);
             owners.Insert(0, link.To);
-            var place = _firsts[link.From].IndexOf(link.Partition);
-            _firsts[link.From].RemoveAt(place);
+            var index = _firsts[link.From].IndexOf(link.Partition);
+            _firsts[link.From].RemoveAt(index);
             for (var other = 0; other < _firsts.Length; other++)
             {
-                if (_skipped[link.From, other] > place) _skipped[link.From, other]--;
+                if (_skipped[link.From, other] > index) _skipped[link.From, other]--;
             }
 
             _firsts[link.To].Add(link.Partition);
@@ -72,12 +71,12 @@ internal sealed class FirstOwners
     {
         if (from == to) yield break;
         var (firsts, isNone) = (_firsts[from], true);
-        for (var place = _skipped[from, to]; place < firsts.Count; place++)
+        for (var index = _skipped[from, to]; index < firsts.Count; index++)
         {
-            if (!_owners[firsts[place]].Contains(to)) continue;
-            if (isNone) _skipped[from, to] = place;
+            if (!_owners[firsts[index]].Contains(to)) continue;
+            if (isNone) _skipped[from, to] = index;
             isNone = false;
-            yield return firsts[place];
+            yield return firsts[index];
         }
 
         if (isNone) _skipped[from, to] = firsts.Count;

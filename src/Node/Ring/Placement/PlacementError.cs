@@ -10,32 +10,33 @@ internal abstract record PlacementError(string DataCenter)
     /// <summary>What is wrong and what to do, in one or two sentences.</summary>
     public abstract string Message { get; }
 
-    /// <summary>The first fault that makes a placement impossible; null if there is none.</summary>
+    /// <summary>The first error that prevents placement, or null.</summary>
     /// <param name="members">The nodes. Only those that own or can get partitions count.</param>
-    /// <param name="replicas">N of each data centre.</param>
+    /// <param name="replicas">N of each data center.</param>
     public static PlacementError? Of(IEnumerable<RingMember> members, ImmutableArray<DataCenterReplicas> replicas)
     {
         var nodes = Nodes(members);
-        if (nodes.Keys.FirstOrDefault(name => replicas.All(wished => wished.Name != name)) is { } stranger) return new DataCenterWithoutReplicas(stranger);
-        var lacking = replicas.FirstOrDefault(wished => nodes.GetValueOrDefault(wished.Name).Nodes < wished.Replicas);
+        if (nodes.Keys.FirstOrDefault(name => replicas.All(desired => desired.Name != name)) is { } unconfigured)
+            return new DataCenterWithoutReplicas(unconfigured);
+        var lacking = replicas.FirstOrDefault(desired => nodes.GetValueOrDefault(desired.Name).Nodes < desired.Replicas);
         return lacking is null ? null : new TooFewNodes(lacking.Name, nodes.GetValueOrDefault(lacking.Name).Nodes, lacking.Replicas);
     }
 
     /// <summary>
-    /// The data centres that have several racks, but fewer than replicas. The failure of one rack then takes several copies of some keys
-    /// with it.
+    /// The data centers that have several racks, but fewer racks than replicas. One rack failure then takes down several replicas of some
+    /// keys.
     /// </summary>
     public static IEnumerable<TooFewRacks> WarningsOf(IEnumerable<RingMember> members, ImmutableArray<DataCenterReplicas> replicas)
     {
         var nodes = Nodes(members);
-        return from wished in replicas
-               let racks = nodes.GetValueOrDefault(wished.Name).Racks
-               where racks > 1 && racks < wished.Replicas
-               select new TooFewRacks(wished.Name, racks, wished.Replicas);
+        return from desired in replicas
+               let racks = nodes.GetValueOrDefault(desired.Name).Racks
+               where racks > 1 && racks < desired.Replicas
+               select new TooFewRacks(desired.Name, racks, desired.Replicas);
     }
 
-    /// <summary>The data centre, or the cluster if it has no data centres with names.</summary>
-    protected string Where => DataCenter.Length == 0 ? "The cluster" : $"Data centre '{DataCenter}'";
+    /// <summary>The subject of the message: the data center, or the cluster if data centers are unnamed.</summary>
+    protected string Where => DataCenter.Length == 0 ? "The cluster" : $"Data center '{DataCenter}'";
 
     /// <summary>Formats numbers independently of the machine's culture.</summary>
     protected static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
@@ -46,38 +47,43 @@ internal abstract record PlacementError(string DataCenter)
         StringComparer.Ordinal);
 }
 
-/// <summary>A data centre has fewer nodes than replicas.</summary>
+/// <summary>A data center has fewer nodes than replicas.</summary>
 internal sealed record TooFewNodes(string DataCenter, int Nodes, int Replicas) : PlacementError(DataCenter)
 {
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Where} has {Nodes} nodes for {Replicas} replicas. Add nodes there (akkakv.node.data-center), or set fewer replicas (akkakv.cluster.replicas, replicas-by-data-center; once there is a ring, akkakv cluster replicas).");
+    public override string Message =>
+        Text($"{Where} has {Nodes} {(Nodes == 1 ? "node" : "nodes")} for {Replicas} replicas. ")
+        + "Add nodes (see akkakv.node.data-center) or lower the replica count: set akkakv.cluster.replicas or "
+        + "replicas-by-data-center for a new cluster, or run 'akkakv cluster replicas' on an existing one.";
 }
 
 /// <summary>The ring would exceed the size limit of a message between nodes.</summary>
 internal sealed record RingTooLarge(int Partitions, int Replicas) : PlacementError("")
 {
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Partitions} partitions with {Replicas} replicas each make a ring that is too large to be sent. Use fewer partitions (akkakv.cluster.partitions, akkakv cluster partitions), or fewer replicas.");
+    public override string Message =>
+        Text($"A ring of {Partitions} partitions with {Replicas} replicas each is too large to send between nodes. ")
+        + "Use fewer partitions (akkakv.cluster.partitions or 'akkakv cluster partitions') or fewer replicas.";
 
-    /// <summary>The fault for a number of partitions and replicas; null if there is none.</summary>
+    /// <summary>Returns the error if a ring with these counts would be too large, otherwise null.</summary>
     public static RingTooLarge? Of(int partitions, int replicas) =>
         RingSize.MostOf(partitions, replicas) > RingSize.MaximumBytes ? new RingTooLarge(partitions, replicas) : null;
 }
 
-/// <summary>A data centre has nodes, but no replicas are configured for it.</summary>
+/// <summary>A data center has nodes, but no replicas are configured for it.</summary>
 internal sealed record DataCenterWithoutReplicas(string DataCenter) : PlacementError(DataCenter)
 {
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Where} has nodes, but no replicas are configured for it. Correct akkakv.node.data-center, or configure replicas (akkakv.cluster.replicas-by-data-center; once there is a ring, akkakv cluster replicas).");
+    public override string Message =>
+        $"{Where} has nodes, but no replicas are configured for it. Correct akkakv.node.data-center or configure replicas: set "
+        + "akkakv.cluster.replicas-by-data-center for a new cluster, or run 'akkakv cluster replicas' on an existing one.";
 }
 
-/// <summary>A data centre has fewer racks than replicas. The placement is possible, but some rack holds several copies of a key.</summary>
+/// <summary>A data center has fewer racks than replicas. Placement succeeds, but some rack holds several replicas of a key.</summary>
 internal sealed record TooFewRacks(string DataCenter, int Racks, int Replicas) : PlacementError(DataCenter)
 {
     /// <inheritdoc/>
-    public override string Message => Text(
-        $"{Where} has {Racks} racks for {Replicas} replicas: a rack that fails takes several copies of some keys with it. Use {Replicas} racks (akkakv.node.rack).");
+    public override string Message =>
+        Text($"{Where} has {Racks} racks for {Replicas} replicas, so one rack failure can take down several replicas of a key. ")
+        + Text($"Spread the nodes over {Replicas} racks (akkakv.node.rack).");
 }

@@ -1,16 +1,16 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Finds the shortest chain of swaps that takes a partition from one node and gives one to a node that has room. This is an augmenting
-/// path, found by breadth-first search (Edmonds and Karp, 1972).
+/// Finds the shortest chain of swaps that takes a partition from one node and gives one to a node with spare capacity. This is an
+/// augmenting path, found by breadth-first search (Edmonds and Karp, 1972).
 /// </summary>
 /// <remarks>
-/// Each link means "in this partition, replace that node by this one". A chain changes each partition at most once, so its links are
-/// independent of each other. A short chain moves little data.
+/// Each link replaces one owner of a partition with another node. A chain changes each partition at most once, so its links are
+/// independent. Shorter chains move less data.
 /// </remarks>
 internal static class SwapChain
 {
-    /// <summary>One swap. <paramref name="From"/> is -1 if it fills a free place.</summary>
+    /// <summary>One swap. <paramref name="From"/> is -1 if it fills a free slot.</summary>
     public readonly record struct Link(int Partition, int From, int To);
 
     /// <summary>Finds a chain.</summary>

@@ -11,7 +11,7 @@ internal static class SwapCycle
 
     /// <summary>Finds a cycle with the Bellman-Ford algorithm: only a cycle with a negative cost keeps making paths shorter.</summary>
     /// <param name="costs">
-    /// The cost of a swap, by the node that gives and the node that takes: a small number, or <see cref="None"/>.
+    /// The cost of each swap, indexed by [from, to]: a small number, or <see cref="None"/>.
     /// </param>
     /// <returns>
     /// The nodes of the cycle. Each gives to the next one, and the last gives to the first. Empty if there is no such cycle.

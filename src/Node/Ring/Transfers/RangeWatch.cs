@@ -3,23 +3,22 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Asks a store to watch for writes to a range that this node is about to drop. Answered by <see cref="ReplicaStored"/>. Never leaves the
-/// process.
+/// Asks a store to watch for writes to a range that this node is about to drop. The response is <see cref="ReplicaStored"/>. Local only.
 /// </summary>
 /// <param name="From">The first row key.</param>
 /// <param name="Until">The end, exclusive; empty for the end of the token space.</param>
 internal sealed record RangeWatchRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) : ReplicaRequest;
 
 /// <summary>
-/// Asks a store to drop a range, unless something was written to it since its <see cref="RangeWatchRequest"/>: the owners may not have that
-/// write. Answered by <see cref="ReplicaStored"/>, or refused with <see cref="RefusalReason.Changed"/>. Never leaves the process.
+/// Asks a store to drop a range unless it was written to since its <see cref="RangeWatchRequest"/>, because the owners may lack that write.
+/// The response is <see cref="ReplicaStored"/>, or a rejection with <see cref="RefusalReason.Changed"/>. Local only.
 /// </summary>
-/// <param name="From">The first row key, as in the request to watch.</param>
-/// <param name="Until">The end, as in the request to watch.</param>
+/// <param name="From">The first row key, as in the watch request.</param>
+/// <param name="Until">The end, as in the watch request.</param>
 internal sealed record RangeDropRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) : ReplicaRequest;
 
 /// <summary>
-/// Watches one range of a store for writes. One is enough, because a node hands over one range at a time. Not thread-safe.
+/// Watches one range of a store for writes. One is enough, because a node hands off one range at a time. Not thread-safe.
 /// </summary>
 internal sealed class RangeWatch
 {
@@ -28,13 +27,14 @@ internal sealed class RangeWatch
     private bool _isWatching;
     private bool _isChanged;
 
-    /// <summary>Watches a range, instead of the one before.</summary>
+    /// <summary>Starts watching a range, replacing the previous one.</summary>
     public void Begin(RangeWatchRequest request) => (_from, _until, _isWatching, _isChanged) = (request.From, request.Until, true, false);
 
     /// <summary>Notes that a row is about to be written.</summary>
     public void Note(ReadOnlySpan<byte> rowKey)
     {
-        if (_isWatching && rowKey.SequenceCompareTo(_from.Span) >= 0 && (_until.IsEmpty || rowKey.SequenceCompareTo(_until.Span) < 0)) _isChanged = true;
+        if (_isWatching && rowKey.SequenceCompareTo(_from.Span) >= 0 && (_until.IsEmpty || rowKey.SequenceCompareTo(_until.Span) < 0))
+            _isChanged = true;
     }
 
     /// <summary>True if the range is being watched and nothing was written to it.</summary>

@@ -3,12 +3,12 @@ using System.Text;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Finds the persistence ids in a cluster, by a scan of its keys. There is no index of ids, so persisting pays nothing for it.</summary>
+/// <summary>Finds persistence IDs by scanning the cluster's keys. There is no ID index, so this adds no cost to writes.</summary>
 internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings settings)
 {
-    /// <summary>Each persistence id once, in no order. Keeps them in memory.</summary>
+    /// <summary>Returns each persistence ID once, in no particular order. Keeps all IDs in memory.</summary>
     /// <param name="refresh">How often to scan for new ones; null to end after one scan.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async IAsyncEnumerable<string> ReadAsync(TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -16,7 +16,7 @@ internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings
         var known = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
-            // Finish the scan before emitting: a slow consumer must not see ids that were created after it received the first one.
+            // Finish the scan before emitting: a slow consumer must not see IDs that were created after it received the first one.
             var added = new List<string>();
             ReadOnlyMemory<byte> cursor = default;
             do
@@ -24,7 +24,7 @@ internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings
                 var page = await requests.ScanAsync(prefix, cursor, requests.Begin(cancellationToken)).ConfigureAwait(false);
                 foreach (var row in page.Rows)
                 {
-                    // A node of an earlier release sends all keys.
+                    // Older releases ignore the prefix and send all keys.
                     if (!row.Key.Span.StartsWith(prefix)) continue;
                     var key = row.Key.Span[prefix.Length..];
                     var id = Encoding.UTF8.GetString(key[..key.LastIndexOf((byte)'/')]);

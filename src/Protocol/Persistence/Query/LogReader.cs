@@ -3,11 +3,11 @@ using AkkaKv.Protocol.PersistenceWire;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Reads logs for queries, while others write them. Shows only rows that are decided, and makes no claim that would stop a writer.</summary>
+/// <summary>Reads logs for queries while they are being written. Returns only decided rows and does not preempt a live writer.</summary>
 internal sealed class LogReader(string kind, PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
 {
-    /// <summary>How often to look whether a writer that has claimed the last row finishes it. After about a second, it is taken for dead.</summary>
-    private const int Patience = 6;
+    /// <summary>How many times to poll a claimed last row. After about a second, its writer is presumed dead.</summary>
+    private const int PollLimit = 6;
 
     private readonly RowRegister _register = new(requests, newWriter);
 
@@ -15,13 +15,13 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     public LogRows Rows { get; } = new(kind, requests, settings);
 
     /// <summary>
-    /// The rows from the one with a number on, in groups of those that could be read without waiting. Their first entries may be below the number.
+    /// Streams rows in batches, starting with the row that contains <paramref name="from"/>. The first row may include earlier entries.
     /// </summary>
     /// <param name="id">The log.</param>
     /// <param name="from">The first number.</param>
     /// <param name="to">The last number.</param>
-    /// <param name="refresh">How often to look for new rows; null to end where the log ends now.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <param name="refresh">How often to poll for new rows; null to stop at the current end of the log.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="MissingEventsException">A row is missing in the middle of the log.</exception>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async IAsyncEnumerable<LogPart> ReadAsync(
@@ -56,19 +56,19 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     }
 
     /// <summary>
-    /// Makes sure that what a read has shown of a row is decided. If a writer is at work on its entry, waits for it, and relieves one that has died. Returns
-    /// null if nothing is decided: the row has no entry, and was not given up either.
+    /// Ensures that a row returned by a read is decided. Waits for a writer that is still working on the row, and takes over from one that
+    /// has died. Returns null if nothing is decided: the row has no entry and was not abandoned.
     /// </summary>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async Task<JournalRow?> DecidedAsync(string id, long row, RowState state, CancellationToken cancellationToken)
     {
         var key = Rows.KeyOf(id, row);
         var operation = requests.Begin(cancellationToken);
-        for (var turn = 0; turn < Patience; turn++)
+        for (var attempt = 0; attempt < PollLimit; attempt++)
         {
             if (await _register.ConfirmAsync(key, state, operation).ConfigureAwait(false)) return state.Latest;
             if (state.Accepted is null) return null;
-            await requests.PauseAsync(turn, operation).ConfigureAwait(false);
+            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
             state = await _register.ReadAsync(key, operation).ConfigureAwait(false);
         }
 
@@ -79,16 +79,16 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     public Task<RowState> ReadRowAsync(string id, long row, CancellationToken cancellationToken) =>
         _register.ReadAsync(Rows.KeyOf(id, row), requests.Begin(cancellationToken));
 
-    /// <summary>Finishes a row in the place of its writer, or gives it up if it has no entry.</summary>
+    /// <summary>Completes a row on behalf of its writer, or abandons it if it has no entry.</summary>
     /// <param name="id">The log.</param>
     /// <param name="row">The row.</param>
-    /// <param name="state">What a read has shown.</param>
-    /// <param name="generation">The greatest generation of a claim under which the writer may write, if the row does not show it.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
+    /// <param name="state">The row as last read.</param>
+    /// <param name="generation">The highest claim generation that the writer may use, if the row does not show it.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
     public Task<JournalRow> SettleAsync(string id, long row, RowState state, ulong generation, CancellationToken cancellationToken) =>
         _register.SettleAsync(Rows.KeyOf(id, row), generation, state, id, row, requests.Begin(cancellationToken));
 
-    /// <summary>The number of the last entry now, 0 for none.</summary>
+    /// <summary>The number of the current last entry, or 0.</summary>
     private async Task<long> EndAsync(string id, CancellationToken cancellationToken)
     {
         var head = await Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false);
@@ -123,7 +123,7 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     }
 }
 
-/// <summary>Decided rows of a log, one after the other.</summary>
+/// <summary>Consecutive decided rows of a log.</summary>
 /// <param name="Head">The head of the log, read before the rows.</param>
-/// <param name="Entries">What the rows hold; at least one.</param>
+/// <param name="Entries">The rows' entries; never empty.</param>
 internal sealed record LogPart(JournalHead Head, IReadOnlyList<Entry> Entries);

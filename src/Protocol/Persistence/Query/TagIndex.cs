@@ -3,26 +3,27 @@ using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The indexes of tags: for each tag, references to its events in the order of their offsets. This is the writer's part.</summary>
+/// <summary>The write side of the tag indexes. Each index holds references to a tag's events in offset order.</summary>
 /// <remarks>
-/// <para>An index is a log to which every process may append. So its rows alone decide the order of the offsets.</para>
-/// <para>A writer first appends a reference, which fixes the offsets of its events, and then writes the events with these offsets. So each event that
-/// was acknowledged is in the index, whichever process dies when. A reference whose event was never written is left to the readers
-/// (<see cref="TagReader"/>): they know that it must be judged. In the reverse order, nobody would know of an event whose writer died before it had
-/// appended the reference.</para>
-/// <para>References that wait at the same time in a process share a row. Processes take turns: a writer that finds another one's claim gives it time to
-/// finish, and only then makes a greater one.</para>
+/// <para>An index is a log to which any process may append, so its rows alone determine the order of offsets.</para>
+/// <para>A writer first appends a reference, which assigns the offsets, and then writes the events with those offsets. Every acknowledged
+/// event is therefore in the index, no matter when a process crashes. Readers resolve references whose events were never written
+/// (<see cref="TagReader"/>). In the reverse order, a crash between the two steps would leave an event that no tag query could find.</para>
+/// <para>Pending references within a process share a row. Processes take turns: a writer that finds another writer's claim gives it time to
+/// finish before making a higher claim.</para>
 /// </remarks>
 internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
 {
     /// <summary>The kind of the indexes' rows.</summary>
     public const string Kind = "tag";
 
-    /// <summary>Most offsets in a row, unless one write needs more. A reader that goes on in the middle finds the row by searching as far.</summary>
+    /// <summary>
+    /// The maximum number of offsets in a row, unless a single write needs more. A reader that resumes mid-row searches back this far.
+    /// </summary>
     private const int RowOffsets = 256;
 
-    /// <summary>How often a writer looks whether another one has finished, before it takes over.</summary>
-    private const int Patience = 16;
+    /// <summary>How many times a writer polls for a competing writer to finish before taking over.</summary>
+    private const int PollLimit = 16;
 
     private readonly LogRows _rows = new(Kind, requests, settings);
     private readonly RowRegister _register = new(requests, newWriter);
@@ -30,23 +31,24 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
     private readonly Dictionary<string, Queue<Waiting>> _queues = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
 
-    /// <summary>Returns a tag that can have an index. Throws <see cref="ArgumentException"/> if it is no Unicode, or too long to be part of a key.</summary>
+    /// <summary>Returns the tag. Throws <see cref="ArgumentException"/> if it is not valid Unicode or is too long for a key.</summary>
     public string Checked(string tag)
     {
         var most = KeyLimits.MaximumBytes - UnicodeText.ToUtf8($"{settings.KeyPrefix}{Kind}//{long.MaxValue}").Length;
         var bytes = UnicodeText.ToUtf8(UnicodeText.Checked(tag, "tag")).Length;
         return bytes <= most
             ? tag
-            : throw new ArgumentException($"The tag '{tag[..Math.Min(tag.Length, 64)]}...' has {bytes} bytes; at most {most} are allowed.", nameof(tag));
+            : throw new ArgumentException(
+                $"The tag '{tag[..Math.Min(tag.Length, 64)]}...' is {bytes} bytes, but the limit is {most}.", nameof(tag));
     }
 
-    /// <summary>Fixes the places of a row's events in the indexes of their tags, and notes them in the entry.</summary>
+    /// <summary>Assigns tag index offsets to a row's events and records them in the entry.</summary>
     /// <param name="persistenceId">The persistent actor.</param>
     /// <param name="row">The number of the row that is about to be written.</param>
     /// <param name="entry">The events, and an offset to fill in for each of their tags.</param>
     /// <param name="generation">The generation of the claim under which the row will be proposed.</param>
     /// <param name="operation">The persist.</param>
-    /// <exception cref="TagBusyException">An index took no reference in time.</exception>
+    /// <exception cref="TagBusyException">Appending to an index timed out.</exception>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async Task AddAsync(string persistenceId, long row, Entry entry, ulong generation, PersistenceOperation operation)
     {
@@ -96,7 +98,7 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
                     offset += waiting.Reference.Events;
                 }
             }
-            // Whatever it is, the persists that wait have to be told.
+            // Every failure must reach the waiting persists.
             catch (Exception e)
             {
                 foreach (var waiting in batch) waiting.Offset.TrySetException(e);
@@ -149,14 +151,18 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
         return await SkipAsync(tag, new LogEnd(head.Highest, head.Generation, head.Highest, LogClaim.None)).ConfigureAwait(false);
     }
 
-    /// <summary>Goes on to the last row with an entry, which alone may be undecided.</summary>
+    /// <summary>Advances to the last row that has an entry, the only row that can be undecided.</summary>
     private async Task<LogEnd> SkipAsync(string tag, LogEnd end)
     {
         JournalRow? before = null;
         await foreach (var (_, state) in _rows.FromAsync(tag, end.Last + 1).ConfigureAwait(false))
         {
             if (before is not null)
-                end = end with { Last = before.Entry!.Last, Generation = Math.Max(end.Generation, before.Promised.Generation), Claim = LogClaim.None };
+            {
+                var generation = Math.Max(end.Generation, before.Promised.Generation);
+                end = end with { Last = before.Entry!.Last, Generation = generation, Claim = LogClaim.None };
+            }
+
             before = state.Accepted;
         }
 
@@ -164,28 +170,31 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
     }
 
     /// <summary>
-    /// Decides the row after the end: with what another process has proposed for it, else with the own entry. Returns the row, and the claim with which
-    /// the next one may be proposed directly; none unless the own entry was decided by its own proposal.
+    /// Decides the row after the end, using another process's proposal if there is one and this writer's entry otherwise. Returns the row
+    /// and the claim with which the next row can skip phase 1. There is such a claim only if this writer's own proposal decided its entry.
     /// </summary>
     private async Task<(JournalRow Row, LogClaim Claim)> DecideAsync(string tag, LogEnd end, Entry own, PersistenceOperation operation)
     {
         var key = _rows.KeyOf(tag, end.Last + 1);
-        if (end.Claim != LogClaim.None && await _register.ProposeAsync(key, end.Claim, own, RowState.Unseen, operation).ConfigureAwait(false))
+        if (end.Claim != LogClaim.None
+            && await _register.ProposeAsync(key, end.Claim, own, RowState.Unseen, operation).ConfigureAwait(false))
             return (new JournalRow(end.Claim, end.Claim, own), end.Claim);
         var (waited, claimed) = (0, LogClaim.None);
         while (!requests.IsOver(operation))
         {
             var seen = await _register.ReadAsync(key, operation).ConfigureAwait(false);
-            if (seen.Accepted is { } accepted && await _register.ConfirmAsync(key, seen, operation).ConfigureAwait(false)) return (accepted, LogClaim.None);
+            if (seen.Accepted is { } accepted && await _register.ConfirmAsync(key, seen, operation).ConfigureAwait(false))
+                return (accepted, LogClaim.None);
             waited = seen.Promised == claimed ? waited + 1 : 0;
             claimed = seen.Promised;
-            if (claimed != LogClaim.None && waited < Patience)
+            if (claimed != LogClaim.None && waited < PollLimit)
             {
                 await requests.PauseAsync(0, operation).ConfigureAwait(false);
                 continue;
             }
 
-            if (await _register.ClaimAsync(key, end.Generation, seen, operation, turns: 1).ConfigureAwait(false) is not var (claim, state)) continue;
+            var result = await _register.ClaimAsync(key, end.Generation, seen, operation, attempts: 1).ConfigureAwait(false);
+            if (result is not var (claim, state)) continue;
             var entry = state.Accepted?.Entry ?? own;
             if (await _register.ProposeAsync(key, claim, entry, state, operation).ConfigureAwait(false))
                 return (new JournalRow(claim, claim, entry), entry == own ? claim : LogClaim.None);

@@ -3,7 +3,7 @@ using AkkaKv.Protocol.PersistenceWire;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>An event, as a query finds it.</summary>
+/// <summary>An event returned by a query.</summary>
 /// <param name="PersistenceId">The persistent actor.</param>
 /// <param name="Event">The event.</param>
 /// <param name="Offset">Its offset in the tag's index, or its sequence number.</param>
@@ -11,19 +11,20 @@ internal readonly record struct FoundEvent(string PersistenceId, Event Event, lo
 
 /// <summary>Reads the events of a tag in the order of their offsets.</summary>
 /// <remarks>
-/// <para><see cref="TagIndex"/> puts a reference into the index before its events are written. So a reader may find one without events. Either the writer is
-/// about to write them, or it has failed or died. The reader waits as long as a persist may take. Then it gives the row up, which makes sure that these
-/// events will never come, and goes on. It cannot go on before: a consumer that has stored a later offset would miss them.</para>
-/// <para>The row decides whether a reference has events: they are those with its offset. So a second attempt to write them gets other offsets, and no
+/// <para><see cref="TagIndex"/> appends a reference before its events are written, so a reader may find a reference without events. Either
+/// the writer is about to write them, or it has failed. The reader waits for the persist timeout, then abandons the row, which guarantees
+/// that those events never appear, and continues. It cannot continue sooner, because a consumer that had stored a later offset would miss
+/// them.</para>
+/// <para>A reference is valid only if the journal row carries its offset. A second attempt to write the events gets new offsets, so no
 /// event has two.</para>
 /// </remarks>
 internal sealed class TagReader(LogReader indexes, LogReader events, PersistenceRequests requests, PersistenceSettings settings)
 {
-    /// <summary>The events with a tag, behind an offset.</summary>
+    /// <summary>The events with a tag that come after an offset.</summary>
     /// <param name="tag">The tag.</param>
-    /// <param name="after">The offset of the last event that is not wanted any more.</param>
-    /// <param name="refresh">How often to look for new events; null to end where the index ends now.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <param name="after">The offset of the last event to skip.</param>
+    /// <param name="refresh">How often to poll for new events; null to stop at the current end of the index.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async IAsyncEnumerable<FoundEvent> ReadAsync(
         string tag, long after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -40,7 +41,8 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
                     var offset = place.First;
                     foreach (var one in entry.Events.Where(one => one.Tags.Contains(tag)))
                     {
-                        if (offset > after && one.SequenceNr > row.Head.DeletedTo) yield return new FoundEvent(place.Reference.PersistenceId, one, offset);
+                        if (offset > after && one.SequenceNr > row.Head.DeletedTo)
+                            yield return new FoundEvent(place.Reference.PersistenceId, one, offset);
                         offset++;
                     }
                 }
@@ -58,7 +60,7 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
         }
     }
 
-    /// <summary>Reads the rows to which references lead, many at once, and the heads of their logs.</summary>
+    /// <summary>Reads the referenced rows and their logs' head rows in one batch.</summary>
     private async Task<IReadOnlyList<Row>> ReadRowsAsync(IReadOnlyList<Place> places, CancellationToken cancellationToken)
     {
         List<byte[]> keys = [.. places.Select(place => events.Rows.KeyOf(place.Reference.PersistenceId, place.Reference.Row))];
@@ -74,38 +76,44 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
             if (!rows[place].IsKnown && entry is not null && state.IsAgreed && requests.ReadsWhereItWrites) held.Add((place, state));
         }
 
-        // Owners that agree hold an entry for good, unless another writer had claimed the row. A second read tells (RowRegister.ConfirmAsync).
+        // An entry on which the replicas agree is final unless another writer has claimed the row. A second read checks for that, as in
+        // RowRegister.ConfirmAsync.
         if (held.Count == 0) return rows;
-        var again = await requests.GetAsync([.. held.Select(one => keys[one.Place])], requests.Begin(cancellationToken)).ConfigureAwait(false);
+        var again = await requests.GetAsync([.. held.Select(one => keys[one.Place])], requests.Begin(cancellationToken))
+            .ConfigureAwait(false);
         foreach (var ((place, state), reply) in held.Zip(again))
-            rows[place] = rows[place] with { IsKnown = state.Accepted!.Accepted == state.Promised && RowState.Of(reply).Promised == state.Promised };
+        {
+            var isFinal = state.Accepted!.Accepted == state.Promised && RowState.Of(reply).Promised == state.Promised;
+            rows[place] = rows[place] with { IsKnown = isFinal };
+        }
+
         return rows;
     }
 
-    /// <summary>Waits until a row is decided. Returns its content; null if the events of the reference will never come, or are deleted.</summary>
+    /// <summary>Waits until a row is decided. Returns its entry, or null if the referenced events were abandoned or deleted.</summary>
     private async Task<Entry?> AwaitAsync(Reference reference, CancellationToken cancellationToken)
     {
         var (id, row) = (reference.PersistenceId, reference.Row);
         var (begun, promised) = (requests.Begin(cancellationToken), LogClaim.None);
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
             var state = await events.ReadRowAsync(id, row, cancellationToken).ConfigureAwait(false);
             var decided = await events.DecidedAsync(id, row, state, cancellationToken).ConfigureAwait(false);
-            // A row that was given up before the reference was made may still get its events.
+            // A row that was abandoned before the reference was created may still receive its events.
             if (decided?.Entry is not null || decided?.Accepted.Generation > reference.Generation) return decided.Entry;
             if ((await events.Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false)).PurgedTo >= row) return null;
-            // A new claim is that of a new writer, which needs its time too.
+            // A new claim means a new writer, so restart the timeout.
             if (state.Promised != promised) (begun, promised) = (requests.Begin(cancellationToken), state.Promised);
             if (requests.IsOver(begun))
                 return (await events.SettleAsync(id, row, state, reference.Generation, cancellationToken).ConfigureAwait(false)).Entry;
-            await requests.PauseAsync(turn, begun).ConfigureAwait(false);
+            await requests.PauseAsync(attempt, begun).ConfigureAwait(false);
         }
     }
 
-    /// <summary>What a reference leads to.</summary>
+    /// <summary>The target of a reference.</summary>
     /// <param name="Head">The head of the log.</param>
     /// <param name="Entry">The row's content.</param>
-    /// <param name="IsKnown">True if that is certain for good.</param>
+    /// <param name="IsKnown">True if the content is final.</param>
     private readonly record struct Row(JournalHead Head, Entry? Entry, bool IsKnown);
 
     /// <summary>A reference, and the offset of its first event.</summary>
