@@ -39,7 +39,7 @@ public sealed class KubernetesNodeProviderTests
     [Theory]
     [InlineData(HttpStatusCode.NotFound, "no StatefulSet 'akkakv' in namespace 'data'")]
     [InlineData(HttpStatusCode.Forbidden, "denied access")]
-    [InlineData(HttpStatusCode.InternalServerError, "says 500")]
+    [InlineData(HttpStatusCode.InternalServerError, "returned 500")]
     public async Task Provider_should_report_api_server_errors(HttpStatusCode status, string text)
     {
         await using var server = await ApiServer.StartAsync(replicas: 3);
