@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// Consistent hashing with random virtual nodes leaves some nodes about 20% above the mean load. Assigning equal-sized partitions by count
 /// is exact (Dynamo, section 6.2, strategy 3). Data centers are independent: each has its own targets (<see cref="ClaimTargets"/>) and its
-/// own assignment (<see cref="ClaimDeal"/>).
+/// own assignment (<see cref="ClaimAssignment"/>).
 /// </remarks>
 internal static class ClaimPlanner
 {
@@ -50,9 +50,9 @@ internal static class ClaimPlanner
                 ? []
                 : [.. previous[partition].Where(indexOf.ContainsKey).Select(index => indexOf[index])];
 
-            var dealt = new ClaimDeal(nodes, dataCenter.Replicas, [.. Enumerable.Range(0, partitions).Select(Kept)]).Run();
+            var assigned = new ClaimAssignment(nodes, dataCenter.Replicas, [.. Enumerable.Range(0, partitions).Select(Kept)]).Run();
             for (var partition = 0; partition < partitions; partition++)
-                owners[partition].AddRange(dealt[partition].Select(node => nodes[node].Place));
+                owners[partition].AddRange(assigned[partition].Select(node => nodes[node].Place));
         }
 
         return [.. owners.Select(list => list.ToImmutable())];

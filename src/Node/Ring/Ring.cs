@@ -213,8 +213,8 @@ internal sealed class Ring
     /// </summary>
     public ImmutableArray<RingMember> FallbacksOf(int partition, string localDataCenter) =>
         _fallbacks.TryGetValue((partition, localDataCenter), out var known)
-        ? known
-        : _fallbacks.GetOrAdd((partition, localDataCenter), [.. Fallbacks(partition, localDataCenter)]);
+            ? known
+            : _fallbacks.GetOrAdd((partition, localDataCenter), [.. Fallbacks(partition, localDataCenter)]);
 
     private IEnumerable<RingMember> Fallbacks(int partition, string localDataCenter)
     {

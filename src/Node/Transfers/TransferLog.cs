@@ -16,7 +16,7 @@ internal sealed class TransferLog
     private readonly Lock _gate = new();
     private readonly Dictionary<(int Partition, long Epoch), PullProgress> _pulls = [];
 
-    /// <summary>Reads the file if it exists; throws <see cref="InvalidDataException"/> if it is damaged.</summary>
+    /// <summary>Reads the file if it exists; throws <see cref="InvalidDataException"/> if it is corrupt.</summary>
     public TransferLog(IFileSystem files, string path)
     {
         _files = files;

@@ -9,8 +9,8 @@ namespace AkkaKv.Protocol;
 internal sealed record Greeting(string Path, LaneHello Hello) : INoSerializationVerificationNeeded
 {
     /// <summary>Completes with the welcome and the node's actor for the lane.</summary>
-    public TaskCompletionSource<(LaneWelcome Welcome, IActorRef Node)> Welcomed { get; } = new(
-        TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<(LaneWelcome Welcome, IActorRef Node)> Welcomed { get; } =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
 /// <summary>The client has stopped waiting for the handshake response.</summary>

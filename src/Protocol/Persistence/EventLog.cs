@@ -20,7 +20,7 @@ internal sealed class EventLog
     private readonly LogRows _rows;
     private readonly TagIndex _tags;
     private readonly LogEnds _ends;
-    private readonly TurnTaking _turns = new();
+    private readonly KeyedAsyncLock _locks = new();
 
     public EventLog(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
     {
@@ -39,7 +39,7 @@ internal sealed class EventLog
     /// <exception cref="SecondWriterException">Another writer has claimed the log.</exception>
     /// <exception cref="AkkaKvException">The cluster failed; the next recovery may still find the entry.</exception>
     public Task AppendAsync(string persistenceId, IReadOnlyList<Entry> entries, CancellationToken cancellationToken) =>
-        _turns.RunAsync(persistenceId, async () =>
+        _locks.RunAsync(persistenceId, async () =>
         {
             var operation = _requests.Begin(cancellationToken);
             // Take removes the known end. If anything fails from here on, the next operation reads it again.
@@ -57,7 +57,7 @@ internal sealed class EventLog
     /// <summary>The highest sequence number ever written, or 0. Settles the last row, so the result is final.</summary>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public Task<long> ReadHighestAsync(string persistenceId, CancellationToken cancellationToken) =>
-        _turns.RunAsync(persistenceId, async () =>
+        _locks.RunAsync(persistenceId, async () =>
         {
             _ends.Take(persistenceId);
             var end = await FindEndAsync(persistenceId, _requests.Begin(cancellationToken)).ConfigureAwait(false);
@@ -101,7 +101,7 @@ internal sealed class EventLog
     public async Task DeleteAsync(string persistenceId, long to, CancellationToken cancellationToken)
     {
         // Record the deletion and the end of the log in the head row first, because the rows that show them are removed next.
-        var head = await _turns.RunAsync(persistenceId, async () =>
+        var head = await _locks.RunAsync(persistenceId, async () =>
         {
             var operation = _requests.Begin(cancellationToken);
             var end = _ends.Take(persistenceId) ?? await FindEndAsync(persistenceId, operation).ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal sealed class PersistenceRequests(
     private readonly WriterPool _writers = new(writeIds);
 
     /// <summary>True if R equals W. A value that a read finds on all replicas that it contacts then has a write quorum.</summary>
-    public bool ReadsWhereItWrites => settings.Read == settings.Write;
+    public bool HasEqualQuorums => settings.Read == settings.Write;
 
     /// <summary>The key of a row. Throws <see cref="PersistenceIdTooLongException"/> if the persistence ID is too long.</summary>
     public byte[] Key(string kind, string persistenceId, string row)
@@ -45,9 +45,8 @@ internal sealed class PersistenceRequests(
     {
         if (keys.Count == 1) return [await GetAsync(keys[0], operation).ConfigureAwait(false)];
         var timeout = Least(settings.RequestTimeout, Left(operation));
-        var replies = await store.ReadAsync(
-            new MultiGet([.. keys.Select(key => Read(key, null))]) { Timeout = timeout }, operation.Cancelled)
-            .ConfigureAwait(false);
+        var gets = new MultiGet([.. keys.Select(key => Read(key, null))]) { Timeout = timeout };
+        var replies = await store.ReadAsync(gets, operation.Cancelled).ConfigureAwait(false);
         var whole = ImmutableArray.CreateBuilder<ClientReply>(keys.Count);
         for (var index = 0; index < keys.Count; index++)
         {

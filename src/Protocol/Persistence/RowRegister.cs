@@ -90,8 +90,8 @@ internal sealed class RowRegister(PersistenceRequests requests, Func<Guid> newWr
         for (var attempt = 0; attempt < AttemptLimit; attempt++)
         {
             if (seen.Latest is not { } latest || latest.Accepted != seen.Promised) return false;
-            var isHeld = requests.ReadsWhereItWrites && seen.IsAgreed;
-            if (!isHeld && (attempt >= ReadsBeforeRewrite || !requests.ReadsWhereItWrites))
+            var isHeld = requests.HasEqualQuorums && seen.IsAgreed;
+            if (!isHeld && (attempt >= ReadsBeforeRewrite || !requests.HasEqualQuorums))
                 isHeld = await requests.PutAsync(key, latest.Encode(), seen.Context, operation).ConfigureAwait(false);
             else if (!isHeld)
                 await requests.PauseAsync(0, operation).ConfigureAwait(false);

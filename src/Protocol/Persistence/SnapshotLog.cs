@@ -34,7 +34,7 @@ internal readonly record struct SnapshotRange(long Least, long Greatest, long Le
 /// </remarks>
 internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSettings settings)
 {
-    private readonly TurnTaking _turns = new();
+    private readonly KeyedAsyncLock _locks = new();
 
     /// <summary>Stores a snapshot, which replaces one with the same number, and removes the oldest ones beyond the limit.</summary>
     /// <exception cref="RowTooLargeException">The snapshot is too large; nothing was written.</exception>
@@ -44,7 +44,7 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         var bytes = row.ToByteArray();
         if (bytes.Length > settings.ValueBytes)
             throw new RowTooLargeException($"Snapshot {row.SequenceNr} of '{persistenceId}'", bytes.Length, settings.ValueBytes);
-        return _turns.RunAsync(persistenceId, async () =>
+        return _locks.RunAsync(persistenceId, async () =>
         {
             var operation = requests.Begin(cancellationToken);
             var entry = new SnapshotEntry { SequenceNr = row.SequenceNr, TimestampTicks = row.TimestampTicks };
@@ -74,7 +74,7 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
     /// <summary>Removes the snapshots in a range.</summary>
     /// <exception cref="AkkaKvException">The cluster failed. Retrying completes the deletion.</exception>
     public Task DeleteAsync(string persistenceId, SnapshotRange range, CancellationToken cancellationToken) =>
-        _turns.RunAsync(persistenceId, async () =>
+        _locks.RunAsync(persistenceId, async () =>
         {
             var operation = requests.Begin(cancellationToken);
             var (entries, _) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);

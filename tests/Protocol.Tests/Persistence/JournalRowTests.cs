@@ -126,7 +126,7 @@ public class JournalRowTests
     [Fact]
     public async Task Actions_for_one_key_should_run_sequentially_even_if_they_fail()
     {
-        var turns = new TurnTaking();
+        var turns = new KeyedAsyncLock();
         var first = new TaskCompletionSource<int>();
         var one = turns.RunAsync("a", () => first.Task);
         var isSecondBegun = false;

@@ -95,7 +95,7 @@ internal sealed record ReplicasEdit(int? Everywhere) : RingEdit
     /// <inheritdoc/>
     public override string Text =>
         "each key has " + string.Join(", ", ByDataCenter.Select(requested => Copies(requested.Value, $" in {requested.Key}"))
-        .Concat(Everywhere is { } replicas ? [Copies(replicas, ByDataCenter.IsEmpty ? "" : " elsewhere")] : []));
+            .Concat(Everywhere is { } replicas ? [Copies(replicas, ByDataCenter.IsEmpty ? "" : " elsewhere")] : []));
 
     /// <summary>
     /// Parses counts ("3") and per-data-center counts ("east=3"). Throws <see cref="FormatException"/> for anything else.

@@ -106,11 +106,13 @@ internal static class RingMoves
         {
             // The plan does not pair new owners with old ones, so pair the rest in list order within each data center.
             bool Pairs(int newOwner, int oldOwner) => ring.Members[newOwner].Replaces == oldOwner;
-            var unpaired = departures.Where(
-                oldOwner => !arrivals.Any(newOwner => Pairs(newOwner, oldOwner)) && AreInSameDataCenter(ring, oldOwner, arrival))
+            var unpaired = departures
+                .Where(oldOwner => !arrivals.Any(newOwner => Pairs(newOwner, oldOwner))
+                    && AreInSameDataCenter(ring, oldOwner, arrival))
                 .ToList();
-            var index = arrivals.Where(
-                newOwner => !departures.Any(oldOwner => Pairs(newOwner, oldOwner)) && AreInSameDataCenter(ring, newOwner, arrival))
+            var index = arrivals
+                .Where(newOwner => !departures.Any(oldOwner => Pairs(newOwner, oldOwner))
+                    && AreInSameDataCenter(ring, newOwner, arrival))
                 .ToList().IndexOf(arrival);
             if (index >= 0 && index < unpaired.Count) source = unpaired[index];
         }

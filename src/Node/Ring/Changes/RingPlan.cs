@@ -29,8 +29,8 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
         {
             var before = Counted(Before);
             var after = Counted(After);
-            return After.Members.Select(
-                (member, index) => new PlannedShare(member, before.GetValueOrDefault(index), after.GetValueOrDefault(index)))
+            return After.Members
+                .Select((member, index) => new PlannedShare(member, before.GetValueOrDefault(index), after.GetValueOrDefault(index)))
                 .Where(share => share.Before + share.After > 0 || share.Member.IsPresent);
         }
     }

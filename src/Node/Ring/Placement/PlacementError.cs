@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A reason why replicas cannot be placed on the present nodes, with advice for the operator.</summary>
+/// <summary>A reason why replicas cannot be placed on the current nodes, with advice for the operator.</summary>
 internal abstract record PlacementError(string DataCenter)
 {
     /// <summary>What is wrong and what to do, in one or two sentences.</summary>

@@ -73,7 +73,7 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
             var (state, head) = (RowState.Of(replies[place]), LogRows.HeadOf(replies[keys.Count + place]));
             var entry = state.Accepted?.Entry;
             rows[place] = new Row(head, entry, head.PurgedTo >= places[place].Reference.Row || entry?.Last <= head.Highest);
-            if (!rows[place].IsKnown && entry is not null && state.IsAgreed && requests.ReadsWhereItWrites) held.Add((place, state));
+            if (!rows[place].IsKnown && entry is not null && state.IsAgreed && requests.HasEqualQuorums) held.Add((place, state));
         }
 
         // An entry on which the replicas agree is final unless another writer has claimed the row. A second read checks for that, as in

@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// (<see cref="SwapCycle"/>).</para>
 /// <para>Invariant: no partition ever violates the rack constraint, and every partition can always be completed.</para>
 /// </remarks>
-internal sealed class ClaimDeal
+internal sealed class ClaimAssignment
 {
     private readonly IReadOnlyList<ClaimNode> _nodes;
     private readonly int _replicas;
@@ -34,7 +34,7 @@ internal sealed class ClaimDeal
     /// Starts from the current owners in <paramref name="kept"/>, as far as the rules allow. Nodes are identified by their indexes in
     /// <paramref name="nodes"/>.
     /// </summary>
-    public ClaimDeal(IReadOnlyList<ClaimNode> nodes, int replicas, IReadOnlyList<IReadOnlyList<int>> kept)
+    public ClaimAssignment(IReadOnlyList<ClaimNode> nodes, int replicas, IReadOnlyList<IReadOnlyList<int>> kept)
     {
         _nodes = nodes;
         _replicas = replicas;

@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol;
 /// <summary>
 /// Runs actions for the same key one after the other, and those for different keys in parallel. Keeps nothing for idle keys. Thread-safe.
 /// </summary>
-internal sealed class TurnTaking
+internal sealed class KeyedAsyncLock
 {
     private readonly Dictionary<string, Task> _last = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
