@@ -40,7 +40,8 @@ internal sealed class PartitionExchange
     private readonly RecordRepair _recordRepair;
 
     private PartitionExchange(
-        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
+        CancellationToken cancellation)
     {
         _local = local;
         _remote = remote;
@@ -58,7 +59,8 @@ internal sealed class PartitionExchange
     /// <param name="mode">The direction in which to send records.</param>
     /// <param name="cancellation">Ends the exchange early: <see cref="OperationCanceledException"/>.</param>
     public static async Task<ExchangeReport> RunAsync(
-        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode, CancellationToken cancellation)
+        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
+        CancellationToken cancellation)
     {
         var exchange = new PartitionExchange(local, remote, rateLimiter, range, mode, cancellation);
         try

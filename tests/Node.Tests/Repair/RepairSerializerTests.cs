@@ -23,8 +23,8 @@ public sealed class RepairSerializerTests : IDisposable
         Rounds = 4,
     };
 
-    private static PurgeRun Purge { get; } = new(
-        3, 0xABCDEF, PurgePhase.Remove, 1100) { RingDigest = 5, Removed = 12, BlockedBy = "n3", EndedAt = 1200 };
+    private static PurgeRun Purge { get; } =
+        new(3, 0xABCDEF, PurgePhase.Remove, 1100) { RingDigest = 5, Removed = 12, BlockedBy = "n3", EndedAt = 1200 };
 
     public void Dispose() => _system.Dispose();
 

@@ -17,8 +17,11 @@ public sealed class StrongOwnersTests
         {
             for (var after = 1; after <= before; after++)
             {
-                var partition = new Partition(
-                    [.. Enumerable.Range(0, before)], 1) { Next = [.. Enumerable.Range(0, after)], Phase = MovePhase.Pending };
+                var partition = new Partition([.. Enumerable.Range(0, before)], 1)
+                {
+                    Next = [.. Enumerable.Range(0, after)],
+                    Phase = MovePhase.Pending,
+                };
                 // A value committed by an old majority may be on all departing owners. Its remaining copies must intersect every new
                 // majority.
                 var left = (before / 2) + 1 - (before - after);
