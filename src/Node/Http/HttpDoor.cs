@@ -7,13 +7,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The HTTP API of a node (docs/http.md). It translates each request for a key into a message for the router, and the reply into a response.
+/// The node's HTTP API (docs/reference/http.md). It translates key requests into router messages, and replies into HTTP responses.
 /// </summary>
 public static class HttpDoor
 {
-    private const string JsonType = "application/json; charset=utf-8";
+    internal const string JsonType = "application/json; charset=utf-8";
 
-    /// <summary>Adds the routes of the HTTP API to a host that runs a node (<see cref="AkkaKvHosting.AddAkkaKv"/>).</summary>
+    /// <summary>
+    /// Adds the HTTP API's routes to a host that runs a node (<see cref="AkkaKvHosting.AddAkkaKv"/>). The routes are described at
+    /// <c>/openapi.json</c>, unless the host maps that path itself.
+    /// </summary>
     public static IEndpointRouteBuilder MapAkkaKv(this IEndpointRouteBuilder routes)
     {
         var own = HeadRoutes.Before(AdminGate.Before(PageGate.Before(routes)));
@@ -28,7 +31,11 @@ public static class HttpDoor
         BatchEndpoint.Map(own);
         CounterEndpoint.Map(own);
         LeaseEndpoints.Map(own);
-        StatusEndpoints.Map(own);
+        HealthEndpoints.Map(own);
+        StatusEndpoint.Map(own);
+        HintsEndpoint.Map(own);
+        DisksEndpoint.Map(own);
+        ExchangesEndpoint.Map(own);
         EventsEndpoint.Map(own);
         LanesEndpoint.Map(own);
         RepairEndpoints.Map(own);
@@ -39,6 +46,7 @@ public static class HttpDoor
         ChangeEndpoints.Map(own);
         ConsoleEndpoint.Map(own);
         FaultInjectionEndpoints.Map(own);
+        OpenApiEndpoint.Map(own);
         return routes;
     }
 
@@ -48,7 +56,7 @@ public static class HttpDoor
         return GuardAsync(http, () => handler(http, new KvRequest(http.Request)));
     }
 
-    /// <summary>Runs a handler. If it throws <see cref="BadHttpInput"/>, answers with that failure.</summary>
+    /// <summary>Runs a handler and turns a <see cref="BadHttpInput"/> exception into an error response.</summary>
     internal static async Task GuardAsync(HttpContext http, Func<Task> handler)
     {
         try
@@ -83,8 +91,10 @@ public static class HttpDoor
         }
 
         Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
-        if (done.Warning.Length + request.PlusNote.Length > 0) http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
-        if (done.UnseenReplaced > 0) http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
+        if (done.Warning.Length + request.PlusNote.Length > 0)
+            http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
+        if (done.UnseenReplaced > 0)
+            http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
@@ -105,7 +115,7 @@ public static class HttpDoor
             case NotFound notFound:
                 Describe(http, notFound.Context, "", "", notFound.Replicas);
                 var message = $"The key has no value. {request.PlusNote}".TrimEnd();
-                await JsonAsync(http, StatusCodes.Status404NotFound, KvJson.Error("NotFound", message)).ConfigureAwait(false);
+                await JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", message)).ConfigureAwait(false);
                 break;
             case RequestFailure failure:
                 await FailAsync(http, failure).ConfigureAwait(false);
@@ -125,11 +135,11 @@ public static class HttpDoor
 
         if (!page.Cursor.IsEmpty) http.Response.Headers["X-AkkaKv-Cursor"] = Base64Url.EncodeToString(page.Cursor.Span);
         http.Response.ContentType = "application/x-ndjson";
-        PageGate.DisarmValue(http.Response);
+        PageGate.SandboxValue(http.Response);
         using var lines = new MemoryStream();
         foreach (var row in page.Rows)
         {
-            lines.Write(KvJson.Object(json => KvJson.Row(json, row.Key, row.Row, withContentType: true, withValues: !scan.OmitsValues)));
+            lines.Write(RowJson.Object(json => RowJson.Row(json, row.Key, row.Row, withContentType: true, withValues: !scan.OmitsValues)));
             lines.WriteByte((byte)'\n');
         }
 
@@ -144,7 +154,8 @@ public static class HttpDoor
     }
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>
-    internal static void Describe(HttpContext http, ReadOnlyMemory<byte> context, string etag, string version, ImmutableArray<string> replicas)
+    internal static void Describe(
+        HttpContext http, ReadOnlyMemory<byte> context, string etag, string version, ImmutableArray<string> replicas)
     {
         if (!replicas.IsEmpty) http.Response.Headers["X-AkkaKv-Replicas"] = string.Join(", ", replicas);
         if (!context.IsEmpty) http.Response.Headers[KvRequest.ContextHeader] = Base64Url.EncodeToString(context.Span);
@@ -163,7 +174,7 @@ public static class HttpDoor
         _ => StatusCodes.Status503ServiceUnavailable,
     };
 
-    /// <summary>The name of a failure in JSON.</summary>
+    /// <summary>The failure's error code in JSON.</summary>
     internal static string NameOf(RequestFailure failure) => failure is RequestTimeout ? "Timeout" : failure.Error;
 
     internal static async Task FailAsync(HttpContext http, RequestFailure failure)
@@ -192,16 +203,21 @@ public static class HttpDoor
             http.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         }
 
-        await JsonAsync(http, status, KvJson.Object(json => WriteFailure(json, failure))).ConfigureAwait(false);
+        await JsonAsync(http, status, RowJson.Object(json => WriteFailure(json, failure))).ConfigureAwait(false);
     }
 
-    /// <summary>Writes the JSON fields of a failure. A stamp is a string, because it exceeds the integers of JavaScript.</summary>
+    /// <summary>Writes the fields of <see cref="ErrorResponse"/> into an object, which can be an entry of a multi-key response.</summary>
     internal static void WriteFailure(Utf8JsonWriter json, RequestFailure failure)
     {
         json.WriteString("error", NameOf(failure));
         json.WriteString("message", failure.Message);
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
+
+    internal static Task NotReadyAsync(HttpContext http, NodeParts node) =>
+        FailAsync(http, new NotReady($"it is waiting for {node.Life.WaitingFor}"));
+
+    internal static Task OkAsync<T>(HttpContext http, T contract) => JsonAsync(http, StatusCodes.Status200OK, ApiJson.Serialize(contract));
 
     internal static async Task JsonAsync(HttpContext http, int status, byte[] json)
     {

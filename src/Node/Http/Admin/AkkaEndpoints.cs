@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Cluster;
@@ -8,8 +7,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Routes for the Akka cluster that connects the nodes, for operators and scripts that know <c>pbm cluster</c>. They show its members, change its
-/// membership and stream its events (docs/http-admin.md). None of them moves data, because the ring alone says which node owns what.
+/// Routes that list, change and stream the membership of the Akka cluster, equivalent to <c>pbm cluster</c>. They move no data, because
+/// only the ring determines partition ownership.
 /// </summary>
 internal static class AkkaEndpoints
 {
@@ -17,12 +16,11 @@ internal static class AkkaEndpoints
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/cluster/akka", http => WithCluster(http, cluster => HttpDoor.JsonAsync(
-            http, StatusCodes.Status200OK, KvJson.Object(json => Write(json, cluster)))));
+        routes.MapGet("/cluster/akka", http => WithCluster(http, cluster => HttpDoor.OkAsync(http, Describe(cluster))));
         routes.MapGet("/cluster/akka/events", http => WithCluster(http, cluster => TailAsync(http, cluster)));
-        routes.MapPost("/cluster/akka:join", http => Order(http, (cluster, address) => cluster.Join(address)));
-        routes.MapPost("/cluster/akka:leave", http => Order(http, (cluster, address) => cluster.Leave(address)));
-        routes.MapPost("/cluster/akka:down", http => Order(http, (cluster, address) => cluster.Down(address)));
+        routes.MapPost("/cluster/akka:join", http => Submit(http, (cluster, address) => cluster.Join(address)));
+        routes.MapPost("/cluster/akka:leave", http => Submit(http, (cluster, address) => cluster.Leave(address)));
+        routes.MapPost("/cluster/akka:down", http => Submit(http, (cluster, address) => cluster.Down(address)));
         routes.MapPost("/cluster/akka:down-unreachable", http => WithCluster(http, cluster =>
         {
             var unreachable = cluster.State.Unreachable.Select(member => member.Address).ToList();
@@ -39,7 +37,7 @@ internal static class AkkaEndpoints
             : HttpDoor.FailAsync(http, new NotReady("its actor system is being restarted"));
     });
 
-    private static Task Order(HttpContext http, Action<Cluster, Address> order) => WithCluster(http, cluster =>
+    private static Task Submit(HttpContext http, Action<Cluster, Address> command) => WithCluster(http, cluster =>
     {
         var text = http.Request.Query["address"].ToString();
         Address address;
@@ -49,59 +47,50 @@ internal static class AkkaEndpoints
         }
         catch (Exception e) when (e is UriFormatException or ArgumentException)
         {
-            throw new BadHttpInput($"'{text}' is not an address; an address is like {cluster.SelfAddress}.");
+            throw new BadHttpInput($"'{text}' is not an Akka address. Use the form {cluster.SelfAddress}.");
         }
 
-        if (address.Host is null || address.Port is null) throw new BadHttpInput($"'{text}' has no host and port; an address is like {cluster.SelfAddress}.");
-        order(cluster, address);
+        if (address.Host is null || address.Port is null)
+            throw new BadHttpInput($"'{text}' has no host and port. Use the form {cluster.SelfAddress}.");
+        command(cluster, address);
         return AcceptAsync(http, [address]);
     });
 
-    /// <summary>Answers 202: the Akka cluster has received the command, and has yet to agree on it by gossip.</summary>
-    private static Task AcceptAsync(HttpContext http, IEnumerable<Address> addresses) => HttpDoor.JsonAsync(
-        http, StatusCodes.Status202Accepted, KvJson.Object(json =>
-        {
-            json.WriteStartArray("addresses");
-            foreach (var address in addresses) json.WriteStringValue(address.ToString());
-            json.WriteEndArray();
-        }));
+    /// <summary>Responds with 202, because the command takes effect only after gossip converges.</summary>
+    private static Task AcceptAsync(HttpContext http, IEnumerable<Address> addresses)
+    {
+        var response = new AkkaCommandResponse { Addresses = [.. addresses.Select(address => address.ToString())] };
+        return HttpDoor.JsonAsync(http, StatusCodes.Status202Accepted, ApiJson.Serialize(response));
+    }
 
-    private static void Write(Utf8JsonWriter json, Cluster cluster)
+    private static AkkaClusterResponse Describe(Cluster cluster)
     {
         var state = cluster.State;
-        json.WriteString("self", cluster.SelfAddress.ToString());
-        if (state.Leader is not null) json.WriteString("leader", state.Leader.ToString());
-        json.WriteStartArray("members");
-        foreach (var member in state.Members) Write(json, member, state.Unreachable.Contains(member), "");
-        json.WriteEndArray();
+        return new AkkaClusterResponse
+        {
+            Self = cluster.SelfAddress.ToString(),
+            Leader = state.Leader?.ToString(),
+            Members = [.. state.Members.Select(member => Describe(member, state.Unreachable.Contains(member)))],
+        };
     }
 
-    private static void Write(Utf8JsonWriter json, Member member, bool isUnreachable, string eventName)
+    private static AkkaMemberInfo Describe(Member member, bool isUnreachable) => new()
     {
-        json.WriteStartObject();
-        WriteFields(json, member, isUnreachable, eventName);
-        json.WriteEndObject();
-    }
+        Address = member.Address.ToString(),
+        Roles = [.. member.Roles.Order(StringComparer.Ordinal)],
+        Status = member.Status.ToString().ToLowerInvariant(),
+        IsUnreachable = isUnreachable,
+        AppVersion = member.AppVersion.ToString(),
+    };
 
-    private static void WriteFields(Utf8JsonWriter json, Member member, bool isUnreachable, string eventName)
-    {
-        if (eventName.Length > 0) json.WriteString("event", eventName);
-        json.WriteString("address", member.Address.ToString());
-        json.WriteStartArray("roles");
-        foreach (var role in member.Roles.Order(StringComparer.Ordinal)) json.WriteStringValue(role);
-        json.WriteEndArray();
-        json.WriteString("status", member.Status.ToString().ToLowerInvariant());
-        json.WriteBoolean("isUnreachable", isUnreachable);
-        json.WriteString("appVersion", member.AppVersion.ToString());
-    }
-
-    /// <summary>Streams the cluster's events, one JSON object a line, until the client disconnects or the node stops.</summary>
+    /// <summary>Streams cluster events as newline-delimited JSON until the client disconnects or the node stops.</summary>
     private static async Task TailAsync(HttpContext http, Cluster cluster)
     {
         http.Response.ContentType = "application/x-ndjson";
         ReverseProxy.DisableBuffering(http.Response);
         if (HttpMethods.IsHead(http.Request.Method)) return;
-        var events = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(EventLimit) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
+        var events = Channel.CreateBounded<byte[]>(
+            new BoundedChannelOptions(EventLimit) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
         var tail = cluster.System.ActorOf(TailActor.Props(cluster, events.Writer));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted, http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
@@ -117,7 +106,7 @@ internal static class AkkaEndpoints
         }
         catch (OperationCanceledException)
         {
-            // The client has disconnected, or the node stops. This is how a stream ends.
+            // The stream ends normally when the client disconnects or the node stops.
         }
         finally
         {
@@ -134,17 +123,16 @@ internal static class AkkaEndpoints
         public TailActor(Cluster cluster, ChannelWriter<byte[]> lines)
         {
             (_cluster, _lines) = (cluster, lines);
-            Receive<ClusterEvent.UnreachableMember>(happened => Tell(happened.Member, true, "unreachable"));
-            Receive<ClusterEvent.ReachableMember>(happened => Tell(happened.Member, false, "reachable"));
-            Receive<ClusterEvent.IMemberEvent>(happened => Tell(happened.Member, _cluster.State.Unreachable.Contains(happened.Member), NameOf(happened)));
-            Receive<ClusterEvent.LeaderChanged>(changed => _lines.TryWrite(KvJson.Object(json =>
-            {
-                json.WriteString("event", "leader");
-                json.WriteString("address", changed.Leader?.ToString() ?? "");
-            })));
+            Receive<ClusterEvent.UnreachableMember>(change => Publish(change.Member, true, "unreachable"));
+            Receive<ClusterEvent.ReachableMember>(change => Publish(change.Member, false, "reachable"));
+            Receive<ClusterEvent.IMemberEvent>(
+                change => Publish(change.Member, _cluster.State.Unreachable.Contains(change.Member), NameOf(change)));
+            Receive<ClusterEvent.LeaderChanged>(
+                change => Publish(new AkkaEventInfo { Event = "leader", Address = change.Leader?.ToString() ?? "" }));
         }
 
-        public static Props Props(Cluster cluster, ChannelWriter<byte[]> lines) => Akka.Actor.Props.Create(() => new TailActor(cluster, lines));
+        public static Props Props(Cluster cluster, ChannelWriter<byte[]> lines) =>
+            Akka.Actor.Props.Create(() => new TailActor(cluster, lines));
 
         protected override void PreStart() => _cluster.Subscribe(
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
@@ -156,11 +144,24 @@ internal static class AkkaEndpoints
             _lines.TryComplete();
         }
 
-        /// <summary>The name of the event's type without its prefix <c>Member</c>, such as <c>up</c> or <c>removed</c>.</summary>
-        private static string NameOf(ClusterEvent.IMemberEvent happened) =>
-            happened.GetType().Name.Replace("Member", "", StringComparison.Ordinal).ToLower(CultureInfo.InvariantCulture);
+        /// <summary>The event's type name without the <c>Member</c> prefix, such as <c>up</c> or <c>removed</c>.</summary>
+        private static string NameOf(ClusterEvent.IMemberEvent change) =>
+            change.GetType().Name.Replace("Member", "", StringComparison.Ordinal).ToLower(CultureInfo.InvariantCulture);
 
-        private void Tell(Member member, bool isUnreachable, string eventName) =>
-            _lines.TryWrite(KvJson.Object(json => WriteFields(json, member, isUnreachable, eventName)));
+        private void Publish(Member member, bool isUnreachable, string eventName)
+        {
+            var info = Describe(member, isUnreachable);
+            Publish(new AkkaEventInfo
+            {
+                Event = eventName,
+                Address = info.Address,
+                Roles = info.Roles,
+                Status = info.Status,
+                IsUnreachable = info.IsUnreachable,
+                AppVersion = info.AppVersion,
+            });
+        }
+
+        private void Publish(AkkaEventInfo info) => _lines.TryWrite(ApiJson.Serialize(info));
     }
 }

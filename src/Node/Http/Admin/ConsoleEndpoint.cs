@@ -4,13 +4,13 @@ using System.Security.Cryptography;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Serves the console, a page for browsers (src/Console), from files that are part of the assembly. <c>/</c> leads a browser there, and tells other
-/// clients in one line what this server is.
+/// Serves the web console (src/Console) from embedded resources. <c>/</c> redirects browsers to the console and gives other clients a
+/// one-line description of the server.
 /// </summary>
 /// <remarks>
-/// The page holds no data. It asks the same routes as any client, with the admin token where they take one, so it can do nothing that its reader could
-/// not do with <c>curl</c>. The policy lets it load and ask nothing but this node, run no script but its own files, and stand in no frame of another
-/// page, which could make a reader click what they do not see.
+/// The page contains no data. It calls the same routes as any client, with the admin token where required, so it grants nothing beyond what
+/// <c>curl</c> can do. The content security policy restricts scripts and requests to this node, and forbids framing to prevent
+/// clickjacking.
 /// </remarks>
 internal static class ConsoleEndpoint
 {
@@ -19,18 +19,20 @@ internal static class ConsoleEndpoint
     private const string Resources = "AkkaKv.Node.Console.";
 
     private const string Policy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
+        + "form-action 'none'; frame-ancestors 'none'";
 
-    private static readonly Lazy<FrozenDictionary<string, PageFile>> Files = new(() => typeof(ConsoleEndpoint).Assembly.GetManifestResourceNames()
+    private static readonly Lazy<FrozenDictionary<string, PageFile>> Files = new(() => typeof(ConsoleEndpoint).Assembly
+        .GetManifestResourceNames()
         .Where(name => name.StartsWith(Resources, StringComparison.Ordinal))
         .ToFrozenDictionary(name => name[Resources.Length..], PageFile.Read));
 
-    /// <summary>The names of the files.</summary>
+    /// <summary>The console's file names.</summary>
     public static IEnumerable<string> Names => Files.Value.Keys;
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        // A host that has these paths for itself keeps them.
+        // If the host application maps the same paths, its routes take precedence.
         routes.MapGet("/", GreetAsync).WithOrder(1);
         routes.MapGet(Path, http => SendAsync(http, "index.html")).WithOrder(1);
         routes.MapGet($"{Path}/{{file}}", http => SendAsync(http, (string)http.GetRouteValue("file")!)).WithOrder(1);
@@ -42,17 +44,17 @@ internal static class ConsoleEndpoint
         if (!http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
         {
             var name = http.RequestServices.GetRequiredService<NodeSettings>().Name;
-            return http.Response.WriteAsync($"This is {name}, a node of AkkaKv. Keys are under /kv/, and browsers find a console at {Path}.\n");
+            return http.Response.WriteAsync($"This is AkkaKv node {name}. Keys are under /kv/, and the web console is at {Path}.\n");
         }
 
-        // Relative, because a proxy may serve the node below a path of its own.
+        // The redirect is relative, because a proxy may serve the node under a path prefix.
         http.Response.Redirect(Path[1..]);
         return Task.CompletedTask;
     }
 
     private static async Task SendAsync(HttpContext http, string name)
     {
-        // The page names its files relative to its own address, so that must not end in a slash.
+        // The page uses relative links, which break if its URL ends in a slash.
         if (name == "index.html" && http.Request.Path.Value!.EndsWith('/'))
         {
             http.Response.Redirect($"..{Path}");
@@ -82,7 +84,8 @@ internal static class ConsoleEndpoint
 
         http.Response.ContentType = file.ContentType;
         http.Response.ContentLength = file.Content.Length;
-        if (!HttpMethods.IsHead(http.Request.Method)) await http.Response.Body.WriteAsync(file.Content, http.RequestAborted).ConfigureAwait(false);
+        if (!HttpMethods.IsHead(http.Request.Method))
+            await http.Response.Body.WriteAsync(file.Content, http.RequestAborted).ConfigureAwait(false);
     }
 
     private sealed record PageFile(byte[] Content, string ContentType, string ETag)

@@ -3,8 +3,8 @@ using Akka.Event;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>POST /cluster/links:cut</c> and <c>:restore</c>, to try out a partition on one machine. A node has these routes only with
-/// <c>akkakv.trials.cut-links</c>.
+/// <c>POST /cluster/links:cut</c> and <c>:restore</c>, which simulate a network partition on one machine. The routes exist only if
+/// <c>akkakv.trials.cut-links</c> is on.
 /// </summary>
 internal static class FaultInjectionEndpoints
 {
@@ -21,21 +21,17 @@ internal static class FaultInjectionEndpoints
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         var others = node.Context.Ring?.Members.Where(member => member.ReplicaId != node.Context.Self).ToList() ?? [];
         if (names.FirstOrDefault(name => others.All(member => member.Name != name)) is { } unknown)
-            throw new BadHttpInput($"'{unknown}' is no other member. The members are {string.Join(", ", others.Select(member => member.Name))}.");
+            throw new BadHttpInput($"'{unknown}' is not a peer. The peers are {string.Join(", ", others.Select(peer => peer.Name))}.");
 
         var addresses = others.Where(member => names.Contains(member.Name)).Select(node.Peers.Addresses.Of).ToList();
         node.Peers.CutLinks.Cut(addresses);
         if (node.Administration.System is { } system)
         {
-            system.Log.Warning("TRIAL: {0}", names.Length == 0 ? "all links are restored" : $"the links to {string.Join(" and ", names)} are cut");
+            system.Log.Warning(
+                "Fault injection: {0}", names.Length == 0 ? "restored all links" : $"cut the links to {string.Join(" and ", names)}");
             foreach (var address in addresses) OutgoingConnections.Of(system).Close(address.Host, address.Port);
         }
 
-        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(json =>
-        {
-            json.WriteStartArray("cut");
-            foreach (var name in names) json.WriteStringValue(name);
-            json.WriteEndArray();
-        })).ConfigureAwait(false);
+        await HttpDoor.OkAsync(http, new CutLinksResponse { Cut = names }).ConfigureAwait(false);
     });
 }

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>POST /kv:batch</c>: the requests of the .NET client, in their binary encoding (<see cref="BatchFormat"/>).</summary>
+/// <summary><c>POST /kv:batch</c>: the .NET client's requests in their binary encoding (<see cref="BatchFormat"/>).</summary>
 /// <remarks>
 /// The route keeps no session, so any node can take any batch. It accepts only client requests, and passes them through the same
 /// router, admission control and origin checks as the other key routes. An error status means that nothing was executed.

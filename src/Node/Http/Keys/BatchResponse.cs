@@ -14,11 +14,11 @@ internal sealed class BatchResponse : IDisposable
     {
         (_http, _unread) = (http, unread);
         http.Response.ContentType = BatchFormat.ContentType;
-        PageGate.DisarmValue(http.Response);
+        PageGate.SandboxValue(http.Response);
         ReverseProxy.DisableBuffering(http.Response);
     }
 
-    /// <param name="number">The number of the request.</param>
+    /// <param name="number">The request's number within the batch.</param>
     /// <param name="reply">Its response.</param>
     /// <param name="isRead">
     /// Whether a large response may be replaced by <see cref="Overloaded"/>. For a write, that would claim that nothing was written.

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>POST /kv:add?key=KEY&amp;by=1</c>: adds to the number of a strong key, and answers the sum.</summary>
+/// <summary><c>POST /kv:add?key=KEY&amp;by=1</c>: adds to the counter in a strong key and returns the new value.</summary>
 internal static class CounterEndpoint
 {
     private const string Path = "/kv:add";
@@ -19,10 +19,10 @@ internal static class CounterEndpoint
         }
 
         HttpDoor.Describe(http, added.Context, added.ETag, added.Version, added.Replicas);
-        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(json =>
+        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, RowJson.Object(json =>
         {
-            KvJson.Bytes(json, "key", add.Key.Span);
-            // As GET shows it. Many readers of JSON would round a long number.
+            ApiJson.WriteBytes(json, "key", add.Key.Span);
+            // A string, as in GET responses. Many JSON parsers would round a 64-bit number.
             json.WriteString("value", added.Number.ToString(CultureInfo.InvariantCulture));
             json.WriteString("version", added.Version);
         })).ConfigureAwait(false);

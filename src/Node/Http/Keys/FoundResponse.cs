@@ -4,7 +4,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace AkkaKv.Node;
 
-/// <summary>The answer to a GET of a key that has a value: as JSON, as raw bytes, or 304 if the client has it already.</summary>
+/// <summary>Responds to a GET of an existing key with JSON, raw bytes, or 304 if the client's copy is current.</summary>
 internal static class FoundResponse
 {
     private const string BytesType = "application/octet-stream";
@@ -16,12 +16,12 @@ internal static class FoundResponse
         var tag = EntityTag.HeaderOf(found.ETag, isRaw);
         HttpDoor.Describe(http, found.Context, etag: "", found.Version, found.Replicas);
         http.Response.Headers.ETag = tag;
-        PageGate.DisarmValue(http.Response);
+        PageGate.SandboxValue(http.Response);
         if (found.IsSloppy) http.Response.Headers["X-AkkaKv-Sloppy"] = "true";
         if (only is { ExpiresAtUnixMilliseconds: { } end })
         {
-            http.Response.Headers["X-AkkaKv-Expires-At"] = KvJson.TimeOf(end);
-            http.Response.Headers["X-AkkaKv-Ttl"] = KvJson.SecondsOf(only).ToString(CultureInfo.InvariantCulture);
+            http.Response.Headers["X-AkkaKv-Expires-At"] = ApiJson.FormatTime(end);
+            http.Response.Headers["X-AkkaKv-Ttl"] = RowJson.SecondsOf(only).ToString(CultureInfo.InvariantCulture);
         }
 
         if (http.Request.Headers.IfNoneMatch.Any(tags => tags?.Trim() == "*" || tags?.Contains(tag, StringComparison.Ordinal) == true))
@@ -38,16 +38,18 @@ internal static class FoundResponse
         }
 
         var status = only is null ? StatusCodes.Status300MultipleChoices : StatusCodes.Status200OK;
-        await HttpDoor.JsonAsync(http, status, KvJson.Object(json => KvJson.Row(json, get.Key, found, withContentType: false))).ConfigureAwait(false);
+        var body = RowJson.Object(json => RowJson.Row(json, get.Key, found, withContentType: false));
+        await HttpDoor.JsonAsync(http, status, body).ConfigureAwait(false);
     }
 
     /// <summary>
-    /// The header <c>Content-Type</c> for a value. Earlier releases have stored types that a header cannot carry; such a value is sent as plain bytes.
+    /// The <c>Content-Type</c> header for a value. Older releases could store types that are invalid in a header. Those values are sent as
+    /// <c>application/octet-stream</c>.
     /// </summary>
     internal static string ContentTypeOf(string stored) =>
         stored.Length > 0 && ContentTypeLimits.IsCarriedByHttp(stored) ? stored : BytesType;
 
-    /// <summary>True if the client prefers the raw value to JSON: <c>Accept</c> names the value's own type or bytes, and not JSON before them.</summary>
+    /// <summary>True if <c>Accept</c> ranks the value's content type or <c>application/octet-stream</c> above JSON.</summary>
     private static bool WantsBytes(HttpRequest request, string contentType)
     {
         if (!MediaTypeHeaderValue.TryParseList(request.Headers.Accept, out var accepted)) return false;

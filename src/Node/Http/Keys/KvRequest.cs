@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Http.Features;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Translates an HTTP request under <c>/kv</c> into a message for the router. Throws <see cref="BadHttpInput"/> if the request is malformed.
+/// Translates an HTTP request under <c>/kv</c> into a router message. Throws <see cref="BadHttpInput"/> if the request is malformed.
 /// </summary>
 internal sealed class KvRequest
 {
-    /// <summary>Carries the context of a read to a later write, sealed, as base64url.</summary>
+    /// <summary>Carries the causal context from a read to a later write, as a sealed base64url token.</summary>
     public const string ContextHeader = "X-AkkaKv-Context";
 
     private const string WriteIdHeader = "X-AkkaKv-Write-Id";
@@ -27,14 +27,14 @@ internal sealed class KvRequest
     private readonly HttpRequest _http;
     private readonly RequestTarget _target;
 
-    /// <summary>Parses the request target, and refuses parameters that the method does not have.</summary>
+    /// <summary>Parses the request target and rejects parameters that the operation does not support.</summary>
     /// <param name="http">The request.</param>
     /// <param name="path">The path of the route.</param>
     public KvRequest(HttpRequest http, string path = "/kv")
     {
         _http = http;
         var raw = http.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        if (!RequestTarget.TryParse(raw, path, out var target, out var fault)) throw new BadHttpInput(fault);
+        if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
         _target = target;
         var known = HttpMethods.IsPut(http.Method) ? PutParameters
             : HttpMethods.IsPost(http.Method) ? path switch
@@ -47,16 +47,16 @@ internal sealed class KvRequest
             : Key is null ? ScanParameters
             : GetParameters;
         if (_target.Parameters.FirstOrDefault(name => !known.Contains(name)) is { } unknown)
-            throw new BadHttpInput($"The parameter '{unknown}' is unknown here; the parameters are {string.Join(", ", known)}.");
+            throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
         if (_target.PathKey is not null && _target.BytesOf("key") is not null)
             throw new BadHttpInput("The key is given both in the path and in the query.");
     }
 
-    /// <summary>The key; null if the request names none.</summary>
+    /// <summary>The key, or null if the request has none.</summary>
     public byte[]? Key => _target.PathKey ?? _target.BytesOf("key");
 
-    /// <summary>Tells the client how its <c>+</c> was understood; empty if it sent none.</summary>
-    public string PlusNote => _target.HasPlus ? "A '+' in the query is a plus here; a space is %20." : "";
+    /// <summary>Explains how a <c>+</c> in the query was interpreted. Empty if the query has none.</summary>
+    public string PlusNote => _target.HasPlus ? "A '+' in the query is a literal plus sign. Use %20 for a space." : "";
 
     public TimeSpan? Timeout => _target.TextOf("timeout") is { } text
         ? int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
@@ -75,7 +75,7 @@ internal sealed class KvRequest
             }
             catch (FormatException)
             {
-                throw new BadHttpInput(new BadContext("is not one that this cluster gave: it is not base64url"));
+                throw new BadHttpInput(new BadContext("was not issued by this cluster: it is not valid base64url"));
             }
         }
     }
@@ -85,8 +85,9 @@ internal sealed class KvRequest
     {
         var inQuery = _target.BytesOf("value");
         if (_http.Headers.ContentRange.Count > 0)
-            throw new BadHttpInput("Content-Range: a PUT replaces the whole value and cannot write a part of it. Send the whole value, without that header.");
-        var body = await RequestBody.ReadAsync(_http, valueBytesLimit, bytes => new ValueTooLarge(bytes, valueBytesLimit)).ConfigureAwait(false);
+            throw new BadHttpInput("Content-Range is not supported: a PUT replaces the whole value. Send the request without it.");
+        var body = await RequestBody.ReadAsync(_http, valueBytesLimit, bytes => new ValueTooLarge(bytes, valueBytesLimit))
+            .ConfigureAwait(false);
         if (inQuery is not null && body.Length > 0) throw new BadHttpInput("The value is given both in the body and in the query.");
         return new Put(RequiredKey(), inQuery ?? body)
         {
@@ -113,13 +114,13 @@ internal sealed class KvRequest
         Condition = Condition(),
     };
 
-    /// <summary>Reads an addition; without <c>by</c>, of 1.</summary>
+    /// <summary>Reads a counter addition. <c>by</c> defaults to 1.</summary>
     public Add ReadAdd()
     {
-        RefuseBody();
+        RejectBody();
         var by = 1L;
         if (_target.TextOf("by") is { } text && !long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out by))
-            throw new BadHttpInput($"by is '{text}'; it must be a whole number from {long.MinValue} to {long.MaxValue}.");
+            throw new BadHttpInput($"by is '{text}'; it must be an integer from {long.MinValue} to {long.MaxValue}.");
         return new Add(RequiredKey(), by)
         {
             Timeout = Timeout,
@@ -130,28 +131,42 @@ internal sealed class KvRequest
         };
     }
 
-    /// <summary>Reads a request for a lease. Without a holder, it is for a new one.</summary>
+    /// <summary>Reads a lease request. If it has no holder, a new holder ID is generated.</summary>
     public Acquire ReadAcquire()
     {
-        RefuseBody();
-        var duration = TimeToLive() ?? throw new BadHttpInput("There is no ttl: say how many seconds the lease lasts, such as ttl=30.");
+        RejectBody();
+        var duration = TimeToLive() ?? throw new BadHttpInput("ttl is required. Specify the lease duration in seconds, such as ttl=30.");
         var token = 0L;
-        if (_target.TextOf("token") is { } text && (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out token) || token == 0))
-            throw new BadHttpInput($"token is '{text}'; it must be the token of the lease that is to last longer.");
-        if (token != 0 && _target.TextOf("holder") is null) throw new BadHttpInput("A token needs its holder: give both as the answer named them.");
-        return new Acquire(RequiredKey(), Holder() ?? Guid.NewGuid(), duration) { FencingToken = token, Name = _target.TextOf("name") ?? "", Timeout = Timeout };
+        if (_target.TextOf("token") is { } text
+            && (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out token) || token == 0))
+        {
+            throw new BadHttpInput($"token is '{text}'; it must be the fencing token of the lease to renew.");
+        }
+
+        if (token != 0 && _target.TextOf("holder") is null)
+            throw new BadHttpInput("token requires holder. Pass both values from the /kv:acquire response.");
+        return new Acquire(RequiredKey(), Holder() ?? Guid.NewGuid(), duration)
+        {
+            FencingToken = token,
+            Name = _target.TextOf("name") ?? "",
+            Timeout = Timeout,
+        };
     }
 
-    /// <summary>Reads how long a request for a lease waits in the queue; zero by default.</summary>
+    /// <summary>Reads how long a lease request waits in the queue. The default is zero.</summary>
     public TimeSpan ReadWait() => _target.TextOf("wait") is not { } text ? TimeSpan.Zero
-        : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds <= MaximumWaitSeconds
+        : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
+            && seconds <= MaximumWaitSeconds
             ? TimeSpan.FromSeconds((double)seconds)
-            : throw new BadHttpInput($"wait is '{text}'; it must be seconds from 0 to {MaximumWaitSeconds}.");
+            : throw new BadHttpInput($"wait is '{text}'; it must be a number of seconds from 0 to {MaximumWaitSeconds}.");
 
     public Release ReadRelease()
     {
-        RefuseBody();
-        return new Release(RequiredKey(), Holder() ?? throw new BadHttpInput("There is no holder: give the one that the answer to /kv:acquire named.")) { Timeout = Timeout };
+        RejectBody();
+        return new Release(RequiredKey(), Holder() ?? throw new BadHttpInput("holder is required. Pass the value from /kv:acquire."))
+        {
+            Timeout = Timeout,
+        };
     }
 
     public Get ReadGet() => new(RequiredKey())
@@ -181,7 +196,7 @@ internal sealed class KvRequest
             }
             catch (FormatException)
             {
-                throw new BadHttpInput("cursor is malformed; it must be the header X-AkkaKv-Cursor of the page before.");
+                throw new BadHttpInput("cursor is malformed; it must be the X-AkkaKv-Cursor header of the previous page.");
             }
         }
 
@@ -195,11 +210,11 @@ internal sealed class KvRequest
         };
     }
 
-    /// <summary>A form in the body would be overlooked, and defaults taken in place of what it says.</summary>
-    private void RefuseBody()
+    /// <summary>Form data in the body would otherwise be silently ignored, and the defaults used instead.</summary>
+    private void RejectBody()
     {
         if (_http.ContentLength is > 0 || _http.Headers.TransferEncoding.Count > 0)
-            throw new BadHttpInput("The request has a body. Give everything in the query, behind the '?'.");
+            throw new BadHttpInput("This route does not accept a body. Pass the parameters in the query string.");
     }
 
     private Guid? Holder() => _target.TextOf("holder") is not { } text ? null
@@ -208,7 +223,7 @@ internal sealed class KvRequest
 
     private byte[] RequiredKey() => Key is { Length: > 0 } key
         ? key
-        : throw new BadHttpInput("There is no key: give it in the path (/kv/name) or in the query (/kv?key=name).");
+        : throw new BadHttpInput("A key is required. Pass it in the path (/kv/name) or in the query (/kv?key=name).");
 
     private bool Flag(string name) => _target.TextOf(name) switch
     {
@@ -225,14 +240,14 @@ internal sealed class KvRequest
 
     private WriteId? WriteIdOf() => HeaderOf(WriteIdHeader) is not { } text ? null
         : WriteId.TryParse(text, out var id) ? id
-        : throw new BadHttpInput($"{WriteIdHeader} is '{text}'; it must be 32 hex digits, '-', a number, and for a repetition ';retry'.");
+        : throw new BadHttpInput($"{WriteIdHeader} is '{text}'; it must be 32 hex digits, '-' and a number, plus ';retry' on a retry.");
 
     private WriteCondition Condition()
     {
         var conditions = new List<WriteCondition>();
         if (_target.TextOf("version") is { } version) conditions.Add(new WriteCondition(WriteConditionKind.VersionIs, version));
         if (_http.Headers.IfMatch.Count > 1 || _http.Headers.IfNoneMatch.Count > 1)
-            throw new BadHttpInput("A write takes one condition at a time: If-Match or If-None-Match is given twice.");
+            throw new BadHttpInput("A write can have only one condition, but If-Match or If-None-Match is given twice.");
         if (_http.Headers.IfMatch is [{ } match])
         {
             conditions.Add(match.Trim() == "*"
@@ -244,10 +259,10 @@ internal sealed class KvRequest
         {
             conditions.Add(noneMatch.Trim() == "*"
                 ? new WriteCondition(WriteConditionKind.DoesNotExist)
-                : throw new BadHttpInput("If-None-Match of a write must be '*'."));
+                : throw new BadHttpInput("If-None-Match must be '*' on a write."));
         }
 
-        if (conditions.Count > 1) throw new BadHttpInput("A write takes one condition at a time.");
+        if (conditions.Count > 1) throw new BadHttpInput("A write can have only one condition.");
         return conditions.FirstOrDefault();
     }
 
@@ -266,21 +281,21 @@ internal sealed class KvRequest
         if (text.StartsWith("W/", StringComparison.Ordinal)) text = text[2..];
         return text.Length > 2 && text[0] == '"' && text[^1] == '"' && !text[1..^1].Contains('"', StringComparison.Ordinal)
             ? EntityTag.VersionsOf(text[1..^1])
-            : throw new BadHttpInput($"If-Match is {header}; it must be one ETag in double quotes, as a GET gives it, or '*'.");
+            : throw new BadHttpInput($"If-Match is {header}; it must be one ETag in double quotes, as returned by GET, or '*'.");
     }
 }
 
-/// <summary>A request that is malformed or too large, or that the node has no room for. Nothing was done.</summary>
+/// <summary>Rejects a request that is malformed, too large or over the node's capacity. Nothing was executed.</summary>
 internal sealed class BadHttpInput : Exception
 {
-    /// <param name="message">What is wrong with the request. The answer has the status 400.</param>
+    /// <param name="message">What is wrong with the request. The response has status 400.</param>
     public BadHttpInput(string message)
         : base(message) => Failure = new BadRequest(message);
 
-    /// <param name="failure">The answer, for failures that have a status of their own.</param>
+    /// <param name="failure">A failure that determines its own status code.</param>
     public BadHttpInput(RequestFailure failure)
         : base(failure.Message) => Failure = failure;
 
-    /// <summary>The answer for the client.</summary>
+    /// <summary>The failure to send to the client.</summary>
     public RequestFailure Failure { get; }
 }

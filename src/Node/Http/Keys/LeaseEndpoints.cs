@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>POST /kv:acquire</c> takes or renews the lease of a strong key, <c>POST /kv:release</c> ends it.</summary>
+/// <summary><c>POST /kv:acquire</c> acquires or renews a lease on a strong key, and <c>POST /kv:release</c> releases it.</summary>
 internal static class LeaseEndpoints
 {
     private const string AcquirePath = "/kv:acquire";
@@ -20,7 +20,7 @@ internal static class LeaseEndpoints
         var (acquire, wait) = (request.ReadAcquire(), request.ReadWait());
         var time = http.RequestServices.GetRequiredService<NodeParts>().Context.Time;
         var started = time.GetTimestamp();
-        // A caller that disconnects stops the polling, and so loses its place.
+        // If the caller disconnects, polling stops and the caller loses its place in the queue.
         var (reply, sentAt) = await LeaseWait.RunAsync(
             (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), acquire, wait, time, http.RequestAborted).ConfigureAwait(false);
         if (reply is not Acquired acquired)
@@ -30,20 +30,22 @@ internal static class LeaseEndpoints
         }
 
         HttpDoor.Describe(http, acquired.Context, acquired.ETag, acquired.Version, acquired.Replicas);
-        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(json =>
+        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, RowJson.Object(json =>
         {
-            KvJson.Bytes(json, "key", acquire.Key.Span);
+            ApiJson.WriteBytes(json, "key", acquire.Key.Span);
             json.WriteString("holder", acquire.Holder.ToString("N"));
             json.WriteNumber("token", acquired.FencingToken);
             json.WriteNumber("ttl", acquire.Duration.TotalSeconds);
-            if (wait > TimeSpan.Zero) json.WriteNumber("waited", Math.Floor(time.GetElapsedTime(started, sentAt).TotalMilliseconds) / 1000);
+            if (wait > TimeSpan.Zero)
+                json.WriteNumber("waited", Math.Floor(time.GetElapsedTime(started, sentAt).TotalMilliseconds) / 1000);
         })).ConfigureAwait(false);
     }
 
     private static async Task ReleaseAsync(HttpContext http)
     {
         var release = new KvRequest(http.Request, ReleasePath).ReadRelease();
-        if (await HttpDoor.AskAsync(http, release, release.Timeout).ConfigureAwait(false) is RequestFailure failure) await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
+        var reply = await HttpDoor.AskAsync(http, release, release.Timeout).ConfigureAwait(false);
+        if (reply is RequestFailure failure) await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
         else http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 }

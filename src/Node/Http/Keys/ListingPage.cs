@@ -4,34 +4,35 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Fills a page of <c>GET /kv</c>. A <see cref="Scan"/> ends with its partition, and most partitions may hold nothing that is wanted. So the page goes
-/// on to the next ones until it is full, or until its time is over.
+/// Fills one page of <c>GET /kv</c>. A <see cref="Scan"/> stops at the end of its partition, and most partitions may have no matching keys,
+/// so this class continues through the following partitions until the page is full or its time is up.
 /// </summary>
 /// <remarks>
-/// Several partitions are asked at the same time: as many as the page has room for, going by those that it has read. Cursors alone decide where the
-/// page goes on, so a page stays whole while the ring changes. The answers of partitions that were asked too early are dropped.
+/// It scans several partitions concurrently: as many as should fit in the page, judging by those already read. Only cursors determine where
+/// the page continues, so no keys are skipped during a ring change. A speculative result that does not start at the current cursor is
+/// discarded.
 /// </remarks>
-/// <param name="ask">Answers a scan of one partition.</param>
-/// <param name="ring">Tells where the next partitions begin; null while there is no ring.</param>
+/// <param name="ask">Scans one partition.</param>
+/// <param name="ring">Provides the partition boundaries. Null while no ring exists.</param>
 /// <param name="time">The monotonic clock.</param>
 internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring, TimeProvider time)
 {
-    /// <summary>The page takes no further row once its keys and values have this size.</summary>
+    /// <summary>The page is full once its keys and values reach this size.</summary>
     public const int LimitBytes = 1024 * 1024;
 
-    /// <summary>Most partitions that are asked at the same time.</summary>
+    /// <summary>The maximum number of partitions that are scanned concurrently.</summary>
     public const int AheadLimit = 16;
 
     /// <summary>
-    /// After this time the page ends, if it has any key. It is short, because the reader sees nothing until then. An empty page may take longer, because it
-    /// looks like an empty store.
+    /// A non-empty page ends after this time, which is short because the client sees nothing until then. An empty page may take longer,
+    /// because it looks like an empty store.
     /// </summary>
     private static readonly TimeSpan FillTime = TimeSpan.FromSeconds(1);
 
     private readonly ImmutableArray<ScanRow>.Builder _rows = ImmutableArray.CreateBuilder<ScanRow>();
     private long _bytes;
 
-    /// <summary>Partitions that the page has read to their end.</summary>
+    /// <summary>The number of partitions that have been read completely.</summary>
     private int _partitions;
 
     /// <summary>Reads a page for an HTTP request.</summary>
@@ -43,11 +44,11 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
     }
 
     /// <summary>
-    /// Returns a <see cref="ScanPage"/>, or the failure of the first partition. A later failure ends the page before the partition that has it.
+    /// Returns a <see cref="ScanPage"/>, or a failure if the first partition fails. If a later partition fails, the page ends before it.
     /// </summary>
-    /// <param name="scan">What to read, and from where.</param>
-    /// <param name="timeout">The time that the whole page may take.</param>
-    /// <param name="cancellation">Cancelled when the client has gone.</param>
+    /// <param name="scan">The prefix, limit and starting cursor.</param>
+    /// <param name="timeout">The timeout for the whole page.</param>
+    /// <param name="cancellation">Canceled when the client disconnects.</param>
     public async Task<ClientReply> ReadAsync(Scan scan, TimeSpan timeout, CancellationToken cancellation)
     {
         var started = time.GetTimestamp();
@@ -58,8 +59,8 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
         {
             var left = isFirst ? timeout : timeout - time.GetElapsedTime(started);
             var starts = StartsFrom(cursor, ahead);
-            var replies = await Task.WhenAll(starts.Select(start => ask(scan with { Cursor = start, Limit = scan.Limit - _rows.Count, Timeout = left })))
-                .ConfigureAwait(false);
+            var scans = starts.Select(start => ask(scan with { Cursor = start, Limit = scan.Limit - _rows.Count, Timeout = left }));
+            var replies = await Task.WhenAll(scans).ConfigureAwait(false);
             for (var i = 0; i < replies.Length && starts[i].Span.SequenceEqual(cursor.Span); i++)
             {
                 if (replies[i] is not ScanPage page) return isFirst ? replies[i] : new ScanPage(_rows.ToImmutable(), cursor);
@@ -71,18 +72,20 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
 
             var isOver = time.GetElapsedTime(started) >= (_rows.Count > 0 ? fillTime : searchTime);
             if (isOver || cancellation.IsCancellationRequested) return new ScanPage(_rows.ToImmutable(), cursor);
-            ahead = IsPartitionStart(cursor) ? Math.Clamp(Room(scan), 1, Math.Min(2 * ahead, AheadLimit)) : 1;
+            ahead = IsPartitionStart(cursor) ? Math.Clamp(RemainingPartitions(scan), 1, Math.Min(2 * ahead, AheadLimit)) : 1;
         }
     }
 
     private bool IsFull(Scan scan) => _rows.Count >= scan.Limit || _bytes >= LimitBytes;
 
-    /// <summary>Adds the wanted rows. Returns the cursor behind the last row if the page became full before the end of the answer.</summary>
+    /// <summary>
+    /// Adds the matching rows. If the page fills up before the rows run out, returns the cursor after the last added row.
+    /// </summary>
     private ReadOnlyMemory<byte>? Take(Scan scan, ScanPage page)
     {
         foreach (var row in page.Rows)
         {
-            // A coordinator of an earlier release sends every key.
+            // A coordinator that runs an older release does not filter by prefix.
             if (!row.Key.Span.StartsWith(scan.Prefix.Span)) continue;
             if (IsFull(scan)) return RowKey.After(RowKey.Of(_rows[^1].Key.Span));
             _rows.Add(row);
@@ -93,8 +96,8 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
         return null;
     }
 
-    /// <summary>How many partitions more the page has room for, if they hold as much as those before.</summary>
-    private int Room(Scan scan)
+    /// <summary>Estimates how many more partitions fit in the page, assuming they are as large as the previous ones.</summary>
+    private int RemainingPartitions(Scan scan)
     {
         var filled = Math.Max((double)_rows.Count / scan.Limit, (double)_bytes / LimitBytes);
         return filled == 0 ? AheadLimit : (int)Math.Min(AheadLimit, _partitions * (1 - filled) / filled);
@@ -102,7 +105,7 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
 
     private static bool IsPartitionStart(ReadOnlyMemory<byte> cursor) => cursor.Length == RowKey.TokenBytes;
 
-    /// <summary>The cursor, and those at which the partitions after it begin.</summary>
+    /// <summary>Returns the cursor, followed by the start cursors of the next partitions.</summary>
     private List<ReadOnlyMemory<byte>> StartsFrom(ReadOnlyMemory<byte> cursor, int count)
     {
         var starts = new List<ReadOnlyMemory<byte>> { cursor };

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>POST /kv:get</c> and <c>POST /kv:put</c>: several keys in one request. The answer has a status for each key.</summary>
+/// <summary><c>POST /kv:get</c> and <c>POST /kv:put</c>: several keys in one request. The body is a <see cref="MultiResponse"/>.</summary>
 internal static class MultiEndpoints
 {
     private const string GetPath = "/kv:get";
@@ -12,8 +12,10 @@ internal static class MultiEndpoints
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost(GetPath, http => HandleAsync(http, async () => await new MultiRequestReader(http.Request, GetPath).ReadGetAsync().ConfigureAwait(false)));
-        routes.MapPost(PutPath, http => HandleAsync(http, async () => await new MultiRequestReader(http.Request, PutPath).ReadPutAsync().ConfigureAwait(false)));
+        routes.MapPost(GetPath, http => HandleAsync(
+            http, async () => await new MultiRequestReader(http.Request, GetPath).ReadGetAsync().ConfigureAwait(false)));
+        routes.MapPost(PutPath, http => HandleAsync(
+            http, async () => await new MultiRequestReader(http.Request, PutPath).ReadPutAsync().ConfigureAwait(false)));
     }
 
     private static Task HandleAsync(HttpContext http, Func<Task<MultiRequest>> read) => HttpDoor.GuardAsync(http, async () =>
@@ -22,8 +24,9 @@ internal static class MultiEndpoints
         switch (await HttpDoor.AskAsync(http, request, request.Timeout).ConfigureAwait(false))
         {
             case MultiReply multi:
-                PageGate.DisarmValue(http.Response);
-                await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, KvJson.Object(json => Write(json, request, multi))).ConfigureAwait(false);
+                PageGate.SandboxValue(http.Response);
+                var body = RowJson.Object(json => Write(json, request, multi));
+                await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, body).ConfigureAwait(false);
                 break;
             case RequestFailure failure:
                 await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
@@ -35,10 +38,10 @@ internal static class MultiEndpoints
     {
         json.WriteNumber("failures", multi.Failures);
         json.WriteStartArray("replies");
-        for (var place = 0; place < multi.Replies.Length; place++)
+        for (var index = 0; index < multi.Replies.Length; index++)
         {
             json.WriteStartObject();
-            Write(json, request.Requests[place].Key, multi.Replies[place]);
+            Write(json, request.Requests[index].Key, multi.Replies[index]);
             json.WriteEndObject();
         }
 
@@ -51,24 +54,24 @@ internal static class MultiEndpoints
         {
             case Found found:
                 json.WriteNumber("status", found.Versions.Length == 1 ? StatusCodes.Status200OK : StatusCodes.Status300MultipleChoices);
-                KvJson.Row(json, key, found, withContentType: true);
+                RowJson.Row(json, key, found, withContentType: true);
                 Describe(json, found.Context, found.ETag, version: "");
                 if (found.IsSloppy) json.WriteBoolean("sloppy", true);
                 break;
             case NotFound notFound:
                 json.WriteNumber("status", StatusCodes.Status404NotFound);
-                KvJson.Bytes(json, "key", key.Span);
+                ApiJson.WriteBytes(json, "key", key.Span);
                 Describe(json, notFound.Context, "", "");
                 break;
             case WriteDone done:
                 json.WriteNumber("status", StatusCodes.Status204NoContent);
-                KvJson.Bytes(json, "key", key.Span);
+                ApiJson.WriteBytes(json, "key", key.Span);
                 Describe(json, done.Context, done.ETag, done.Version);
                 if (done.UnseenReplaced > 0) json.WriteNumber("unseenReplaced", done.UnseenReplaced);
                 break;
             case RequestFailure failure:
                 json.WriteNumber("status", HttpDoor.StatusOf(failure));
-                KvJson.Bytes(json, "key", key.Span);
+                ApiJson.WriteBytes(json, "key", key.Span);
                 HttpDoor.WriteFailure(json, failure);
                 if (failure is PreconditionFailed condition) Describe(json, default, condition.ETag, condition.Version);
                 if (failure is VersionMismatch mismatch) Describe(json, default, mismatch.ETag, mismatch.Version);

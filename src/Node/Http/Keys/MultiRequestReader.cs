@@ -9,12 +9,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads a request for several keys: its options from the query, its entries from a JSON body. Throws <see cref="BadHttpInput"/> if the request is
-/// malformed; the message names the index of the wrong entry.
+/// Parses a multi-key request: options from the query, and entries from a <see cref="MultiGetBody"/> or <see cref="MultiPutBody"/>. Throws
+/// <see cref="BadHttpInput"/>, with the index of the invalid entry, if the request is malformed.
 /// </summary>
 internal sealed class MultiRequestReader
 {
-    /// <summary>Room for the largest request that is allowed, with its values in base64, and for property names and escapes.</summary>
+    /// <summary>Fits the largest allowed request with base64 values, property names and escapes.</summary>
     private const int BodyLimit = 2 * MultiRequest.MaximumBytes;
 
     private static readonly string[] GetParameters = ["r", "strict", "timeout"];
@@ -31,7 +31,7 @@ internal sealed class MultiRequestReader
     {
         _http = http;
         var raw = http.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        if (!RequestTarget.TryParse(raw, path, out var target, out var fault)) throw new BadHttpInput(fault);
+        if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
         _target = target;
     }
 
@@ -40,7 +40,8 @@ internal sealed class MultiRequestReader
         var (r, isStrict) = (Level("r", GetParameters), Strict());
         var gets = await ReadAsync("keys", entry => entry.ValueKind == JsonValueKind.String
             ? new Get(Text(entry, "the key")!) { R = r, IsStrict = isStrict }
-            : new Get(BytesOf(Checked(entry, KeyNames), "key")) { R = r, IsStrict = isStrict, Context = ContextOf(entry) }).ConfigureAwait(false);
+            : new Get(BytesOf(Checked(entry, KeyNames), "key")) { R = r, IsStrict = isStrict, Context = ContextOf(entry) })
+            .ConfigureAwait(false);
         return new MultiGet(gets) { Timeout = Timeout() };
     }
 
@@ -57,7 +58,7 @@ internal sealed class MultiRequestReader
         var key = BytesOf(entry, "key");
         var id = TextOf(entry, "writeId") is not { } text ? null
             : WriteId.TryParse(text, out var parsed) ? (WriteId?)parsed
-            : throw new BadHttpInput($"writeId is '{text}'; it must be 32 hex digits, '-', a number, and for a repetition ';retry'.");
+            : throw new BadHttpInput($"writeId is '{text}'; it must be 32 hex digits, '-' and a number, plus ';retry' on a retry.");
         var isDelete = entry.TryGetProperty("delete", out var delete) && delete.ValueKind switch
         {
             JsonValueKind.True => true,
@@ -78,7 +79,7 @@ internal sealed class MultiRequestReader
         }
 
         if (ValueNames.FirstOrDefault(name => entry.TryGetProperty(name, out _)) is { } surplus)
-            throw new BadHttpInput($"a delete has no {surplus}.");
+            throw new BadHttpInput($"a delete cannot have {surplus}.");
         return new Delete(key) { W = w, WriteId = id, Context = ContextOf(entry), Condition = Condition(entry) };
     }
 
@@ -87,23 +88,31 @@ internal sealed class MultiRequestReader
         var conditions = new List<WriteCondition>();
         if (TextOf(entry, "version") is { } version) conditions.Add(new WriteCondition(WriteConditionKind.VersionIs, version));
         if (TextOf(entry, "ifMatch") is { } tag)
-            conditions.Add(tag == "*" ? new WriteCondition(WriteConditionKind.Exists) : new WriteCondition(WriteConditionKind.ETagIs, EntityTag.VersionsOf(tag)));
+        {
+            conditions.Add(tag == "*"
+                ? new WriteCondition(WriteConditionKind.Exists)
+                : new WriteCondition(WriteConditionKind.ETagIs, EntityTag.VersionsOf(tag)));
+        }
         if (TextOf(entry, "ifNoneMatch") is { } none)
         {
-            if (none != "*") throw new BadHttpInput("ifNoneMatch of a write must be '*'.");
+            if (none != "*") throw new BadHttpInput("ifNoneMatch must be '*' on a write.");
             conditions.Add(new WriteCondition(WriteConditionKind.DoesNotExist));
         }
 
-        return conditions.Count > 1 ? throw new BadHttpInput("a write takes one condition at a time.") : conditions.FirstOrDefault();
+        return conditions.Count > 1 ? throw new BadHttpInput("a write can have only one condition.") : conditions.FirstOrDefault();
     }
 
     private async Task<ImmutableArray<T>> ReadAsync<T>(string list, Func<JsonElement, T> read)
     {
         using var document = await ParseAsync().ConfigureAwait(false);
         var root = document.RootElement;
-        if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty(list, out var entries) || entries.ValueKind != JsonValueKind.Array)
+        if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty(list, out var entries)
+            || entries.ValueKind != JsonValueKind.Array)
+        {
             throw new BadHttpInput($"The body must be a JSON object with a list '{list}'.");
-        if (root.GetPropertyCount() > 1) throw new BadHttpInput($"The body holds more than '{list}'; options belong in the query.");
+        }
+
+        if (root.GetPropertyCount() > 1) throw new BadHttpInput($"The body must contain only '{list}'; options belong in the query.");
         // Checked before the entries are read, because there may be millions of them.
         if (entries.GetArrayLength() > MultiRequest.MaximumEntries)
             throw new BadHttpInput(new TooManyEntries(entries.GetArrayLength(), MultiRequest.MaximumEntries));
@@ -138,7 +147,8 @@ internal sealed class MultiRequestReader
     }
 
     private TimeSpan? Timeout() => _target.TextOf("timeout") is not { } text ? null
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds) ? TimeSpan.FromMilliseconds(milliseconds)
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+            ? TimeSpan.FromMilliseconds(milliseconds)
         : throw new BadHttpInput($"timeout is '{text}'; it must be a number of milliseconds.");
 
     private bool Strict() => _target.TextOf("strict") switch
@@ -152,10 +162,10 @@ internal sealed class MultiRequestReader
     {
         if (_target.PathKey is not null) throw new BadHttpInput("The keys belong in the body, not in the path.");
         if (_target.Parameters.FirstOrDefault(parameter => !known.Contains(parameter)) is { } unknown)
-            throw new BadHttpInput($"The parameter '{unknown}' is unknown here; the parameters are {string.Join(", ", known)}.");
+            throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
         return _target.TextOf(name) is not { } text ? Consistency.Default
             : Consistency.TryParse(text, out var level) ? level
-            : throw new BadHttpInput($"{name} is '{text}'; it must be a number from 1, or a named level such as one, quorum or all.");
+            : throw new BadHttpInput($"{name} is '{text}'; it must be a positive number, or a level such as one, quorum or all.");
     }
 
     private static JsonElement Checked(JsonElement entry, string[] known)
@@ -164,17 +174,17 @@ internal sealed class MultiRequestReader
         foreach (var property in entry.EnumerateObject())
         {
             if (!known.Contains(property.Name))
-                throw new BadHttpInput($"'{property.Name}' is unknown here; the properties are {string.Join(", ", known)}.");
+                throw new BadHttpInput($"unknown property '{property.Name}'. Valid properties: {string.Join(", ", known)}.");
         }
 
         return entry;
     }
 
-    /// <summary>Reads bytes: a string under a name, or base64 under the same name with <c>64</c> appended.</summary>
+    /// <summary>Reads a string property, or its base64 variant, whose name ends in <c>64</c>.</summary>
     private static byte[] BytesOf(JsonElement entry, string name)
     {
         var (text, base64) = (TextOf(entry, name), TextOf(entry, name + "64"));
-        if ((text is null) == (base64 is null)) throw new BadHttpInput($"there must be either {name} or {name}64.");
+        if ((text is null) == (base64 is null)) throw new BadHttpInput($"exactly one of {name} and {name}64 is required.");
         if (text is not null) return Encoding.UTF8.GetBytes(text);
         try
         {
@@ -195,7 +205,7 @@ internal sealed class MultiRequestReader
         }
         catch (FormatException)
         {
-            throw new BadHttpInput("context is not one that this cluster gave: it is not base64url.");
+            throw new BadHttpInput("context was not issued by this cluster: it is not valid base64url.");
         }
     }
 
@@ -213,8 +223,8 @@ internal sealed class MultiRequestReader
         }
         catch (InvalidOperationException)
         {
-            // The string has an escaped lone surrogate, for which there is no UTF-8.
-            throw new BadHttpInput($"{name} is not valid Unicode; give bytes in base64, as key64 or value64.");
+            // The string contains an escaped lone surrogate, which UTF-8 cannot encode.
+            throw new BadHttpInput($"{name} is not valid Unicode; send binary data as base64 in key64 or value64.");
         }
     }
 }

@@ -3,40 +3,41 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads the body of a request: no further than to a limit, and not at all while the node has enough other large bodies (<see cref="Admission"/>).
-/// The bytes of a large body count there until its request is answered.
+/// Reads a request body up to a size limit, subject to admission control (<see cref="Admission"/>). A body counts against the admission
+/// limit until its response has been sent.
 /// </summary>
 internal static class RequestBody
 {
     /// <summary>Reads the whole body.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="limit">The largest body that is allowed, in bytes.</param>
-    /// <param name="tooLarge">Makes the failure for a larger body, of the bytes received or announced so far.</param>
-    /// <exception cref="BadHttpInput">The body is compressed or too large, or the node has enough other large bodies.</exception>
+    /// <param name="limit">The maximum body size in bytes.</param>
+    /// <param name="tooLarge">Creates the failure for an oversized body from the number of bytes received or announced.</param>
+    /// <exception cref="BadHttpInput">The body is compressed or too large, or the node is overloaded.</exception>
     public static async Task<byte[]> ReadAsync(HttpRequest request, int limit, Func<long, RequestFailure> tooLarge)
     {
-        if (UnsupportedContentEncoding.Of(request) is { } coded) throw new BadHttpInput(coded);
+        if (UnsupportedContentEncoding.Of(request) is { } encoded) throw new BadHttpInput(encoded);
         if (request.ContentLength > limit) throw new BadHttpInput(tooLarge(request.ContentLength.Value));
-        var counted = new Counted(request.HttpContext.RequestServices.GetRequiredService<NodeParts>());
-        request.HttpContext.Response.RegisterForDispose(counted);
+        var reservation = new Reservation(request.HttpContext.RequestServices.GetRequiredService<NodeParts>());
+        request.HttpContext.Response.RegisterForDispose(reservation);
         var body = request.ContentLength is { } announced
-            ? await ReadAnnouncedAsync(request, (int)announced, counted).ConfigureAwait(false)
-            : await ReadToEndAsync(request, limit, tooLarge, counted).ConfigureAwait(false);
-        counted.Complete();
+            ? await ReadAnnouncedAsync(request, (int)announced, reservation).ConfigureAwait(false)
+            : await ReadToEndAsync(request, limit, tooLarge, reservation).ConfigureAwait(false);
+        reservation.Complete();
         return body;
     }
 
     /// <summary>Reads a body of known length. The server delivers exactly as many bytes as <c>Content-Length</c> announces.</summary>
-    private static async Task<byte[]> ReadAnnouncedAsync(HttpRequest request, int bytes, Counted counted)
+    private static async Task<byte[]> ReadAnnouncedAsync(HttpRequest request, int bytes, Reservation reservation)
     {
         if (bytes == 0) return [];
-        counted.Take(bytes);
+        reservation.Take(bytes);
         var body = new byte[bytes];
         await request.Body.ReadExactlyAsync(body, request.HttpContext.RequestAborted).ConfigureAwait(false);
         return body;
     }
 
-    private static async Task<byte[]> ReadToEndAsync(HttpRequest request, int limit, Func<long, RequestFailure> tooLarge, Counted counted)
+    private static async Task<byte[]> ReadToEndAsync(
+        HttpRequest request, int limit, Func<long, RequestFailure> tooLarge, Reservation reservation)
     {
         using var body = new MemoryStream();
         var buffer = new byte[Admission.LargeBytes];
@@ -45,14 +46,14 @@ internal static class RequestBody
         {
             if (body.Length + read > limit) throw new BadHttpInput(tooLarge(body.Length + read));
             body.Write(buffer, 0, read);
-            if (body.Length >= counted.Bytes + Admission.LargeBytes) counted.Take(body.Length - counted.Bytes);
+            if (body.Length >= reservation.Bytes + Admission.LargeBytes) reservation.Take(body.Length - reservation.Bytes);
         }
 
         return body.ToArray();
     }
 
-    /// <summary>The bytes of one request in <see cref="Admission"/>.</summary>
-    private sealed class Counted(NodeParts node) : IDisposable
+    /// <summary>One request's reservation in <see cref="Admission"/>.</summary>
+    private sealed class Reservation(NodeParts node) : IDisposable
     {
         private long? _completeAt;
 
@@ -72,7 +73,7 @@ internal static class RequestBody
         }
 
         /// <summary>
-        /// The whole body is here. From now on the request waits for the node and not for its client, so only this time tells how busy the node is.
+        /// Marks the body as received. Only the time after this point reflects the node's load rather than the client's speed.
         /// </summary>
         public void Complete() => _completeAt = Now;
 

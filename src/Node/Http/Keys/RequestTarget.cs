@@ -4,8 +4,8 @@ using System.Text;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The path and query of a request, parsed from the target as the client sent it. Keys are arbitrary bytes. The framework would decode them to
-/// characters, and lose those that are not valid UTF-8.
+/// A request's path and query, parsed from the raw target. Keys are arbitrary bytes, and ASP.NET Core's decoding would lose those that are
+/// not valid UTF-8.
 /// </summary>
 internal sealed class RequestTarget
 {
@@ -15,23 +15,23 @@ internal sealed class RequestTarget
     {
     }
 
-    /// <summary>The decoded part of the path behind the route's prefix; null if there is none.</summary>
+    /// <summary>The decoded path after the route prefix, or null if there is none.</summary>
     public byte[]? PathKey { get; private set; }
 
     /// <summary>The names of the query's parameters.</summary>
     public IReadOnlyCollection<string> Parameters => _query.Keys;
 
     /// <summary>
-    /// True if a parameter was sent with a <c>+</c>. It stands for itself, but HTML forms and <c>curl --data-urlencode</c> mean a space by it.
+    /// True if the query contains a <c>+</c>. We treat it literally, but HTML forms and <c>curl --data-urlencode</c> use it for a space.
     /// </summary>
     public bool HasPlus { get; private set; }
 
     /// <summary>Parses a request target.</summary>
     /// <param name="raw">The target as the client sent it: path and query, or an absolute URL.</param>
-    /// <param name="prefix">The path of the route, without a slash at its end.</param>
+    /// <param name="prefix">The route's path, without a trailing slash.</param>
     /// <param name="target">The result.</param>
-    /// <param name="fault">What is wrong with the target, if it cannot be parsed.</param>
-    public static bool TryParse(string raw, string prefix, [NotNullWhen(true)] out RequestTarget? target, out string fault)
+    /// <param name="error">What is wrong with the target, if it cannot be parsed.</param>
+    public static bool TryParse(string raw, string prefix, [NotNullWhen(true)] out RequestTarget? target, out string error)
     {
         target = null;
         var path = PathOf(raw);
@@ -39,11 +39,10 @@ internal sealed class RequestTarget
         var query = question < 0 ? "" : path[(question + 1)..];
         if (question >= 0) path = path[..question];
 
-        // The framework has chosen the route by the decoded path, with its dots resolved. The prefix is cut off the path as it was sent, so it must
-        // stand there literally.
+        // Routing matched the decoded, normalized path. The prefix is removed from the raw path, so it must appear there literally.
         if (!path.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) || (path.Length > prefix.Length && path[prefix.Length] != '/'))
         {
-            fault = $"The path must begin literally with {prefix}/, without percent-encoding or dots before the key.";
+            error = $"The path must begin literally with {prefix}/, without percent-encoding or dots before the key.";
             return false;
         }
 
@@ -52,7 +51,7 @@ internal sealed class RequestTarget
         {
             if (Decoded(path[(prefix.Length + 1)..]) is not { } key)
             {
-                fault = "The path holds a '%' that is not followed by two hex digits.";
+                error = "The path contains a '%' that is not followed by two hex digits.";
                 return false;
             }
 
@@ -65,19 +64,19 @@ internal sealed class RequestTarget
             var name = equals < 0 ? pair : pair[..equals];
             if (Decoded(equals < 0 ? "" : pair[(equals + 1)..]) is not { } value)
             {
-                fault = $"The parameter '{name}' holds a '%' that is not followed by two hex digits.";
+                error = $"The parameter '{name}' contains a '%' that is not followed by two hex digits.";
                 return false;
             }
 
             if (!parsed._query.TryAdd(name, value))
             {
-                fault = $"The parameter '{name}' is given twice.";
+                error = $"The parameter '{name}' is given twice.";
                 return false;
             }
         }
 
         target = parsed;
-        fault = "";
+        error = "";
         return true;
     }
 
@@ -107,7 +106,8 @@ internal sealed class RequestTarget
                 continue;
             }
 
-            if (at + 2 >= bytes.Length || !char.IsAsciiHexDigit((char)bytes[at + 1]) || !char.IsAsciiHexDigit((char)bytes[at + 2])) return null;
+            if (at + 2 >= bytes.Length || !char.IsAsciiHexDigit((char)bytes[at + 1]) || !char.IsAsciiHexDigit((char)bytes[at + 2]))
+                return null;
             bytes[length++] = Convert.FromHexString([(char)bytes[at + 1], (char)bytes[at + 2]])[0];
             at += 2;
         }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Node;
 
-/// <summary>The <c>ttl</c> of a request: seconds, with up to three decimals.</summary>
+/// <summary>Parses the <c>ttl</c> parameter: seconds, with up to three decimal places.</summary>
 internal static class TtlParameter
 {
     private const long MaximumSeconds = 36_500L * 24 * 60 * 60;
@@ -12,5 +12,5 @@ internal static class TtlParameter
         : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
             && seconds >= 0.001m && seconds <= MaximumSeconds && decimal.Round(seconds, 3) == seconds
             ? TimeSpan.FromMilliseconds((long)(seconds * 1000))
-            : throw new BadHttpInput($"ttl is '{text}'; it must be seconds from 0.001 to {MaximumSeconds}, with at most three decimals.");
+            : throw new BadHttpInput($"ttl is '{text}'; it must be from 0.001 to {MaximumSeconds} seconds, with at most three decimals.");
 }

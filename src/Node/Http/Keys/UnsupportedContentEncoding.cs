@@ -3,18 +3,20 @@ using Microsoft.Net.Http.Headers;
 
 namespace AkkaKv.Node;
 
-/// <summary>The body is compressed, or coded in another way. The node stores values as they come and would lose the coding. Nothing was done.</summary>
-/// <param name="Coding">The header <c>Content-Encoding</c>.</param>
+/// <summary>
+/// The body has a content encoding, such as gzip. The node stores values verbatim and would lose the encoding. Nothing was executed.
+/// </summary>
+/// <param name="Coding">The <c>Content-Encoding</c> header.</param>
 internal sealed record UnsupportedContentEncoding(string Coding) : RequestFailure
 {
     private const string None = "identity";
 
     /// <inheritdoc/>
     public override string Message =>
-        $"The body comes with Content-Encoding: {Coding}, which the node does not keep. Send it without that header: either not compressed, or with a "
-        + "Content-Type that says what the bytes are, such as application/gzip.";
+        $"Content-Encoding: {Coding} is not supported. Remove the header, and either send the body uncompressed or describe it with a "
+        + "Content-Type such as application/gzip.";
 
-    /// <summary>The failure for a request whose body is coded; null if it is not.</summary>
+    /// <summary>Returns the failure if the request body is encoded; otherwise null.</summary>
     public static UnsupportedContentEncoding? Of(HttpRequest request)
     {
         var codings = request.Headers.ContentEncoding;
@@ -24,6 +26,6 @@ internal sealed record UnsupportedContentEncoding(string Coding) : RequestFailur
             : null;
     }
 
-    /// <summary>Names the codings that the node takes (RFC 9110, 15.5.16).</summary>
+    /// <summary>Advertises the encodings that the node accepts (RFC 9110, 15.5.16).</summary>
     public static void Describe(HttpResponse response) => response.Headers[HeaderNames.AcceptEncoding] = None;
 }

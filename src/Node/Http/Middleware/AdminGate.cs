@@ -5,12 +5,13 @@ using System.Text;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Guards all routes under <c>/cluster</c>. The admin token opens them all, and the viewer token those that only read. If the node has no admin token,
-/// callers on its own machine need none, unless they come through a proxy.
+/// Authorizes all routes under <c>/cluster</c>. The admin token allows every request, and the viewer token allows reads. If the node has no
+/// admin token, local callers need no token unless they come through a proxy.
 /// </summary>
 /// <remarks>
-/// <para>The method of a request decides, not the route: GET and HEAD read, and everything else is a change. So no route can forget the gate.</para>
-/// <para>The routes for keys and health are open to every client that reaches the port (docs/security.md).</para>
+/// <para>Access depends on the HTTP method, not the route, so a new route is protected by default. GET and HEAD are reads, and every other
+/// method is a change.</para>
+/// <para>The key and health routes are open to any client that can reach the port (docs/operate/security.md).</para>
 /// </remarks>
 internal static class AdminGate
 {
@@ -20,7 +21,7 @@ internal static class AdminGate
     /// <summary>Carries the token when a proxy needs <c>Authorization</c> for its own authentication.</summary>
     private const string TokenHeader = "X-AkkaKv-Token";
 
-    /// <summary>Returns a route group whose routes under <c>/cluster</c> are guarded, also those that are added to the group later.</summary>
+    /// <summary>Returns a route group that guards every route under <c>/cluster</c> that is added to it.</summary>
     public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("");
@@ -28,7 +29,7 @@ internal static class AdminGate
         {
             if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route || !IsGuarded(route.RoutePattern.RawText)) return;
             route.RequestDelegate = http =>
-                WhyNot(http) is { } failure ? RefuseAsync(http, failure) : NodeAffinity.HandleAsync(http, inner);
+                RejectionOf(http) is { } failure ? RejectAsync(http, failure) : NodeAffinity.HandleAsync(http, inner);
         });
         return group;
     }
@@ -46,9 +47,9 @@ internal static class AdminGate
         return security.ViewerToken.Length == 0 ? ClusterAccess.Viewer : ClusterAccess.None;
     }
 
-    private static bool IsGuarded(string? pattern) => pattern?.StartsWith(Guarded, StringComparison.OrdinalIgnoreCase) == true;
+    public static bool IsGuarded(string? pattern) => pattern?.StartsWith(Guarded, StringComparison.OrdinalIgnoreCase) == true;
 
-    private static (int Status, string Message)? WhyNot(HttpContext http)
+    private static (int Status, string Message)? RejectionOf(HttpContext http)
     {
         var isChange = !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method);
         var access = AccessOf(http);
@@ -59,14 +60,15 @@ internal static class AdminGate
         if (Carries(http, security.ViewerToken))
         {
             var nextStep = hasAdmin ? "Send the admin token."
-                : "This node has no admin token, so it takes changes only from its own machine, without a token. "
-                    + "For other machines, set akkakv.http.admin-token on the nodes.";
-            return (StatusCodes.Status403Forbidden, $"This request is a change, and the viewer token only lets you look. {nextStep}");
+                : "This node has no admin token, so it accepts changes only from its own machine, without a token. "
+                    + "For remote access, set akkakv.http.admin-token on the nodes.";
+            return (StatusCodes.Status403Forbidden, $"This request makes a change, but the viewer token is read-only. {nextStep}");
         }
 
         return hasAdmin || (security.ViewerToken.Length > 0 && !isChange)
             ? (StatusCodes.Status401Unauthorized,
-                $"This takes the {(hasAdmin ? "admin" : "viewer")} token: send 'Authorization: Bearer ...' (akkakv: AKKAKV_ADMIN_TOKEN).")
+                $"This request requires the {(hasAdmin ? "admin" : "viewer")} token. "
+                + "Send 'Authorization: Bearer ...', or set AKKAKV_ADMIN_TOKEN for the CLI.")
             : (StatusCodes.Status403Forbidden,
                 "This node has no admin token, so it accepts this request only from its own machine, and not through a proxy "
                 + "or over HTTP/1.0. For remote access, set akkakv.http.admin-token on the nodes.");
@@ -81,19 +83,19 @@ internal static class AdminGate
         var bearer = header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? header[Scheme.Length..].Trim() : "";
         var given = http.Request.Headers[TokenHeader] is [{ } own] ? own : bearer;
         return token.Length > 0
-            // One file of variables may serve the node, which takes quotes off, and the client, which sends them.
+            // The node and the client may share an environment file. The node strips quotes from the value, but the client may not.
             && (IsSame(given, token) || IsSame(ShellText.Of(given), token));
     }
 
-    /// <summary>Compares in constant time, so that response times say nothing about the token.</summary>
+    /// <summary>Compares in constant time to prevent timing attacks.</summary>
     private static bool IsSame(string given, string token) => CryptographicOperations.FixedTimeEquals(
         SHA256.HashData(Encoding.UTF8.GetBytes(given)), SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
-    private static Task RefuseAsync(HttpContext http, (int Status, string Message) failure)
+    private static Task RejectAsync(HttpContext http, (int Status, string Message) failure)
     {
         if (failure.Status == StatusCodes.Status401Unauthorized) http.Response.Headers.WWWAuthenticate = Scheme.Trim();
         var name = failure.Status == StatusCodes.Status401Unauthorized ? "Unauthorized" : "Forbidden";
-        return HttpDoor.JsonAsync(http, failure.Status, KvJson.Error(name, failure.Message));
+        return HttpDoor.JsonAsync(http, failure.Status, ApiJson.Error(name, failure.Message));
     }
 }
 
@@ -102,7 +104,7 @@ internal enum ClusterAccess
 {
     None,
 
-    /// <summary>Read every route, and change nothing.</summary>
+    /// <summary>Read-only access to every route.</summary>
     Viewer,
     Admin,
 }

@@ -4,41 +4,41 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AkkaKv.Node;
 
-/// <summary>Limits the connections of the HTTP server. Any thread.</summary>
-/// <param name="limit">How many connections may be open at a time.</param>
-/// <param name="descriptors">The file descriptors that the process has left.</param>
+/// <summary>Limits the HTTP server's connections. Thread-safe.</summary>
+/// <param name="limit">The maximum number of open connections.</param>
+/// <param name="descriptors">Returns the process's remaining file descriptors.</param>
 internal sealed class ConnectionLimiter(int limit, Func<Descriptors> descriptors)
 {
-    /// <summary>How many refused connections may stay open for a moment, so that their clients get the reason.</summary>
+    /// <summary>The maximum number of rejected connections that stay open briefly to receive an error response.</summary>
     private const int RefusalLimit = 16;
 
     private int _count;
     private int _refusals;
 
-    /// <summary>The accepted connections that are open now.</summary>
+    /// <summary>The number of accepted connections that are open.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Accepts or refuses a new connection.</summary>
-    /// <returns>Null if the connection is accepted; call <see cref="Leave"/> when it ends. Otherwise the reason for the refusal.</returns>
+    /// <summary>Accepts or rejects a new connection.</summary>
+    /// <returns>The reason for rejection, or null if the connection is accepted. Call <see cref="Leave"/> when it closes.</returns>
     public string? TryEnter()
     {
         if (Interlocked.Increment(ref _count) > limit)
         {
             Leave();
-            return $"it has {limit} connections already (akkakv.http.max-connections)";
+            return $"it has reached its limit of {limit} connections (akkakv.http.max-connections)";
         }
 
         var left = descriptors();
         if (left.AllowClient) return null;
         Leave();
-        return $"its process may open {left.Limit} files and connections (ulimit -n), and what is left is for its stores and the other nodes";
+        return $"it is close to its limit of {left.Limit} file descriptors (ulimit -n), and reserves the rest for its stores and peers";
     }
 
-    /// <summary>Counts an accepted connection as ended.</summary>
+    /// <summary>Records that an accepted connection has closed.</summary>
     public void Leave() => Interlocked.Decrement(ref _count);
 
     /// <summary>
-    /// True if a refused connection may stay open for a moment, so that its client gets the reason. Call <see cref="EndRefusal"/> when it ends.
+    /// True if a rejected connection can stay open briefly to receive an error response. Call <see cref="EndRefusal"/> when it closes.
     /// </summary>
     public bool TryBeginRefusal()
     {
@@ -47,21 +47,22 @@ internal sealed class ConnectionLimiter(int limit, Func<Descriptors> descriptors
         return false;
     }
 
-    /// <summary>Counts a refused connection as ended.</summary>
+    /// <summary>Records that a rejected connection has closed.</summary>
     public void EndRefusal() => Interlocked.Decrement(ref _refusals);
 }
 
-/// <summary>Marks a refused connection that stays open for a moment, so that its client gets the reason.</summary>
-/// <param name="Reason">The reason, as a clause about the node.</param>
+/// <summary>Marks a rejected connection that stays open briefly to receive an error response.</summary>
+/// <param name="Reason">A clause whose subject is the node, such as "it has reached its limit".</param>
 internal sealed record RefusedConnection(string Reason);
 
-/// <summary>Kestrel's socket transport with a <see cref="ConnectionLimiter"/>, which is asked before any other work is done for a connection.</summary>
-internal sealed class BoundedTransport(SocketTransportFactory sockets, ConnectionLimiter bound, ILoggerFactory loggers) : IConnectionListenerFactory, IConnectionListenerFactorySelector
+/// <summary>Wraps Kestrel's socket transport to check a <see cref="ConnectionLimiter"/> before any other work on a connection.</summary>
+internal sealed class BoundedTransport(SocketTransportFactory sockets, ConnectionLimiter bound, ILoggerFactory loggers)
+    : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
-    /// <summary>Refusals are logged once in this time.</summary>
+    /// <summary>Rejections are logged at most once per interval.</summary>
     private const long LogIntervalMilliseconds = 10_000;
 
-    /// <summary>How long a refused client has to send a request and read the answer.</summary>
+    /// <summary>How long a rejected client has to send a request and read the response.</summary>
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _log = loggers.CreateLogger<BoundedTransport>();
@@ -74,7 +75,7 @@ internal sealed class BoundedTransport(SocketTransportFactory sockets, Connectio
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false), this);
 
-    private bool Takes(ConnectionContext connection)
+    private bool Accepts(ConnectionContext connection)
     {
         if (bound.TryEnter() is not { } reason)
         {
@@ -85,7 +86,7 @@ internal sealed class BoundedTransport(SocketTransportFactory sockets, Connectio
         if (Environment.TickCount64 - Interlocked.Read(ref _loggedAt) >= LogIntervalMilliseconds)
         {
             Interlocked.Exchange(ref _loggedAt, Environment.TickCount64);
-            _log.LogWarning("New HTTP connections are refused: the node has {Count}, and {Reason}", bound.Count, reason);
+            _log.LogWarning("The node is rejecting new HTTP connections ({Count} open): {Reason}", bound.Count, reason);
         }
 
         if (!bound.TryBeginRefusal()) return false;
@@ -109,7 +110,7 @@ internal sealed class BoundedTransport(SocketTransportFactory sockets, Connectio
         {
             while (await inner.AcceptAsync(cancellationToken).ConfigureAwait(false) is { } connection)
             {
-                if (transport.Takes(connection)) return connection;
+                if (transport.Accepts(connection)) return connection;
                 connection.Abort();
                 await connection.DisposeAsync().ConfigureAwait(false);
             }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Lets a caller behind a load balancer insist on one node, as it must for staged ring changes, which each node keeps locally.
+/// Lets a caller behind a load balancer target one node. Staged ring changes need this, because each node stores its own.
 /// </summary>
 /// <remarks>
 /// The request names a node, or <c>*</c> for the member whose name sorts first. Any other node rejects it and closes the connection, so
@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class NodeAffinity
 {
-    private const string NodeHeader = "X-AkkaKv-Node";
+    public const string NodeHeader = "X-AkkaKv-Node";
 
     public static Task HandleAsync(HttpContext http, RequestDelegate next)
     {
@@ -22,7 +22,7 @@ internal static class NodeAffinity
         if (wanted == self) return next(http);
         http.Response.Headers[NodeHeader] = Uri.EscapeDataString(self);
         http.Response.Headers.Connection = "close";
-        return HttpDoor.JsonAsync(http, StatusCodes.Status421MisdirectedRequest, KvJson.Error(
+        return HttpDoor.JsonAsync(http, StatusCodes.Status421MisdirectedRequest, ApiJson.Error(
             "WrongNode", $"The request reached {self}, but is meant for another node. Retry, or use the address of a single node."));
     }
 }

@@ -3,22 +3,22 @@ using System.Net;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Protects the node from web pages of other origins. A browser lets every page send requests to any address that the browser can reach, this node's
-/// included.
+/// Protects the node from cross-origin requests. Any web page can send requests to any address that the browser can reach, including this
+/// node.
 /// </summary>
 /// <remarks>
-/// <para>Changes: a browser names the origin of the page (<c>Origin</c>, <c>Sec-Fetch-Site</c>), and the gate refuses foreign ones.</para>
-/// <para>Reads: the browser itself keeps the answers from a page of another origin. The exception is DNS rebinding, where the owner of the page points the
-/// page's own host name at this node. That name is then in <c>Host</c>. It matters where only callers on this machine are let in, so a caller on the
-/// loopback address must use one of the node's own names. etcd does the same since CVE-2018-1098 and CVE-2018-1099. Changes that a page asks for must do
-/// so from everywhere: a browser may reach a node that the owner of the page cannot.</para>
+/// <para>Writes: the browser reports the page's origin (<c>Origin</c>, <c>Sec-Fetch-Site</c>), and foreign origins are rejected.</para>
+/// <para>Reads: the browser hides responses from cross-origin pages, except under DNS rebinding, where an attacker points the page's host
+/// name at this node. That name then appears in <c>Host</c>. This matters most when only local callers are trusted, so a loopback caller
+/// must use one of the node's own names. etcd does the same since CVE-2018-1098 and CVE-2018-1099. The host check also applies to writes
+/// from a web page at any address, because the browser may reach a node that the attacker cannot.</para>
 /// </remarks>
 internal static class PageGate
 {
-    /// <summary>Health checks are open under every host name: they reveal nothing but the state of the node.</summary>
+    /// <summary>Health checks accept any host name, because they reveal only the node's state.</summary>
     private const string Open = "/health";
 
-    /// <summary>Returns a route group whose routes are guarded, also those that are added to the group later.</summary>
+    /// <summary>Returns a route group that guards every route that is added to it.</summary>
     public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("");
@@ -26,22 +26,24 @@ internal static class PageGate
         return group;
     }
 
-    /// <summary>Guards a route that is in no such group, such as <c>/metrics</c>.</summary>
+    /// <summary>Guards a route outside that group, such as <c>/metrics</c>.</summary>
     public static void Guard(this IEndpointConventionBuilder routes) => routes.Finally(endpoint =>
     {
         if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route) return;
         if (route.RoutePattern.RawText?.StartsWith(Open, StringComparison.OrdinalIgnoreCase) == true) return;
-        route.RequestDelegate = http => WhyNot(http) is { } refusal ? HttpDoor.JsonAsync(http, refusal.Status, KvJson.Error(refusal.Error, refusal.Message)) : inner(http);
+        route.RequestDelegate = http => RejectionOf(http) is { } rejection
+            ? HttpDoor.JsonAsync(http, rejection.Status, ApiJson.Error(rejection.Error, rejection.Message))
+            : inner(http);
     });
 
-    /// <summary>Adds headers by which a browser neither runs a stored value as a page of this node nor guesses another content type for it.</summary>
-    public static void DisarmValue(HttpResponse response)
+    /// <summary>Adds headers that stop a browser from sniffing a stored value's content type or running it in this node's origin.</summary>
+    public static void SandboxValue(HttpResponse response)
     {
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.ContentSecurityPolicy = "sandbox";
     }
 
-    private static (int Status, string Error, string Message)? WhyNot(HttpContext http)
+    private static (int Status, string Error, string Message)? RejectionOf(HttpContext http)
     {
         var settings = http.RequestServices.GetRequiredService<NodeSettings>();
         var request = http.Request;
@@ -50,8 +52,9 @@ internal static class PageGate
         if (isGuarded && request.Host.HasValue && !IsOwnName(request.Host.Host, settings) && !IsUpstreamName(request))
         {
             return (StatusCodes.Status421MisdirectedRequest, "UnknownHost",
-                $"'{request.Host.Host}' is not a name of this node. Callers on its own machine, and web pages that change something, must use an IP address, "
-                + "localhost or the node's name. This keeps out pages that point their own name at the node. If the name is right, add it to akkakv.http.hosts.");
+                $"'{request.Host.Host}' is not a known host name for this node. To prevent DNS rebinding, local callers and web pages "
+                + "that make changes must use an IP address, localhost or the node's name. "
+                + "If the name is correct, add it to akkakv.http.hosts.");
         }
 
         if (!isChange || !IsForeign(request, settings)) return null;
@@ -70,17 +73,18 @@ internal static class PageGate
         address is not null && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 
     /// <summary>
-    /// True for the names by which the node may be called. An IP address or localhost always passes, because neither can be used for DNS rebinding.
+    /// True for the node's own host names. IP addresses and localhost always pass, because they cannot be used for DNS rebinding.
     /// </summary>
     private static bool IsOwnName(string host, NodeSettings settings)
     {
         var name = host.TrimEnd('.');
-        return IPAddress.TryParse(name, out _) || IsSame(name, "localhost") || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
+        return IPAddress.TryParse(name, out _) || IsSame(name, "localhost")
+            || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
             || settings.OwnNames.Contains(name) || settings.HttpHosts.Contains(name);
     }
 
     /// <summary>
-    /// True if a browser sends the request for a page that came neither from this node nor from one of <see cref="NodeSettings.HttpHosts"/>.
+    /// True if the request comes from a web page whose origin is neither this node nor in <see cref="NodeSettings.HttpHosts"/>.
     /// </summary>
     private static bool IsForeign(HttpRequest request, NodeSettings settings)
     {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>The conventions of reverse proxies.</summary>
+/// <summary>Detects reverse proxies and controls their buffering.</summary>
 internal static class ReverseProxy
 {
     private static readonly HashSet<string> ForwardingHeaders = new(StringComparer.OrdinalIgnoreCase)

@@ -3,10 +3,9 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Gives errors of the web server the form that all errors of the node have: a path or method that does not exist, a body that breaks off, a fault in
-/// the node.
+/// Returns web server errors as an <see cref="ErrorResponse"/>: an unknown path or method, a truncated body, or an unhandled exception.
 /// </summary>
-/// <remarks>Kestrel itself answers requests that are no valid HTTP. They do not come here, and have a status alone.</remarks>
+/// <remarks>Kestrel rejects invalid HTTP before this middleware runs. Those responses have no body.</remarks>
 internal static class ServerErrors
 {
     public static async Task AnswerAsync(HttpContext http, RequestDelegate next)
@@ -15,18 +14,19 @@ internal static class ServerErrors
         {
             await next(http).ConfigureAwait(false);
         }
-        catch (BadHttpRequestException refused) when (IsAwaited(http))
+        catch (BadHttpRequestException invalid) when (IsAwaited(http))
         {
-            await ReplaceAsync(http, refused.StatusCode, NameOf(refused.StatusCode), refused.Message).ConfigureAwait(false);
+            await ReplaceAsync(http, invalid.StatusCode, NameOf(invalid.StatusCode), invalid.Message).ConfigureAwait(false);
             return;
         }
-        catch (Exception fault) when (IsAwaited(http))
+        catch (Exception error) when (IsAwaited(http))
         {
             http.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(ServerErrors))
-                .LogError(fault, "A request failed: {Route}", http.GetEndpoint()?.DisplayName);
+                .LogError(error, "A request failed: {Route}", http.GetEndpoint()?.DisplayName);
             await ReplaceAsync(
                 http, StatusCodes.Status500InternalServerError, "InternalError",
-                "This is a fault in the node; its log says more. A write may have taken effect: read the key, or ask another node.").ConfigureAwait(false);
+                "Internal error; see the node's log for details. A write may have taken effect, so read the key or retry on another node.")
+                .ConfigureAwait(false);
             return;
         }
 
@@ -34,23 +34,26 @@ internal static class ServerErrors
         switch (http.Response.StatusCode)
         {
             case StatusCodes.Status404NotFound:
-                await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, KvJson.Error(
-                    "UnknownPath", "The node has nothing under this path. Keys are under /kv/, as in /kv/name.")).ConfigureAwait(false);
+                await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error(
+                    "UnknownPath", "Unknown path. Keys are under /kv/, as in /kv/name. See /openapi.json for all routes."))
+                    .ConfigureAwait(false);
                 break;
             case StatusCodes.Status405MethodNotAllowed:
-                await HttpDoor.JsonAsync(http, StatusCodes.Status405MethodNotAllowed, KvJson.Error(
-                    "MethodNotAllowed", $"This path does not take {http.Request.Method}, but {http.Response.Headers.Allow}.")).ConfigureAwait(false);
+                await HttpDoor.JsonAsync(http, StatusCodes.Status405MethodNotAllowed, ApiJson.Error(
+                    "MethodNotAllowed",
+                    $"This path does not support {http.Request.Method}. Allowed methods: {http.Response.Headers.Allow}."))
+                    .ConfigureAwait(false);
                 break;
         }
     }
 
-    /// <summary>True if the client still waits for an answer, and has got no part of one.</summary>
+    /// <summary>True if the client is still connected and no part of the response has been sent.</summary>
     private static bool IsAwaited(HttpContext http) => !http.Response.HasStarted && !http.RequestAborted.IsCancellationRequested;
 
     private static Task ReplaceAsync(HttpContext http, int status, string error, string message)
     {
         http.Response.Clear();
-        return HttpDoor.JsonAsync(http, status, KvJson.Error(error, message));
+        return HttpDoor.JsonAsync(http, status, ApiJson.Error(error, message));
     }
 
     private static string NameOf(int status) => status switch

@@ -1,172 +1,133 @@
-using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// What a node says of itself in JSON: clock, hints, moves, load, disk space, repair. Its own status has these fields, and other members get them for
-/// theirs (<see cref="NodeReport"/>).
+/// Collects this node's statistics: clock, hints, partition moves, load, disk space and anti-entropy. They appear in the node's own status
+/// and are sent to other members as JSON in a <see cref="NodeReport"/>.
 /// </summary>
 internal static class SelfReport
 {
-    /// <summary>The report as an object of its own, with the node's HTTP address and, if it is asked for, its load of the last minutes.</summary>
+    /// <summary>Serializes the report for another member, including this node's HTTP address and optionally its load history.</summary>
     public static byte[] Of(NodeParts node, bool withHistory)
     {
-        using var buffer = new MemoryStream();
-        using (var body = new Utf8JsonWriter(buffer))
-        {
-            body.WriteStartObject();
-            if (node.Administration.HttpAddress is { } http) body.WriteString("http", http.ToString());
-            if (node.Context.Ring is { } ring) Write(body, node, ring);
-            if (withHistory) WriteHistory(body, node.Traffic.History);
-            body.WriteEndObject();
-        }
-
-        return buffer.ToArray();
+        var report = node.Context.Ring is { } ring ? Collect(node, ring) : new MemberStatistics();
+        report.Http = node.Administration.HttpAddress?.ToString();
+        if (withHistory) report.History = History(node.Traffic.History);
+        return ApiJson.Serialize(report);
     }
 
-    /// <summary>Writes the fields into an object.</summary>
-    public static void Write(Utf8JsonWriter body, NodeParts node, Ring ring)
+    public static MemberStatistics Collect(NodeParts node, Ring ring)
     {
-        WriteClock(body, node.Context.Clocks);
-        WriteHints(body, node);
-        WriteMoving(body, node, ring);
-        WriteLoad(body, node.Traffic);
-        WriteSpace(body, node);
-        WriteRepair(body, node);
-    }
-
-    public static void WriteTargets(Utf8JsonWriter body, NodeParts node, IEnumerable<HintTotals> totals)
-    {
-        body.WriteStartArray("targets");
-        foreach (var held in totals.OrderBy(held => held.Target))
+        var (clocks, targets) = (node.Context.Clocks, HintTargets(node));
+        return new MemberStatistics
         {
-            body.WriteStartObject();
-            body.WriteString("name", node.Context.NameOf(held.Target));
-            body.WriteString("replicaId", held.Target.ToString());
-            body.WriteNumber("hints", held.Hints);
-            body.WriteNumber("bytes", held.Bytes);
-            body.WriteNumber("ranges", held.Ranges);
-            if (held.Withheld > 0)
+            Clock = new ClockInfo { LeadMilliseconds = clocks.LeadMilliseconds, IsTrusted = clocks.MayStamp && clocks.MayJudge },
+            Hints = new HintsInfo
             {
-                body.WriteNumber("withheld", held.Withheld);
-                body.WriteString("withheldBecause", held.WithheldBecause);
-            }
-
-            if (held.OldestAt > 0)
+                Keys = node.Disk.Hints.Count,
+                Bytes = node.Disk.Hints.Bytes,
+                Ranges = targets.Sum(target => target.Ranges),
+                Targets = targets,
+            },
+            Moving = Moves(node, ring),
+            Load = Load(node.Traffic),
+            Space = Space(node),
+            Repair = new AntiEntropyInfo
             {
-                body.WriteString("oldest", DateTimeOffset.FromUnixTimeMilliseconds(held.OldestAt));
-                body.WriteNumber("oldestSeconds", Math.Round(held.Age(node.Context.Time).TotalSeconds, 1));
-            }
-
-            body.WriteEndObject();
-        }
-
-        body.WriteEndArray();
+                Enabled = node.Context.Settings.Repair.IsEnabled,
+                OldestExchangeSeconds = Math.Round(node.Administration.Repairs.OldestSeconds, 1),
+                IntervalSeconds = node.Context.Settings.Repair.Interval.TotalSeconds,
+            },
+        };
     }
 
-    private static void WriteClock(Utf8JsonWriter body, ClockWatch clocks)
-    {
-        body.WriteStartObject("clock");
-        body.WriteNumber("leadMilliseconds", clocks.LeadMilliseconds);
-        body.WriteBoolean("isTrusted", clocks.MayStamp && clocks.MayJudge);
-        body.WriteEndObject();
-    }
-
-    private static void WriteHints(Utf8JsonWriter body, NodeParts node)
-    {
-        var totals = node.Disk.Hints.Totals;
-        body.WriteStartObject("hints");
-        body.WriteNumber("keys", node.Disk.Hints.Count);
-        body.WriteNumber("bytes", node.Disk.Hints.Bytes);
-        body.WriteNumber("ranges", totals.Sum(held => held.Ranges));
-        WriteTargets(body, node, totals);
-        body.WriteEndObject();
-    }
-
-    /// <summary>The moves of partitions: in the whole ring, and to and from this node.</summary>
-    private static void WriteMoving(Utf8JsonWriter body, NodeParts node, Ring ring)
-    {
-        var here = node.Administration.Moves?.Figures ?? default;
-        body.WriteStartObject("moving");
-        body.WriteNumber("pending", ring.PartitionsIn(MovePhase.Pending));
-        body.WriteNumber("moved", ring.PartitionsIn(MovePhase.Moved));
-        body.WriteNumber("arriving", here.Arriving);
-        body.WriteNumber("pulled", here.Pulled);
-        body.WriteNumber("pulledBytes", here.PulledBytes);
-        body.WriteNumber("toHandOn", here.ToHandOn);
-        body.WriteBoolean("paused", node.Administration.Moves?.IsPaused ?? false);
-        body.WriteEndObject();
-    }
-
-    private static void WriteLoad(Utf8JsonWriter body, Traffic traffic)
-    {
-        body.WriteStartObject("load");
-        Write(body, "reads", traffic.Load.Figures(ofWrites: false));
-        Write(body, "writes", traffic.Load.Figures(ofWrites: true));
-        body.WriteNumber("requestsActive", traffic.Admission.Count);
-        body.WriteNumber("requestsLimit", traffic.Admission.Limit);
-        body.WriteStartArray("hotKeys");
-        foreach (var (key, perSecond) in traffic.HotKeys.Latest)
+    public static HintTargetInfo[] HintTargets(NodeParts node) =>
+    [
+        .. node.Disk.Hints.Totals.OrderBy(totals => totals.Target).Select(totals => new HintTargetInfo
         {
-            body.WriteStartObject();
-            KvJson.Bytes(body, "key", key.Span);
-            body.WriteNumber("perSecond", Math.Round(perSecond));
-            body.WriteEndObject();
-        }
+            Name = node.Context.NameOf(totals.Target),
+            ReplicaId = totals.Target.ToString(),
+            Hints = totals.Hints,
+            Bytes = totals.Bytes,
+            Ranges = totals.Ranges,
+            Withheld = totals.Withheld > 0 ? totals.Withheld : null,
+            WithheldBecause = totals.Withheld > 0 ? totals.WithheldBecause : null,
+            Oldest = totals.OldestAt > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(totals.OldestAt) : null,
+            OldestSeconds = totals.OldestAt > 0 ? Math.Round(totals.Age(node.Context.Time).TotalSeconds, 1) : null,
+        }),
+    ];
 
-        body.WriteEndArray();
-        body.WriteEndObject();
+    private static MovingInfo Moves(NodeParts node, Ring ring)
+    {
+        var local = node.Administration.Moves?.Figures ?? default;
+        return new MovingInfo
+        {
+            Pending = ring.PartitionsIn(MovePhase.Pending),
+            Moved = ring.PartitionsIn(MovePhase.Moved),
+            Arriving = local.Arriving,
+            Pulled = local.Pulled,
+            PulledBytes = local.PulledBytes,
+            ToHandOff = local.ToHandOn,
+            Paused = node.Administration.Moves?.IsPaused ?? false,
+        };
     }
 
-    private static void WriteSpace(Utf8JsonWriter body, NodeParts node)
+    private static LoadInfo Load(Traffic traffic) => new()
     {
-        body.WriteStartObject("space");
+        Reads = Rate(traffic.Load.Figures(ofWrites: false)),
+        Writes = Rate(traffic.Load.Figures(ofWrites: true)),
+        RequestsActive = traffic.Admission.Count,
+        RequestsLimit = traffic.Admission.Limit,
+        HotKeys = [.. HotKeysOf(traffic)],
+    };
+
+    private static IEnumerable<HotKeyInfo> HotKeysOf(Traffic traffic)
+    {
+        foreach (var (key, rate) in traffic.HotKeys.Latest)
+        {
+            yield return new HotKeyInfo
+            {
+                Key = ApiJson.TextOf(key.Span),
+                Key64 = ApiJson.Base64Of(key.Span),
+                PerSecond = Math.Round(rate),
+            };
+        }
+    }
+
+    private static RequestRateInfo Rate(LoadFigures load) => new()
+    {
+        PerSecond = Math.Round(load.PerSecond, 1),
+        P50Milliseconds = Math.Round(load.P50.TotalMilliseconds, 3),
+        P99Milliseconds = Math.Round(load.P99.TotalMilliseconds, 3),
+        P999Milliseconds = Math.Round(load.P999.TotalMilliseconds, 3),
+    };
+
+    private static SpaceInfo Space(NodeParts node)
+    {
         var statistics = node.Disk.Stores.Select(store => store.Statistics).ToList();
-        body.WriteNumber("tableBytes", statistics.Sum(store => store.Tables.BytesPerLevel.Sum()));
-        body.WriteNumber("memtableBytes", statistics.Sum(store => store.Tables.MemtableBytes + store.Tables.ClosedMemtableBytes));
-        if (DiskSpace.Of(node.Context.Settings.DataDirectory) is { } space) body.WriteNumber("freeBytes", space.Free);
-        body.WriteNumber("readOnlyStores", node.Disk.Stores.Count(store => !store.State.AcceptsCommits));
-        if (node.Disk.WhyReadOnly is { } outage) body.WriteString("readOnlyBecause", outage);
-        body.WriteNumber("stalledStores", statistics.Count(store => store.Commits.IsStalled));
-        body.WriteEndObject();
+        return new SpaceInfo
+        {
+            TableBytes = statistics.Sum(store => store.Tables.BytesPerLevel.Sum()),
+            MemtableBytes = statistics.Sum(store => store.Tables.MemtableBytes + store.Tables.ClosedMemtableBytes),
+            FreeBytes = DiskSpace.Of(node.Context.Settings.DataDirectory)?.Free,
+            ReadOnlyStores = node.Disk.Stores.Count(store => !store.State.AcceptsCommits),
+            ReadOnlyBecause = node.Disk.WhyReadOnly,
+            StalledStores = statistics.Count(store => store.Commits.IsStalled),
+        };
     }
 
-    private static void WriteRepair(Utf8JsonWriter body, NodeParts node)
-    {
-        body.WriteStartObject("repair");
-        body.WriteBoolean("enabled", node.Context.Settings.Repair.IsEnabled);
-        body.WriteNumber("oldestExchangeSeconds", Math.Round(node.Administration.Repairs.OldestSeconds, 1));
-        body.WriteNumber("intervalSeconds", node.Context.Settings.Repair.Interval.TotalSeconds);
-        body.WriteEndObject();
-    }
-
-    /// <summary>Points at equal distances, the latest last.</summary>
-    private static void WriteHistory(Utf8JsonWriter body, LoadHistory history)
+    private static LoadHistoryInfo History(LoadHistory history)
     {
         var points = history.Points;
-        body.WriteStartObject("history");
-        body.WriteNumber("intervalSeconds", LoadHistory.Interval.TotalSeconds);
-        Write("readsPerSecond", point => point.Reads.PerSecond);
-        Write("writesPerSecond", point => point.Writes.PerSecond);
-        Write("p99Milliseconds", point => Math.Max(point.Reads.P99.TotalMilliseconds, point.Writes.P99.TotalMilliseconds));
-        body.WriteEndObject();
-
-        void Write(string name, Func<LoadPoint, double> figure)
+        return new LoadHistoryInfo
         {
-            body.WriteStartArray(name);
-            foreach (var point in points) body.WriteNumberValue(Math.Round(figure(point), 1));
-            body.WriteEndArray();
-        }
-    }
+            IntervalSeconds = LoadHistory.Interval.TotalSeconds,
+            ReadsPerSecond = Series(point => point.Reads.PerSecond),
+            WritesPerSecond = Series(point => point.Writes.PerSecond),
+            P99Milliseconds = Series(point => Math.Max(point.Reads.P99.TotalMilliseconds, point.Writes.P99.TotalMilliseconds)),
+        };
 
-    private static void Write(Utf8JsonWriter body, string name, LoadFigures figures)
-    {
-        body.WriteStartObject(name);
-        body.WriteNumber("perSecond", Math.Round(figures.PerSecond, 1));
-        body.WriteNumber("p50Milliseconds", Math.Round(figures.P50.TotalMilliseconds, 3));
-        body.WriteNumber("p99Milliseconds", Math.Round(figures.P99.TotalMilliseconds, 3));
-        body.WriteNumber("p999Milliseconds", Math.Round(figures.P999.TotalMilliseconds, 3));
-        body.WriteEndObject();
+        double[] Series(Func<LoadPoint, double> value) => [.. points.Select(point => Math.Round(value(point), 1))];
     }
 }

@@ -1,0 +1,54 @@
+namespace AkkaKv.Node;
+
+/// <summary><c>GET /cluster/exchanges</c>: the latest Merkle tree comparison of each partition that this node shares with others.</summary>
+internal static class ExchangesEndpoint
+{
+    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/exchanges", HandleAsync);
+
+    private static Task HandleAsync(HttpContext http)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var (settings, repairs) = (node.Context.Settings.Repair, node.Administration.Repairs);
+        var totals = repairs.Totals;
+        return DiagnosticResponse.SendAsync(http, new ExchangesResponse
+        {
+            Node = node.Context.Settings.Name,
+            Enabled = settings.IsEnabled,
+            IntervalSeconds = settings.Interval.TotalSeconds,
+            OldestExchangeSeconds = Math.Round(repairs.OldestSeconds, 1),
+            Leaves = 1 << settings.LeafBits,
+            Blocks = node.Disk.Leaves.Sum(leaves => leaves.Shape.Blocks),
+            BlocksToCheck = node.Disk.Leaves.Sum(leaves => leaves.DoubtfulBlocks),
+            Totals = new ExchangeTotalsInfo
+            {
+                Exchanges = repairs.Exchanges,
+                Differences = totals.Differences,
+                RecordsSent = totals.RecordsSent,
+                RecordsReceived = totals.RecordsReceived,
+                BytesSent = totals.BytesSent,
+                BytesReceived = totals.BytesReceived,
+            },
+            Partitions = [.. repairs.Owned.Order().Select(partition => Describe(node, partition))],
+        });
+    }
+
+    private static PartitionExchangeInfo Describe(NodeParts node, int partition)
+    {
+        if (node.Administration.Repairs.Of(partition) is not { } latest) return new PartitionExchangeInfo { Partition = partition };
+        var report = latest.Report;
+        return new PartitionExchangeInfo
+        {
+            Partition = partition,
+            Peer = node.Context.NameOf(latest.Peer),
+            Outcome = report.Outcome.ToString().ToLowerInvariant(),
+            Detail = report.Detail.Length > 0 ? report.Detail : null,
+            EndedAt = latest.EndedAt,
+            LastWholeAt = latest.WholeAt,
+            Differences = report.Differences,
+            RecordsSent = report.RecordsSent,
+            RecordsReceived = report.RecordsReceived,
+            BytesSent = report.BytesSent,
+            BytesReceived = report.BytesReceived,
+        };
+    }
+}

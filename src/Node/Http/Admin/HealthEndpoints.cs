@@ -1,0 +1,45 @@
+namespace AkkaKv.Node;
+
+/// <summary>The liveness and readiness probes.</summary>
+internal static class HealthEndpoints
+{
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/health/live", http => Results.Text("live\n").ExecuteAsync(http));
+        routes.MapGet("/health/ready", ReadyAsync);
+    }
+
+    /// <summary>Responds to <c>/health/ready</c> before the node's stores are open.</summary>
+    public static Task NotReadyAsync(HttpContext http, string reason) =>
+        DiagnosticResponse.SendAsync(http, new ReadinessResponse { Missing = reason }, isAvailable: false);
+
+    private static Task ReadyAsync(HttpContext http)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var reason = WhyNotReady(node);
+        var response = new ReadinessResponse
+        {
+            Ready = reason is null,
+            Missing = reason,
+            PartitionsWithoutWriteQuorum =
+                node.Context.Ring is null ? null : RingHealth.PartitionsWithoutWriteQuorum(node.Context, node.Peers),
+        };
+        return DiagnosticResponse.SendAsync(http, response, response.Ready);
+    }
+
+    /// <summary>Returns the reason why clients should not use this node, or null if it is ready.</summary>
+    private static string? WhyNotReady(NodeParts node)
+    {
+        var life = node.Life;
+        if (life.IsDraining || life.Phase == NodePhase.Stopping) return "it is stopping";
+        if (life.Phase == NodePhase.Starting) return "it is starting";
+        if (life.Phase == NodePhase.Forming) return $"it is waiting for {life.WaitingFor}";
+        if (life.Phase == NodePhase.Confirming) return $"it is waiting for {node.Disk.Identity.WaitingFor}";
+        if (life.MissingToBeReady() is { } reason) return reason;
+        if (life.WhenShutOut.IsCompletedSuccessfully) return $"the other nodes have downed it: {life.WhenShutOut.Result.Reason}";
+        if (node.Disk.WhyReadOnly is { } outage) return outage;
+        if (RingHealth.CanAnswer(node.Context, node.Peers)) return null;
+        return $"it reaches {node.Peers.ConnectedMembers} of {node.Context.Ring!.Members.Count()} members, "
+            + "too few to read or write any key";
+    }
+}

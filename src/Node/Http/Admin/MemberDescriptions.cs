@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Builds the member list of <c>GET /cluster/status</c>, including the failure detector's verdict on each member.</summary>
+internal static class MemberDescriptions
+{
+    /// <summary>Lists this node and the nodes that it has seen while no ring exists.</summary>
+    public static MemberInfo[] WithoutRing(NodeParts node) =>
+    [
+        .. node.Peers.Waiting.Outside(ring: null).Select(waiting => waiting.Card).Append(node.Life.Card())
+            .DistinctBy(card => card.Replica)
+            .OrderBy(card => card.Name, StringComparer.Ordinal)
+            .Select(card => new MemberInfo
+            {
+                Name = card.Name,
+                ReplicaId = new ReplicaId(card.Replica).ToString(),
+                Address = AddressOf(node, card.Host, card.Port),
+                IsSelf = card.Replica == node.Context.Self.Value,
+            }),
+    ];
+
+    public static MemberInfo[] InRing(NodeParts node, Ring ring, ImmutableDictionary<ReplicaId, JsonElement> reports) =>
+        [.. ring.Members.Select(member => Describe(node, ring, member, reports))];
+
+    private static MemberInfo Describe(NodeParts node, Ring ring, RingMember member, ImmutableDictionary<ReplicaId, JsonElement> reports)
+    {
+        var address = node.Peers.Addresses.Of(member);
+        var info = new MemberInfo
+        {
+            Name = member.Name,
+            ReplicaId = member.ReplicaId.ToString(),
+            Address = AddressOf(node, address.Host, address.Port),
+            DataCenter = member.DataCenter,
+            Rack = member.Rack,
+            Weight = member.Weight,
+            IsSelf = member.ReplicaId == node.Context.Self,
+            Share = Math.Round(ring.ShareOf(member.ReplicaId), 4),
+            Partitions = ring.PartitionsOf(member.ReplicaId),
+            Figures = reports.TryGetValue(member.ReplicaId, out var report) ? new MemberStatistics { Received = report } : null,
+        };
+        AddLiveness(info, node, ring, member.ReplicaId);
+        return info;
+    }
+
+    private static void AddLiveness(MemberInfo info, NodeParts node, Ring ring, ReplicaId member)
+    {
+        var isReachable = node.Peers.IsReachable(member);
+        var standing = node.Peers.Liveness.StandingOf(member);
+        var isDown = info.IsSelf || standing?.Kind == StandingKind.Down;
+        info.State = isReachable ? "up" : isDown ? "down" : "suspected";
+        if (standing is null) return;
+
+        var elapsed = Monotonic.Milliseconds(node.Context.Time) - standing.Since;
+        info.Since = ApiJson.TimeOf(node.Context.Time.GetUtcNow().ToUnixTimeMilliseconds() - elapsed);
+        info.Witnesses = [.. standing.Witnesses.Select(id => ring.MemberOf(id)?.Name ?? id.ToString()).Order(StringComparer.Ordinal)];
+        if (standing.IsHint) info.IsUnreachableInAkka = true;
+        if (isReachable) return;
+
+        var laneDetail = node.Peers.States.TryGetValue(member, out var peer) ? peer.Detail : "";
+        info.Reason = string.Join("; ", new[] { standing.Reason, laneDetail }.Where(text => text.Length > 0));
+    }
+
+    private static string AddressOf(NodeParts node, string host, int port) =>
+        $"{node.Context.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{host}:{port}";
+}

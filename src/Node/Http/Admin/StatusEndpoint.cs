@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>GET /cluster/status</c>: this node's view of the cluster's health.</summary>
+internal static class StatusEndpoint
+{
+    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/status", HandleAsync);
+
+    private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, async () =>
+    {
+        var figures = http.Request.Query["figures"].ToString();
+        if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var ring = node.Context.Ring;
+        var reports = figures.Length > 0 && ring is not null && node.Administration.Reports is { } members
+            ? await members.GatherAsync(ring, withHistory: figures == "history").ConfigureAwait(false)
+            : ImmutableDictionary<ReplicaId, JsonElement>.Empty;
+        var status = ring is null
+            ? new ClusterStatus { WaitingFor = node.Life.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
+            : Describe(node, ring, reports);
+        status.Node = node.Context.Settings.Name;
+        status.State = StateOf(node);
+        status.Access = AdminGate.AccessOf(http) == ClusterAccess.Admin ? "admin" : "viewer";
+        status.LatestEvent = node.Context.Events.Latest[0].At;
+        await DiagnosticResponse.SendAsync(http, status, isAvailable: ring is not null).ConfigureAwait(false);
+    });
+
+    private static ClusterStatus Describe(NodeParts node, Ring ring, ImmutableDictionary<ReplicaId, JsonElement> reports)
+    {
+        var (document, delays) = (ring.Document, node.Peers.Lateness);
+        var local = SelfReport.Collect(node, ring);
+        var view = ClusterView.Of(node)!;
+        var findings = node.Administration.LookForFindings(view);
+        return new ClusterStatus
+        {
+            ClusterId = document.ClusterId.ToString(),
+            RingEpoch = document.Epoch,
+            Partitions = document.Partitions.Length,
+            Replicas = document.Replicas,
+            DataCenters = [.. document.DataCenters.Select(center => new DataCenterInfo { Name = center.Name, Replicas = center.Replicas })],
+            WriteQuorum = document.WriteQuorum,
+            ReadQuorum = document.ReadQuorum,
+            Conflicts = Describe(document.ConflictRules),
+            Heartbeats = new HeartbeatsInfo
+            {
+                Count = delays.Count,
+                P99LatenessMilliseconds = delays.P99Milliseconds,
+                LongestLatenessMilliseconds = delays.LongestMilliseconds,
+            },
+            Clock = local.Clock,
+            Hints = local.Hints,
+            Moving = local.Moving,
+            Load = local.Load,
+            Space = local.Space,
+            Repair = local.Repair,
+            FailuresSurvivable = view.FailuresSurvivable,
+            PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
+            PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,
+            Findings = [.. findings.Select(finding => $"{finding.What} {finding.NextStep}".TrimEnd())],
+            AllFindings = [.. findings.Select(Describe)],
+            Members = MemberDescriptions.InRing(node, ring, reports),
+        };
+    }
+
+    private static ConflictPoliciesInfo Describe(ImmutableArray<ConflictRule> rules)
+    {
+        return new ConflictPoliciesInfo
+        {
+            Default = ConflictPolicies.NameOf(rules.FirstOrDefault(rule => rule.Prefix.IsEmpty)?.Policy ?? ConflictPolicy.Siblings),
+            Siblings = Prefixes(policy => policy == ConflictPolicy.Siblings),
+            LastWriteWins = Prefixes(policy => policy == ConflictPolicy.LastWriteWins),
+            KeepConcurrent = Prefixes(policy => policy == ConflictPolicy.KeepConcurrent),
+            Strong = Prefixes(policy => policy == ConflictPolicy.Strong),
+            BecomingStrong = Prefixes(ConflictPolicies.IsBecoming),
+        };
+
+        string[] Prefixes(Func<ConflictPolicy, bool> matches) =>
+        [
+            .. rules.Where(rule => matches(rule.Policy) && !rule.Prefix.IsEmpty)
+                .Select(rule => Encoding.UTF8.GetString(rule.Prefix.AsSpan())),
+        ];
+    }
+
+    private static FindingInfo Describe(Finding finding) => new()
+    {
+        Kind = finding.Kind,
+        Subject = finding.Subject.Length > 0 ? finding.Subject : null,
+        What = finding.What,
+        Since = finding.Since,
+        NextStep = finding.NextStep.Length > 0 ? finding.NextStep : null,
+        Command = finding.Command.Length > 0 ? finding.Command : null,
+    };
+
+    private static string StateOf(NodeParts node) => node.Life.Phase switch
+    {
+        NodePhase.Starting => "starting",
+        NodePhase.Forming => "forming",
+        NodePhase.Confirming => "confirming",
+        NodePhase.Serving => "serving",
+        _ => "stopping",
+    };
+}

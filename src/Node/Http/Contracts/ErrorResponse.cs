@@ -1,0 +1,16 @@
+using System.ComponentModel;
+
+namespace AkkaKv.Node;
+
+[Description("The body of every error response.")]
+internal sealed record ErrorResponse
+{
+    [Description("A stable error code, such as NotEnoughReplicas.")]
+    public string Error { get; set; } = "";
+
+    [Description("The cause and the next step.")]
+    public string Message { get; set; } = "";
+
+    [Description("For StaleWrite, the number that the next write ID must exceed. A string, because it can exceed 2^53.")]
+    public string? Stamp { get; set; }
+}

@@ -1,0 +1,133 @@
+using System.ComponentModel;
+
+namespace AkkaKv.Node;
+
+[Description("The staged ring changes and their effect.")]
+internal sealed record RingPlanAnswer
+{
+    public long RingEpoch { get; set; }
+
+    public IReadOnlyList<string> Edits { get; set; } = [];
+
+    [Description("Present if the plan cannot be committed yet, or if strong keys will need recovery.")]
+    public string? Warning { get; set; }
+
+    [Description("Nodes that are waiting to join the ring.")]
+    public IReadOnlyList<string> Waiting { get; set; } = [];
+
+    public IReadOnlyList<PlanMemberInfo> Members { get; set; } = [];
+
+    public IReadOnlyList<PlanStreamInfo> Streams { get; set; } = [];
+
+    public int Replicas { get; set; }
+
+    public int WriteQuorum { get; set; }
+
+    public int ReadQuorum { get; set; }
+
+    public long Moves { get; set; }
+
+    [Description("The estimated amount of data to transfer.")]
+    public long Bytes { get; set; }
+
+    [Description("The minimum transfer time at the configured rate limit.")]
+    public double Seconds { get; set; }
+
+    public int FailuresSurvivable { get; set; }
+
+    [Description("How many nodes can fail while partitions are moving.")]
+    public int FailuresSurvivableMeanwhile { get; set; }
+
+    [Description("The resulting ring. Present if the request has ring=true.")]
+    public ShortRingResponse? Ring { get; set; }
+}
+
+[Description("A member's partition count before and after the change.")]
+internal sealed record PlanMemberInfo
+{
+    public string Name { get; set; } = "";
+
+    public string State { get; set; } = "";
+
+    public int Weight { get; set; }
+
+    public int Before { get; set; }
+
+    public int After { get; set; }
+}
+
+[Description("The partitions that one member will stream to another.")]
+internal sealed record PlanStreamInfo
+{
+    public string From { get; set; } = "";
+
+    public string To { get; set; } = "";
+
+    public int Partitions { get; set; }
+}
+
+[Description("The result of a committed ring change.")]
+internal sealed record CommitResponse
+{
+    public long RingEpoch { get; set; }
+
+    [Description("Partition moves that continue in the background.")]
+    public int Moves { get; set; }
+
+    [Description("Prefixes whose strong rule is committed but not yet in effect.")]
+    public IReadOnlyList<string> PendingRules { get; set; } = [];
+}
+
+[Description("The consistency rules. The longest matching prefix applies.")]
+internal sealed record RulesResponse
+{
+    public long RingEpoch { get; set; }
+
+    public IReadOnlyList<RuleInfo> Rules { get; set; } = [];
+
+    [Description("Prefixes whose strong rule is committed but not yet in effect.")]
+    public IReadOnlyList<string> PendingRules { get; set; } = [];
+}
+
+[Description("The conflict policy of a key prefix. The empty prefix is the default.")]
+internal sealed record RuleInfo
+{
+    [Description("Present if the prefix is valid UTF-8.")]
+    public string? Prefix { get; set; }
+
+    [Description("The prefix in base64, if it is not valid UTF-8.")]
+    public string? Prefix64 { get; set; }
+
+    public string Policy { get; set; } = "";
+}
+
+[Description("The progress of partition moves at the responding node.")]
+internal sealed record MovesResponse
+{
+    public string Node { get; set; } = "";
+
+    [Description("moving, paused, or a sentence that starts with done, nearly done or blocked.")]
+    public string State { get; set; } = "";
+
+    public long RingEpoch { get; set; }
+
+    public bool Paused { get; set; }
+
+    public int Partitions { get; set; }
+
+    [Description("The target partition count while partitions are being merged.")]
+    public int? PartitionsWanted { get; set; }
+
+    [Description("Partitions whose new owners are waiting for data.")]
+    public int Pending { get; set; }
+
+    [Description("Partitions whose new owners already serve reads.")]
+    public int Moved { get; set; }
+
+    public long PulledBytes { get; set; }
+
+    [Description("True if the node stores no data for partitions that it does not own.")]
+    public bool HoldsOnlyItsOwn { get; set; }
+
+    public string Detail { get; set; } = "";
+}

@@ -1,0 +1,164 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.OpenApi;
+
+namespace AkkaKv.Node;
+
+/// <summary>Generates the OpenAPI document from <see cref="KeyOperations"/>, <see cref="AdminOperations"/> and the contracts.</summary>
+/// <remarks>
+/// The handlers parse raw requests, so ASP.NET Core cannot infer their parameters. A test checks the operation lists against the mapped
+/// routes. The generator uses a private service provider: it adds nothing to node startup, and neither reads nor changes the OpenAPI and
+/// JSON options of a host application.
+/// </remarks>
+internal static class OpenApiGenerator
+{
+    private const string DocumentName = "akkakv";
+    private const string TokenScheme = "token";
+
+    private static (string Tag, IEnumerable<ApiOperation> Operations)[] Groups =>
+    [
+        ("Keys", KeyOperations.All),
+        ("Monitoring", AdminOperations.Monitoring),
+        ("Diagnostics", AdminOperations.Diagnostics),
+        ("Repair", AdminOperations.Repairs),
+        ("Ring changes", AdminOperations.RingChanges),
+        ("Akka cluster", AdminOperations.AkkaCluster),
+    ];
+
+    public static async Task<byte[]> GenerateAsync()
+    {
+        var services = new ServiceCollection()
+            .AddSingleton<IHostEnvironment>(new HostingEnvironment { ApplicationName = "AkkaKv" })
+            .AddSingleton<IApiDescriptionGroupCollectionProvider, ContractTypes>()
+            .ConfigureHttpJsonOptions(json => ContractSchemas.Configure(json.SerializerOptions))
+            .AddOpenApi(DocumentName, options => options.AddSchemaTransformer(ContractSchemas.TransformAsync));
+        using var provider = services.BuildServiceProvider();
+        var document = await provider.GetRequiredKeyedService<IOpenApiDocumentProvider>(DocumentName).GetOpenApiDocumentAsync()
+            .ConfigureAwait(false);
+        ContractSchemas.AllowPlainKeys(document);
+        AddOverview(document);
+        AddPaths(document);
+
+        using var json = new MemoryStream();
+        await document.SerializeAsJsonAsync(json, OpenApiSpecVersion.OpenApi3_1).ConfigureAwait(false);
+        return json.ToArray();
+    }
+
+    private static void AddOverview(OpenApiDocument document)
+    {
+        document.Info = new OpenApiInfo
+        {
+            Title = "AkkaKv HTTP API",
+            Version = typeof(OpenApiGenerator).Assembly.GetName().Version!.ToString(3),
+            Description = "Any node accepts any request. Every GET route also supports HEAD. Later releases may add response fields.",
+        };
+        // Relative to the document's URL, because a proxy may serve the node under a path prefix.
+        document.Servers = [new OpenApiServer { Url = "." }];
+        document.Tags = Groups.Select(group => new OpenApiTag { Name = group.Tag }).ToHashSet();
+        document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme
+        {
+            Type = SecuritySchemeType.Http,
+            Scheme = "bearer",
+            Description = "The admin token, or the viewer token for GET requests. It can also be sent in the X-AkkaKv-Token header. "
+                + "A node without an admin token accepts local requests without a token.",
+        });
+    }
+
+    private static void AddPaths(OpenApiDocument document)
+    {
+        document.Paths = [];
+        foreach (var (tag, operations) in Groups)
+        {
+            foreach (var operation in operations)
+            {
+                document.Paths.TryAdd(operation.Path, new OpenApiPathItem());
+                var path = (OpenApiPathItem)document.Paths[operation.Path];
+                path.AddOperation(HttpMethod.Parse(operation.Method), Describe(document, tag, operation));
+            }
+        }
+    }
+
+    private static OpenApiOperation Describe(OpenApiDocument document, string tag, ApiOperation operation)
+    {
+        var described = new OpenApiOperation
+        {
+            OperationId = operation.Id,
+            Summary = operation.Summary,
+            Description = operation.Details,
+            Tags = new HashSet<OpenApiTagReference> { new(tag, document) },
+            Parameters = [.. operation.Parameters.Select(Describe)],
+            RequestBody = operation.Body is { } body
+                ? new OpenApiRequestBody { Required = operation.Method == HttpMethods.Post, Content = Describe(document, [body]) }
+                : null,
+            Responses = [],
+        };
+        foreach (var result in operation.Results) Add(result.Status.ToString(CultureInfo.InvariantCulture), result);
+        if (AdminGate.IsGuarded(operation.Path))
+        {
+            described.Security = [new() { [new OpenApiSecuritySchemeReference(TokenScheme, document)] = [] }];
+            described.Parameters.Add(Describe(new ApiParameter(
+                NodeAffinity.NodeHeader, "The node that must handle the request, or * for the first member by name.").InHeader()));
+            Add("401", ApiResult.Error(401, "The token is missing or invalid."));
+            Add("403", ApiResult.Error(403, "The caller is not allowed to make this request."));
+            Add("421", ApiResult.Error(421, "The request is addressed to another node or an unknown host name."));
+        }
+
+        Add("default", ApiResult.Error(0, "An error."));
+        return described;
+
+        void Add(string status, ApiResult result) => described.Responses[status] = new OpenApiResponse
+        {
+            Description = result.Description,
+            Content = Describe(document, result.Contents),
+            Headers = result.Headers.ToDictionary(
+                header => header.Name,
+                IOpenApiHeader (header) => new OpenApiHeader { Description = header.Description, Schema = SchemaOf(header.Type) }),
+        };
+    }
+
+    private static OpenApiParameter Describe(ApiParameter parameter) => new()
+    {
+        Name = parameter.Name,
+        In = parameter.In,
+        Required = parameter.IsRequired,
+        Description = parameter.Description,
+        Schema = SchemaOf(parameter.Type),
+    };
+
+    private static Dictionary<string, OpenApiMediaType> Describe(OpenApiDocument document, ApiContent[] contents) =>
+        contents.GroupBy(content => content.MediaType, content => content.Contract).ToDictionary(group => group.Key, group =>
+        {
+            List<IOpenApiSchema> schemas = [.. group.OfType<Type>().Select(type => new OpenApiSchemaReference(type.Name, document))];
+            return new OpenApiMediaType { Schema = schemas.Count > 1 ? new OpenApiSchema { OneOf = schemas } : schemas.FirstOrDefault() };
+        });
+
+    private static OpenApiSchema SchemaOf(JsonSchemaType type) =>
+        new() { Type = type, Items = type == JsonSchemaType.Array ? SchemaOf(JsonSchemaType.String) : null };
+
+    /// <summary>
+    /// Presents each contract type to ASP.NET Core as the response of a placeholder route, so that it generates a component schema for the
+    /// type. <see cref="AddPaths"/> then replaces the placeholders, because ASP.NET Core supports only one body type per status code.
+    /// </summary>
+    private sealed class ContractTypes : IApiDescriptionGroupCollectionProvider
+    {
+        public ApiDescriptionGroupCollection ApiDescriptionGroups { get; } = new([new(null, [.. All().Select(Placeholder)])], version: 1);
+
+        private static IEnumerable<Type> All() => Groups.SelectMany(group => group.Operations)
+            .SelectMany(operation => operation.Results.SelectMany(result => result.Contents).Append(operation.Body))
+            .Select(content => content?.Contract).OfType<Type>().Distinct();
+
+        private static ApiDescription Placeholder(Type type) => new()
+        {
+            HttpMethod = HttpMethods.Get,
+            RelativePath = type.Name,
+            ActionDescriptor = new ActionDescriptor { RouteValues = { ["controller"] = type.Name }, EndpointMetadata = [] },
+            SupportedResponseTypes =
+            {
+                new ApiResponseType { StatusCode = 200, Type = type, ApiResponseFormats = { new() { MediaType = "application/json" } } },
+            },
+        };
+    }
+}
