@@ -1,36 +1,27 @@
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads and writes bytes in JSON as the HTTP API does: valid UTF-8 is a string under its name; anything else is base64, and its name ends in
-/// <c>64</c>.
+/// Reads and writes keys and values in the CLI's JSON input and output, following <see cref="ApiJson"/>, and formats them for messages.
 /// </summary>
 internal static class KvJson
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    // People read the output too, so é stays é. The output never becomes part of HTML, where this relaxed escaping would be unsafe.
-    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     public static void Write(Stream stream, Action<Utf8JsonWriter> write)
     {
-        using var writer = new Utf8JsonWriter(stream, WriterOptions);
+        using var writer = new Utf8JsonWriter(stream, ApiJson.WriterOptions);
         write(writer);
     }
 
-    public static void WriteBytes(this Utf8JsonWriter writer, string name, ReadOnlySpan<byte> bytes)
-    {
-        if (Utf8.IsValid(bytes))
-            writer.WriteString(name, bytes);
-        else
-            writer.WriteBase64String(name + "64", bytes);
-    }
+    public static void WriteBytes(this Utf8JsonWriter writer, string name, ReadOnlySpan<byte> bytes) =>
+        ApiJson.WriteBytes(writer, name, bytes);
 
-    /// <summary>The bytes under <paramref name="name"/>, or under the name for base64; null if both are missing.</summary>
+    /// <summary>Reads the property <paramref name="name"/> or its base64 variant. Returns null if both are missing.</summary>
     /// <exception cref="FormatException">Both are present, or the value is invalid.</exception>
     public static byte[]? ReadBytes(this JsonElement element, string name)
     {
@@ -47,13 +38,13 @@ internal static class KvJson
         {
             return hasText ? StrictUtf8.GetBytes(text.GetString()!) : base64.GetBytesFromBase64();
         }
-        catch (Exception fault) when (fault is FormatException or InvalidOperationException or EncoderFallbackException)
+        catch (Exception error) when (error is FormatException or InvalidOperationException or EncoderFallbackException)
         {
-            throw new FormatException(hasText ? $"\"{name}\" is not valid Unicode text" : $"\"{name}64\" is not base64", fault);
+            throw new FormatException(hasText ? $"\"{name}\" is not valid Unicode text" : $"\"{name}64\" is not base64", error);
         }
     }
 
-    /// <summary>Bytes for messages: printable text in quotes, anything else as base64. Long values are shortened.</summary>
+    /// <summary>Formats bytes for a message: printable text in quotes, anything else as base64. Long values are truncated.</summary>
     public static string Display(ReadOnlySpan<byte> bytes)
     {
         const int LimitBytes = 100;
@@ -73,10 +64,10 @@ internal static class KvJson
         && !bytes.ContainsAnyInRange<byte>(0x00, 0x08)
         && !bytes.ContainsAnyInRange<byte>(0x0e, 0x1f)
         && !bytes.Contains<byte>(0x7f)
-        && !ContainsLateControls(bytes);
+        && !ContainsC1Controls(bytes);
 
-    /// <summary>Finds the control characters U+0080 to U+009F, which have two bytes in UTF-8. Terminals interpret them too.</summary>
-    private static bool ContainsLateControls(ReadOnlySpan<byte> bytes)
+    /// <summary>Detects the C1 control characters U+0080 to U+009F, which take two bytes in UTF-8. Terminals interpret them too.</summary>
+    private static bool ContainsC1Controls(ReadOnlySpan<byte> bytes)
     {
         for (var at = bytes.IndexOf((byte)0xc2); at >= 0 && at + 1 < bytes.Length;)
         {

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// <c>akkakv cluster</c>. One part has the verbs and output lines of <c>pbm cluster</c>, for people and scripts that know them, and is about the Akka
-/// cluster, on which data does not depend. The other part changes the ring, which defines the owners of all data (<see cref="RingChangeCommands"/>).
+/// <c>akkakv cluster</c>. The commands in this file mirror the verbs and output of <c>pbm cluster</c>. They manage the Akka cluster and do
+/// not affect data placement. <see cref="RingChangeCommands"/> has the commands that change the ring.
 /// </summary>
 internal static class ClusterCommand
 {
@@ -15,23 +16,28 @@ internal static class ClusterCommand
         var command = new Command("cluster", "Manage membership, the ring and consistency rules.")
         {
             List(terminal),
-            Show(terminal, "status", "Show the Akka status of the responding node.", answer => answer.Members.Where(member => member.Address == answer.Self).Select(Line)),
-            Show(terminal, "leader", "Print the address of the Akka leader.", answer => [answer.Leader ?? ""]),
-            Order(
+            Show(
+                terminal, "status", "Show the Akka status of the responding node.",
+                cluster => cluster.Members.Where(member => member.Address == cluster.Self).Select(Line)),
+            Show(terminal, "leader", "Print the address of the Akka leader.", response => [response.Leader ?? ""]),
+            Submit(
                 terminal, "down", "Down an Akka member. Use this if it is permanently lost or blocks joins. It keeps its partitions.",
                 isAddressRequired: true),
-            Order(terminal, "down-unreachable", "Down all unreachable Akka members.", isAddressRequired: null),
+            Submit(terminal, "down-unreachable", "Down all unreachable Akka members.", isAddressRequired: null),
             Tail(terminal),
         };
         foreach (var change in RingChangeCommands.Of(terminal)) command.Add(change);
         return command;
     }
 
-    /// <summary>A member as pbm prints it: the fourth column is empty if the member is reachable.</summary>
-    private static string Line(AkkaMemberAnswer member) =>
-        $"{member.Address} | [{string.Join(", ", member.Roles)}] | {member.Status} | {(member.IsUnreachable ? "unreachable" : "")} | {member.AppVersion}";
+    private static string Line(AkkaMemberInfo member) =>
+        Line(member.Address, member.Roles, member.Status, member.IsUnreachable, member.AppVersion);
 
-    /// <summary>Lists the members as pbm does, with one column more: the node's name, by which other commands know it.</summary>
+    /// <summary>Formats a member as pbm does. The fourth column is empty if the member is reachable.</summary>
+    private static string Line(string address, IEnumerable<string> roles, string status, bool isUnreachable, string? appVersion) =>
+        $"{address} | [{string.Join(", ", roles)}] | {status} | {(isUnreachable ? "unreachable" : "")} | {appVersion}";
+
+    /// <summary>Lists the members as pbm does, plus a column with the node name that other commands take.</summary>
     private static Command List(Terminal terminal)
     {
         var command = new Command("show", "List the Akka cluster members.");
@@ -39,15 +45,16 @@ internal static class ClusterCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.AskEachOnceAsync(KvRequest.Admin("akka"), client.TimeoutOf(parsed), cancellationToken);
-            if (!answer.IsSuccess) throw AdminQuery.Refusal(answer);
+            var response = await connection.AskEachOnceAsync(KvRequest.Admin("akka"), client.TimeoutOf(parsed), cancellationToken);
+            if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var status = client.IsJson(parsed)
                 ? null
                 : await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
-            client.Show(parsed, terminal, answer, _ =>
+            client.Show(parsed, terminal, response, _ =>
             {
-                var names = AdminQuery.Read<ClusterStatus>(status!).Members.ToLookup(member => member.Address, member => " | " + member.Name);
-                var members = AdminQuery.Read<AkkaAnswer>(answer).Members;
+                var names = AdminQuery.Read<ClusterStatus>(status!).Members
+                    .ToLookup(member => member.Address, member => " | " + member.Name);
+                var members = AdminQuery.Read<AkkaClusterResponse>(response).Members;
                 foreach (var member in members) terminal.WriteLine(Line(member) + names[member.Address].FirstOrDefault());
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Count: {members.Count} nodes"));
             });
@@ -56,27 +63,27 @@ internal static class ClusterCommand
         return command;
     }
 
-    private static Command Show(Terminal terminal, string name, string description, Func<AkkaAnswer, IEnumerable<string>> lines) =>
-        AdminQuery.Of<AkkaAnswer>(new Command(name, description), terminal, _ => KvRequest.Admin("akka"), (_, answer, _) =>
+    private static Command Show(Terminal terminal, string name, string description, Func<AkkaClusterResponse, IEnumerable<string>> lines) =>
+        AdminQuery.Of<AkkaClusterResponse>(new Command(name, description), terminal, _ => KvRequest.Admin("akka"), (_, cluster, _) =>
         {
-            foreach (var line in lines(answer))
+            foreach (var line in lines(cluster))
                 terminal.WriteLine(line);
         });
 
-    private static Command Order(Terminal terminal, string name, string description, bool? isAddressRequired)
+    private static Command Submit(Terminal terminal, string name, string description, bool? isAddressRequired)
     {
         var command = new Command(name, description);
         var address = new Argument<string>("ADDRESS") { Description = "An address from `akkakv cluster show`" };
         if (isAddressRequired is not null)
             command.Add(address);
-        return AdminQuery.Of<OrderResponse>(
+        return AdminQuery.Of<AkkaCommandResponse>(
             command,
             terminal,
-            parsed => KvRequest.AkkaOrder(name, isAddressRequired is null ? null : parsed.GetRequiredValue(address)),
-            (_, answer, _) =>
+            parsed => KvRequest.AkkaCommand(name, isAddressRequired is null ? null : parsed.GetRequiredValue(address)),
+            (_, response, _) =>
             {
-                foreach (var told in answer.Addresses)
-                    terminal.WriteLine($"{name} {told}");
+                foreach (var member in response.Addresses)
+                    terminal.WriteLine($"{name} {member}");
             });
     }
 
@@ -88,9 +95,11 @@ internal static class ClusterCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var tail = connection.TailAsync(
-                KvRequest.Admin("akka/events"), client.TimeoutOf(parsed), line => Print(terminal, line, client.IsJson(parsed)), cancellationToken);
-            // The next event may come in a year, and the reader has gone now.
-            if (terminal.Pipe is not null && await Task.WhenAny(tail, PipedOutput.WhenClosedAsync()) != tail) throw new OutputClosedException();
+                KvRequest.Admin("akka/events"), client.TimeoutOf(parsed), line => Print(terminal, line, client.IsJson(parsed)),
+                cancellationToken);
+            // Exit as soon as the pipe closes. Otherwise the command would not notice until the next event.
+            if (terminal.Pipe is not null && await Task.WhenAny(tail, PipedOutput.WhenClosedAsync()) != tail)
+                throw new OutputClosedException();
             await tail;
             return (int)ExitCode.Success;
         });
@@ -105,26 +114,10 @@ internal static class ClusterCommand
             return;
         }
 
-        var happened = JsonSerializer.Deserialize<AkkaMemberAnswer>(line, JsonSerializerOptions.Web)!;
-        terminal.WriteLine($"{happened.Event}: {(happened.Status.Length > 0 ? Line(happened) : happened.Address)}");
-    }
-
-    private sealed record AkkaAnswer(string Self, string? Leader, IReadOnlyList<AkkaMemberAnswer> Members);
-
-    private sealed record OrderResponse(IReadOnlyList<string> Addresses);
-
-    private sealed record AkkaMemberAnswer
-    {
-        public string Event { get; init; } = "";
-
-        public string Address { get; init; } = "?";
-
-        public IReadOnlyList<string> Roles { get; init; } = [];
-
-        public string Status { get; init; } = "";
-
-        public bool IsUnreachable { get; init; }
-
-        public string AppVersion { get; init; } = "";
+        var change = JsonSerializer.Deserialize(line, ApiJson.TypeInfo<AkkaEventInfo>())!;
+        var subject = change.Status is { Length: > 0 } status
+            ? Line(change.Address, change.Roles ?? [], status, change.IsUnreachable == true, change.AppVersion)
+            : change.Address;
+        terminal.WriteLine($"{change.Event}: {subject}");
     }
 }

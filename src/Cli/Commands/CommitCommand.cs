@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -28,7 +29,7 @@ internal static class CommitCommand
             var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/commit", AttemptLimit = RequestTimeout };
             var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
-            var commit = AdminQuery.Read<RingState>(response);
+            var commit = AdminQuery.Read<CommitResponse>(response);
             var isJson = client.IsJson(parsed);
             if (!isJson)
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"ring epoch: {commit.RingEpoch}\nmoves: {commit.Moves}"));
@@ -50,7 +51,7 @@ internal static class CommitCommand
 
     /// <summary>Returns the prefixes that are still pending when the wait ends.</summary>
     private static async Task<IReadOnlyList<string>> WaitForRulesAsync(
-        KvClient connection, RingState commit, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        KvClient connection, CommitResponse commit, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         var (started, pending) = (time.GetTimestamp(), commit.PendingRules);
         using var timer = new PeriodicTimer(PollInterval, time);
@@ -60,7 +61,7 @@ internal static class CommitCommand
             {
                 var response = await connection.AskEachOnceAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
                 // Behind a load balancer, the response may come from a node that has not seen the commit yet.
-                if (response.IsSuccess && AdminQuery.Read<RingState>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
+                if (response.IsSuccess && AdminQuery.Read<RulesResponse>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
                     pending = [.. pending.Intersect(ring.PendingRules)];
             }
         }
@@ -79,17 +80,12 @@ internal static class CommitCommand
         terminal.WriteJsonLine(json => result.WriteTo(json));
     }
 
-    private static void ReportRules(RingState commit, IReadOnlyList<string> pending, CommandText commands, Terminal terminal)
+    private static void ReportRules(CommitResponse commit, IReadOnlyList<string> pending, CommandText commands, Terminal terminal)
     {
         foreach (var prefix in commit.PendingRules.Except(pending)) terminal.WriteLine($"The strong rule for '{prefix}' is in effect.");
         if (pending.Count == 0) return;
         terminal.Warn(
             string.Join('\n', pending.Select(prefix => $"The strong rule for '{prefix}' is committed but still pending.")),
             commands.Complete("It takes effect once all nodes are up and in sync. Run `akkakv cluster rules` to check."));
-    }
-
-    private sealed record RingState(ulong RingEpoch, int Moves)
-    {
-        public IReadOnlyList<string> PendingRules { get; init; } = [];
     }
 }

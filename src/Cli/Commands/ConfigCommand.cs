@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
 internal static class ConfigCommand
 {
-    /// <summary>Origins are aligned behind lines of at most this length.</summary>
+    /// <summary>The source column is aligned for lines up to this length.</summary>
     private const int WidestAligned = 60;
 
     public static Command Create(Terminal terminal)
@@ -29,89 +30,72 @@ internal static class ConfigCommand
         {
             if (parsed.GetValue(file) is null && parsed.GetValue(overrides) is { Length: > 0 })
                 throw CliException.Usage("--set requires --config.", "Add --config FILE, or omit --set to query a running node.");
-            var answer = parsed.GetValue(file) is { } path
+            var response = parsed.GetValue(file) is { } path
                 ? OfFile(path, parsed.GetValue(overrides), terminal)
                 : await OfNodeAsync(parsed, client, terminal, cancellationToken);
-            var begins = parsed.GetValue(prefix) ?? "";
-            var wanted = answer.Settings.Where(setting => setting.Key.StartsWith(begins, StringComparison.Ordinal)).ToList();
-            List<EffectiveSetting> shown = parsed.GetValue(all) ? wanted : [.. wanted.Where(setting => setting.From != EffectiveSetting.Reference)];
+            var keyPrefix = parsed.GetValue(prefix) ?? "";
+            var wanted = response.Settings.Where(setting => setting.Key.StartsWith(keyPrefix, StringComparison.Ordinal)).ToList();
+            var shown = wanted.Where(setting => parsed.GetValue(all) || setting.From != EffectiveSetting.Reference).ToList();
             if (client.IsJson(parsed))
-                WriteJson(terminal, answer, shown);
+                WriteJson(terminal, response, shown);
             else
-                Print(answer, begins, shown, wanted.Count - shown.Count, terminal);
+                Print(response, keyPrefix, shown, wanted.Count - shown.Count, terminal);
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    private static Answer OfFile(string path, string[]? overrides, Terminal terminal)
+    private static ConfigResponse OfFile(string path, string[]? overrides, Terminal terminal)
     {
         if (!File.Exists(path))
             throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
         var settings = NodeSettings.FromFile(path, overrides, terminal.Variables);
-        return new Answer(settings.Name, settings.Effective(), settings.Warnings);
+        return new ConfigResponse
+        {
+            Node = settings.Name,
+            Settings = [.. settings.Effective().Select(SettingInfo.Of)],
+            Warnings = settings.Warnings,
+        };
     }
 
-    private static async Task<Answer> OfNodeAsync(ParseResult parsed, ClientOptions client, Terminal terminal, CancellationToken cancellationToken)
+    private static async Task<ConfigResponse> OfNodeAsync(
+        ParseResult parsed, ClientOptions client, Terminal terminal, CancellationToken cancellationToken)
     {
         using var connection = client.Connect(parsed, terminal);
-        var answer = await connection.AskEachOnceAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
-        if (!answer.IsSuccess)
-            throw AdminQuery.Refusal(answer);
-        var read = AdminQuery.Read<Answer>(answer);
+        var response = await connection.AskEachOnceAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
+        if (!response.IsSuccess)
+            throw AdminQuery.Refusal(response);
+        var read = AdminQuery.Read<ConfigResponse>(response);
         // Nodes of earlier releases do not redact secrets.
-        return read with { Settings = [.. read.Settings.Select(setting => setting with { Value = SecretText.OfSetting(setting.Key, setting.Value) })] };
+        foreach (var setting in read.Settings) setting.Value = SecretText.OfSetting(setting.Key, setting.Value);
+        return read;
     }
 
-    private static void WriteJson(Terminal terminal, Answer answer, List<EffectiveSetting> settings) => terminal.WriteJsonLine(json =>
-    {
-        json.WriteStartObject();
-        json.WriteString("node", answer.Node);
-        json.WriteStartArray("settings");
-        foreach (var setting in settings)
-        {
-            json.WriteStartObject();
-            json.WriteString("key", setting.Key);
-            json.WriteString("value", setting.Value);
-            json.WriteString("from", setting.From);
-            if (setting.Line is { } line)
-                json.WriteNumber("line", line);
-            if (setting.Default is not null)
-                json.WriteString("default", setting.Default);
-            json.WriteEndObject();
-        }
+    private static void WriteJson(Terminal terminal, ConfigResponse response, List<SettingInfo> settings) => terminal.WriteJsonLine(
+        json => JsonSerializer.Serialize(json, response with { Settings = settings }, ApiJson.TypeInfo<ConfigResponse>()));
 
-        json.WriteEndArray();
-        json.WriteStartArray("warnings");
-        foreach (var warning in answer.Warnings ?? [])
-            json.WriteStringValue(warning);
-        json.WriteEndArray();
-        json.WriteEndObject();
-    });
-
-    // One setting a line, so that keys and values can be copied from a terminal of any width.
-    private static void Print(Answer answer, string begins, List<EffectiveSetting> settings, int left, Terminal terminal)
+    // Prints one setting per line instead of a table, so keys and values can be copied from a terminal of any width.
+    private static void Print(ConfigResponse response, string keyPrefix, List<SettingInfo> settings, int hidden, Terminal terminal)
     {
-        terminal.WriteLine($"Settings of {answer.Node}");
-        var lines = settings.Select(setting => (Text: $"{setting.Key} = {setting.Value.ReplaceLineEndings("\\n")}", Origin: OriginOf(setting))).ToList();
+        terminal.WriteLine($"Settings of {response.Node}");
+        var lines = settings
+            .Select(setting => (Text: $"{setting.Key} = {setting.Value.ReplaceLineEndings("\\n")}", Origin: OriginOf(setting))).ToList();
         var width = lines.Select(line => line.Text.Length).Where(length => length <= WidestAligned).DefaultIfEmpty().Max();
         foreach (var (text, origin) in lines)
             terminal.WriteLine($"{text.PadRight(width)}  ({origin})");
-        if (left > 0)
-            terminal.WriteLine($"{left} more have their default value; --all shows them");
-        else if (settings.Count == 0 && begins.Length > 0)
-            terminal.WriteLine($"No key begins with '{begins}'");
-        foreach (var warning in answer.Warnings ?? [])
+        if (hidden > 0)
+            terminal.WriteLine($"{hidden} more have default values; --all shows them");
+        else if (settings.Count == 0 && keyPrefix.Length > 0)
+            terminal.WriteLine($"No setting starts with '{keyPrefix}'");
+        foreach (var warning in response.Warnings)
             terminal.Error.WriteLine($"Warning: {warning}");
     }
 
-    private static string OriginOf(EffectiveSetting setting)
+    private static string OriginOf(SettingInfo setting)
     {
         if (setting.From == EffectiveSetting.Reference)
             return "default";
         var place = setting.Line is { } line ? string.Create(CultureInfo.InvariantCulture, $"{setting.From}:{line}") : setting.From;
         return setting.Default is { Length: > 0 } value && value != setting.Value ? $"{place}; default {value}" : place;
     }
-
-    private sealed record Answer(string Node, IReadOnlyList<EffectiveSetting> Settings, IReadOnlyList<string>? Warnings);
 }

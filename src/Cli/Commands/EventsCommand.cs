@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -9,14 +10,10 @@ internal static class EventsCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("events", "Show recent cluster events. Lists what one node has seen since it started, oldest first.");
-        return AdminQuery.Of<Answer>(command, terminal, _ => KvRequest.Admin("events"), (_, answer, console) =>
+        return AdminQuery.Of<EventsResponse>(command, terminal, _ => KvRequest.Admin("events"), (_, response, console) =>
         {
-            foreach (var happened in answer.Events.Reverse())
-                console.WriteLine($"{happened.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC  {happened.Text}");
+            foreach (var item in response.Events.Reverse())
+                console.WriteLine($"{item.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC  {item.Text}");
         });
     }
-
-    private sealed record Answer(IReadOnlyList<Happened> Events);
-
-    private sealed record Happened(DateTimeOffset At, string Text);
 }

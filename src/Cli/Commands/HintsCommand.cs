@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -9,14 +10,15 @@ internal static class HintsCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("hints", "Show a node's pending hints. Hints track the writes that an unreachable replica has missed.");
-        return AdminQuery.Of<HintsStatus>(command, terminal, _ => KvRequest.Admin("hints"), (_, answer, console) => Print(answer, console));
+        return AdminQuery.Of<HintsResponse>(
+            command, terminal, _ => KvRequest.Admin("hints"), (_, response, console) => Print(response, console));
     }
 
-    private static void Print(HintsStatus answer, IAnsiConsole console)
+    private static void Print(HintsResponse response, IAnsiConsole console)
     {
-        if (answer.Targets.Count == 0)
+        if (response.Targets.Count == 0)
         {
-            console.MarkupLineInterpolated($"{answer.Node} has no pending hints.");
+            console.MarkupLineInterpolated($"{response.Node} has no pending hints.");
             return;
         }
 
@@ -24,7 +26,7 @@ internal static class HintsCommand
         table.AddColumns("For", "Hints", "Bytes", "Ranges", "Oldest");
         foreach (var column in new[] { 1, 2, 3, 4 })
             table.Columns[column].RightAligned();
-        foreach (var target in answer.Targets)
+        foreach (var target in response.Targets)
         {
             table.AddRow(
                 Markup.Escape(target.Name),
@@ -34,9 +36,12 @@ internal static class HintsCommand
                 target.OldestSeconds is { } age ? Units.Seconds(age) : "-");
         }
 
-        console.MarkupLineInterpolated($"{answer.Node} has pending hints:");
+        console.MarkupLineInterpolated($"{response.Node} has pending hints:");
         console.Write(table);
-        foreach (var target in answer.Targets.Where(target => target.Withheld > 0))
-            console.MarkupLineInterpolated($"{target.Withheld} for {target.Name} cannot be delivered now, and will be retried: {target.WithheldBecause}");
+        foreach (var target in response.Targets.Where(target => target.Withheld > 0))
+        {
+            console.MarkupLineInterpolated(
+                $"{target.Withheld} for {target.Name} cannot be delivered now, and will be retried: {target.WithheldBecause}");
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -11,23 +12,21 @@ internal static class ReadyCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.AskEachOnceAsync(KvRequest.Ready(), client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.AskEachOnceAsync(KvRequest.Ready(), client.TimeoutOf(parsed), cancellationToken);
             if (client.IsJson(parsed))
             {
-                using var json = System.Text.Json.JsonDocument.Parse(answer.Body);
+                using var json = System.Text.Json.JsonDocument.Parse(response.Body);
                 terminal.WriteJsonLine(json.WriteTo);
             }
 
-            if (answer.IsSuccess)
+            if (response.IsSuccess)
                 return (int)ExitCode.Success;
-            terminal.Warn($"{answer.Server.Authority} is not ready: {Missing(answer)}");
+            terminal.Warn($"{response.Server.Authority} is not ready: {Missing(response)}");
             return (int)ExitCode.Unavailable;
         });
         return command;
     }
 
-    private static string Missing(KvResponse answer) =>
-        AdminQuery.Read<Readiness>(answer).Missing ?? "no reason given";
-
-    private sealed record Readiness(string? Missing);
+    private static string Missing(KvResponse response) =>
+        AdminQuery.Read<ReadinessResponse>(response).Missing ?? "no reason given";
 }

@@ -1,13 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
 internal static class RepairCommand
 {
-    /// <summary>Most jobs in the table; the counts and the JSON output include all.</summary>
+    /// <summary>The maximum number of jobs in the table. The counts and the JSON output include all jobs.</summary>
     private const int MaximumRows = 20;
 
     private static readonly string[] Actions = ["show", "start", "pause", "resume"];
@@ -26,43 +27,38 @@ internal static class RepairCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var request = KvRequest.Repair(parsed.GetRequiredValue(action), parsed.GetValue(partition));
-            var answer = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            var status = Parse(answer);
-            client.Show(parsed, terminal, answer, console => Print(status, console));
-            return (int)(answer.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);
+            var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            var status = Parse(response);
+            client.Show(parsed, terminal, response, console => Print(status, console));
+            return (int)(response.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);
         });
         return command;
     }
 
-    private static RepairStatus Parse(KvResponse answer)
+    private static RepairResponse Parse(KvResponse response)
     {
-        try
-        {
-            // A 503 with jobs means that some of them could not be reached.
-            var status = answer.IsSuccess || answer.Status == HttpStatusCode.ServiceUnavailable ? RepairStatus.Parse(answer.Body) : null;
-            return status is { Partitions: > 0 } ? status : throw Refusal(answer);
-        }
-        catch (FormatException fault)
-        {
-            throw CliException.BadResponse(answer.Server, fault);
-        }
+        // A 503 response that lists jobs means that some of them were unreachable.
+        var hasJobs = response.IsSuccess || response.Status == HttpStatusCode.ServiceUnavailable;
+        return hasJobs && AdminQuery.Read<RepairResponse>(response) is { Partitions: > 0 } status ? status : throw Refusal(response);
     }
 
-    private static CliException Refusal(KvResponse answer)
+    private static CliException Refusal(KvResponse response)
     {
         const string Setting = "akkakv.repair-jobs.enabled";
         const string NextStep = $"Set {Setting} = on on every node to enable them. Pairwise anti-entropy runs either way.";
-        var refusal = AdminQuery.Refusal(answer);
+        var refusal = AdminQuery.Refusal(response);
         return refusal.Message.Contains(Setting, StringComparison.Ordinal)
             ? new CliException(refusal.ExitCode, refusal.Message, NextStep, refusal.Error)
             : refusal;
     }
 
-    private static void Print(RepairStatus status, IAnsiConsole console)
+    private static void Print(RepairResponse status, IAnsiConsole console)
     {
         var idle = status.Jobs.Count - status.Running - status.Paused - status.Unreachable;
-        console.MarkupLineInterpolated(
-            $"{status.Jobs.Count} of {status.Partitions} partitions: {status.Running} comparing, {idle} idle, {status.Paused} paused, {status.Unreachable} unreachable");
+        console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{status.Jobs.Count} of {status.Partitions} partitions: {status.Running} comparing, {idle} idle, "
+            + $"{status.Paused} paused, {status.Unreachable} unreachable"));
         var busy = status.Jobs.Where(job => status.Jobs.Count == 1 || job.State != "idle").ToList();
         if (busy.Count == 0) return;
 
@@ -75,12 +71,15 @@ internal static class RepairCommand
                 job.Partition.ToString(CultureInfo.InvariantCulture),
                 Markup.Escape(job.State),
                 job.LastFullRoundAt?.ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture) ?? "never",
-                Markup.Escape(job.LastPurge?.ToString() ?? "never"),
-                Markup.Escape(string.Join(", ", job.Left)),
+                Markup.Escape(job.LastPurge is { } purge ? Outcome(purge) : "never"),
+                Markup.Escape(string.Join(", ", job.Left ?? [])),
                 Markup.Escape(job.WaitingFor ?? ""));
         }
 
         console.Write(table);
         if (busy.Count > MaximumRows) console.MarkupLineInterpolated($"[dim]and {busy.Count - MaximumRows} more; --json shows all[/]");
     }
+
+    private static string Outcome(PurgeInfo purge) =>
+        purge.BlockedBy is { Length: > 0 } reason ? $"blocked: {reason}" : $"{purge.Removed} removed";
 }

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The verbs of <c>akkakv cluster</c> that stage, plan and commit changes of the ring, and show and control the moves of partitions.</summary>
+/// <summary>The <c>akkakv cluster</c> commands that stage, preview and commit ring changes, and that control partition moves.</summary>
 internal static class RingChangeCommands
 {
     public static IEnumerable<Command> Of(Terminal terminal) =>
@@ -26,7 +27,8 @@ internal static class RingChangeCommands
         Staging(
             terminal, "rule", "Stage a consistency rule for a key prefix. The longest matching prefix applies.",
             ("prefix", "A key prefix, such as cart/; '' for all keys without another rule"),
-            ("policy", "strong (every read sees the latest write), ordinary or siblings, last-write-wins, keep-concurrent (a put without a context replaces nothing), or none to remove the rule")),
+            ("policy", "strong (every read sees the latest write), ordinary or siblings, last-write-wins, "
+                + "keep-concurrent (a put without a context replaces nothing), or none to remove the rule")),
         Simple(terminal, "rules", "List the consistency rules.", HttpMethod.Get, "/cluster/rules"),
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
@@ -34,24 +36,29 @@ internal static class RingChangeCommands
         Simple(terminal, "moves", "Show the progress of a node's partition moves.", HttpMethod.Get, "/cluster/moves"),
         Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
         Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
-        Simple(terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.", HttpMethod.Post, "/cluster/moves:cancel"),
+        Simple(
+            terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
+            HttpMethod.Post, "/cluster/moves:cancel"),
         Recover(terminal),
     ];
 
     private static Command Simple(Terminal terminal, string name, string description, HttpMethod method, string target) =>
-        Asking(terminal, new Command(name, description), _ => (method, target));
+        WithRequest(terminal, new Command(name, description), _ => (method, target));
 
-    private static Command Staging(Terminal terminal, string name, string description, params (string Name, string Description)[] parameters)
+    private static Command Staging(
+        Terminal terminal, string name, string description, params (string Name, string Description)[] parameters)
     {
         var command = new Command(name, description);
-        var arguments = parameters.Select(parameter => new Argument<string>(parameter.Name) { Description = parameter.Description }).ToList();
+        var arguments = parameters
+            .Select(parameter => new Argument<string>(parameter.Name) { Description = parameter.Description }).ToList();
         foreach (var argument in arguments)
         {
-            if (argument.Name == "policy") argument.CompletionSources.Add("strong", "ordinary", "siblings", "last-write-wins", "keep-concurrent", "none");
+            if (argument.Name == "policy")
+                argument.CompletionSources.Add("strong", "ordinary", "siblings", "last-write-wins", "keep-concurrent", "none");
             command.Add(argument);
         }
 
-        return Asking(terminal, command, parsed => (HttpMethod.Post, $"/cluster/plan:{name}?" + string.Join(
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post, $"/cluster/plan:{name}?" + string.Join(
             '&', arguments.Select(argument => $"{argument.Name}={Uri.EscapeDataString(parsed.GetRequiredValue(argument))}"))));
     }
 
@@ -64,19 +71,22 @@ internal static class RingChangeCommands
         command.Add(node);
         command.Add(with);
         command.Add(lost);
-        return Asking(terminal, command, parsed => (HttpMethod.Post,
-            $"/cluster/plan:replace?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}&with={Uri.EscapeDataString(parsed.GetRequiredValue(with))}"
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
+            $"/cluster/plan:replace?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
+            + $"&with={Uri.EscapeDataString(parsed.GetRequiredValue(with))}"
             + (parsed.GetValue(lost) ? "&lost=true" : "")));
     }
 
     private static Command Replicas(Terminal terminal)
     {
         var command = new Command(
-            "replicas", "Stage a new replication factor. Set it for all data centers (3) or for each (east=3 west=2). W and R are adjusted.");
+            "replicas",
+            "Stage a new replication factor. Set it for all data centers (3) or for each (east=3 west=2). W and R are adjusted.");
         var counts = new Argument<string[]>("count") { Description = "COUNT or DATACENTER=COUNT", Arity = ArgumentArity.OneOrMore };
         command.Add(counts);
-        return Asking(terminal, command, parsed => (HttpMethod.Post,
-            "/cluster/plan:replicas?" + string.Join('&', parsed.GetRequiredValue(counts).Select(count => $"count={Uri.EscapeDataString(count)}"))));
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
+            "/cluster/plan:replicas?"
+            + string.Join('&', parsed.GetRequiredValue(counts).Select(count => $"count={Uri.EscapeDataString(count)}"))));
     }
 
     private static Command Move(Terminal terminal)
@@ -88,7 +98,7 @@ internal static class RingChangeCommands
         command.Add(node);
         command.Add(rack);
         command.Add(dataCenter);
-        return Asking(terminal, command, parsed => (HttpMethod.Post,
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
             $"/cluster/plan:move?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
             + (parsed.GetValue(rack) is { } name ? $"&rack={Uri.EscapeDataString(name)}" : "")
             + (parsed.GetValue(dataCenter) is { } place ? $"&dataCenter={Uri.EscapeDataString(place)}" : "")));
@@ -100,15 +110,22 @@ internal static class RingChangeCommands
             "recover",
             "Recover after permanently losing a majority. Writes stored only on the lost members are gone. If those members are still "
             + "running, the cluster splits in two. This cannot be undone.");
-        var lost = new Option<string[]>("--lost") { Description = "A lost member; repeatable", HelpName = "NODE", AllowMultipleArgumentsPerToken = true };
+        var lost = new Option<string[]>("--lost")
+        {
+            Description = "A lost member; repeatable",
+            HelpName = "NODE",
+            AllowMultipleArgumentsPerToken = true,
+        };
         var restored = new Option<bool>("--restored") { Description = "The whole cluster was restored from a backup" };
         command.Add(lost);
         command.Add(restored);
-        return Asking(terminal, command, parsed => (HttpMethod.Post, "/cluster/recover?"
-            + (parsed.GetValue(restored) ? "restored=true" : $"lost={string.Join(',', (parsed.GetValue(lost) ?? []).Select(Uri.EscapeDataString))}")));
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/recover?"
+            + (parsed.GetValue(restored)
+                ? "restored=true"
+                : $"lost={string.Join(',', (parsed.GetValue(lost) ?? []).Select(Uri.EscapeDataString))}")));
     }
 
-    private static Command Asking(Terminal terminal, Command command, Func<ParseResult, (HttpMethod Method, string Target)> request)
+    private static Command WithRequest(Terminal terminal, Command command, Func<ParseResult, (HttpMethod Method, string Target)> request)
     {
         var client = new ClientOptions(command, TimeSpan.FromSeconds(30), "How long to wait for the server");
         command.TakesNodes(client, terminal);
@@ -116,40 +133,40 @@ internal static class RingChangeCommands
         {
             using var connection = client.Connect(parsed, terminal);
             var (method, target) = request(parsed);
-            // Changes are staged at a single node, so the first server that accepts the request gets it.
-            var answer = await connection.AskEachOnceAsync(
-                new KvRequest { Method = method, Target = target, AttemptLimit = TimeSpan.FromSeconds(30) }, client.TimeoutOf(parsed), cancellationToken);
-            if (!answer.IsSuccess) throw AdminQuery.Refusal(answer);
-            client.Show(parsed, terminal, answer, console =>
+            // Changes are staged on a single node: the first server that accepts the request.
+            var response = await connection.AskEachOnceAsync(
+                new KvRequest { Method = method, Target = target, AttemptLimit = TimeSpan.FromSeconds(30) },
+                client.TimeoutOf(parsed), cancellationToken);
+            if (!response.IsSuccess) throw AdminQuery.Refusal(response);
+            client.Show(parsed, terminal, response, console =>
             {
-                var read = AdminQuery.Read<JsonElement>(answer);
-                if (IsEmptyPlan(read)) console.WriteLine("Nothing is staged.");
-                else Print(read, console);
-                foreach (var step in NextSteps(read)) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
+                // Prints whichever fields the node sent, so the output is complete for both older and newer releases.
+                var fields = AdminQuery.Read<JsonElement>(response);
+                if (IsEmptyPlan(fields)) console.WriteLine("Nothing is staged.");
+                else Print(fields, console);
+                if (!fields.TryGetProperty("edits", out _)) return;
+                foreach (var step in NextSteps(AdminQuery.Read<RingPlanAnswer>(response)))
+                    terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
             });
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    private static bool IsEmptyPlan(JsonElement answer) => answer.TryGetProperty("edits", out var edits) && edits.GetArrayLength() == 0;
+    private static bool IsEmptyPlan(JsonElement fields) => fields.TryGetProperty("edits", out var edits) && edits.GetArrayLength() == 0;
 
-    private static IEnumerable<string> NextSteps(JsonElement answer)
+    private static IEnumerable<string> NextSteps(RingPlanAnswer plan)
     {
-        if (answer.TryGetProperty("edits", out _) && !IsEmptyPlan(answer))
+        if (plan.Edits.Count > 0)
             yield return "Run `akkakv cluster commit` to apply these changes, or `akkakv cluster clear` to discard them.";
-        if (answer.TryGetProperty("waiting", out var waiting))
-        {
-            // Those that are to join are among the members already.
-            var members = answer.TryGetProperty("members", out var all) ? all.EnumerateArray().Select(member => member.GetProperty("name")) : [];
-            foreach (var node in waiting.EnumerateArray().Select(node => node.GetString()).Except(members.Select(name => name.GetString())))
-                yield return $"{node} is waiting to join. Run `akkakv cluster join {node}` to add it.";
-        }
+        // Nodes whose join is staged are already listed as members.
+        foreach (var node in plan.Waiting.Except(plan.Members.Select(member => member.Name)))
+            yield return $"{node} is waiting to join. Run `akkakv cluster join {node}` to add it.";
     }
 
-    private static void Print(JsonElement answer, IAnsiConsole console)
+    private static void Print(JsonElement response, IAnsiConsole console)
     {
-        foreach (var property in answer.EnumerateObject())
+        foreach (var property in response.EnumerateObject())
         {
             switch (property.Value.ValueKind)
             {
@@ -157,7 +174,8 @@ internal static class RingChangeCommands
                     console.Write(TableOf(property.Value));
                     break;
                 case JsonValueKind.Array:
-                    foreach (var item in property.Value.EnumerateArray()) console.MarkupLineInterpolated($"{Words(property.Name)}: {item.ToString()}");
+                    foreach (var item in property.Value.EnumerateArray())
+                        console.MarkupLineInterpolated($"{Words(property.Name)}: {item.ToString()}");
                     break;
                 default:
                     console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");
@@ -170,7 +188,8 @@ internal static class RingChangeCommands
     {
         var table = new Table().Border(TableBorder.Rounded);
         foreach (var column in rows[0].EnumerateObject()) table.AddColumn(Words(column.Name));
-        foreach (var row in rows.EnumerateArray()) table.AddRow([.. row.EnumerateObject().Select(cell => Markup.Escape(cell.Value.ToString()))]);
+        foreach (var row in rows.EnumerateArray())
+            table.AddRow([.. row.EnumerateObject().Select(cell => Markup.Escape(cell.Value.ToString()))]);
         return table;
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -9,16 +10,19 @@ internal static class RingCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("ring", "Show ring members and partition ownership.");
-        var partitions = new Option<bool>("--partitions", "-p") { Description = "Also list every partition with its owners, in order of preference" };
+        var partitions = new Option<bool>("--partitions", "-p")
+        {
+            Description = "Also list every partition with its owners, in order of preference",
+        };
         command.Add(partitions);
-        return AdminQuery.Of<RingAnswer>(
+        return AdminQuery.Of<RingResponse>(
             command, terminal, _ => KvRequest.Admin("ring"), (parsed, ring, console) => Print(ring, parsed.GetValue(partitions), console));
     }
 
-    private static void Print(RingAnswer ring, bool withPartitions, IAnsiConsole console)
+    private static void Print(RingResponse ring, bool withPartitions, IAnsiConsole console)
     {
-        console.MarkupLineInterpolated(
-            $"Cluster [bold]{ring.ClusterId}[/], ring epoch {ring.RingEpoch}: {ring.Partitions.Count} partitions, {ring.Replicas} replicas of each key");
+        var size = $"{ring.Partitions.Count} partitions, {ring.Replicas} replicas of each key";
+        console.MarkupLineInterpolated($"Cluster [bold]{ring.ClusterId}[/], ring epoch {ring.RingEpoch}: {size}");
         var table = new Table().Border(TableBorder.Rounded);
         table.AddColumns("Node", "State", "Place", "Weight", "Partitions", "Share");
         foreach (var column in new[] { 3, 4, 5 })
@@ -43,17 +47,11 @@ internal static class RingCommand
         foreach (var partition in ring.Partitions)
         {
             owners.AddRow(
-                partition.Partition.ToString(CultureInfo.InvariantCulture), Markup.Escape(partition.From), Markup.Escape(string.Join(", ", partition.Owners)));
+                partition.Partition.ToString(CultureInfo.InvariantCulture),
+                Markup.Escape(partition.From),
+                Markup.Escape(string.Join(", ", partition.Owners)));
         }
 
         console.Write(owners);
     }
-
-    private sealed record RingAnswer(
-        string ClusterId, long RingEpoch, int Replicas, IReadOnlyList<RingMemberAnswer> Members, IReadOnlyList<PartitionAnswer> Partitions);
-
-    private sealed record RingMemberAnswer(
-        string Name, string State, string DataCenter, string Rack, int Weight, int Partitions, double Share, bool IsReachable);
-
-    private sealed record PartitionAnswer(int Partition, string From, IReadOnlyList<string> Owners);
 }

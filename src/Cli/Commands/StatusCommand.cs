@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -9,34 +10,27 @@ internal static class StatusCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining fault tolerance.");
+        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining error tolerance.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "How long to wait for each server");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var answer = await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
-            if (answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-                throw AdminQuery.Refusal(answer);
-            var status = Parse(answer);
-            client.Show(parsed, terminal, answer, console => Print(status, answer.Server, console));
-            return (int)(answer.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);
+            var response = await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
+            if (response.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+                throw AdminQuery.Refusal(response);
+            var status = Parse(response);
+            client.Show(parsed, terminal, response, console => Print(status, response.Server, console));
+            return (int)(response.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);
         });
         return command;
     }
 
-    private static ClusterStatus Parse(KvResponse answer)
+    private static ClusterStatus Parse(KvResponse response)
     {
-        if (!answer.IsSuccess && answer.Status != HttpStatusCode.ServiceUnavailable)
-            throw answer.ToException();
-        try
-        {
-            return ClusterStatus.Parse(answer.Body);
-        }
-        catch (FormatException fault)
-        {
-            throw CliException.BadResponse(answer.Server, fault);
-        }
+        if (!response.IsSuccess && response.Status != HttpStatusCode.ServiceUnavailable)
+            throw response.ToException();
+        return AdminQuery.Read<ClusterStatus>(response);
     }
 
     private static void Print(ClusterStatus status, Uri server, IAnsiConsole console)
@@ -52,10 +46,10 @@ internal static class StatusCommand
                 $"Cluster [bold]{status.ClusterId}[/], ring epoch {status.RingEpoch}, {status.Partitions} partitions");
             console.MarkupLineInterpolated(
                 $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} by default");
-            // The findings say so if none may fail.
+            // If no further failure can be tolerated, a finding reports it.
             if (status.AllFindings is null || status.FailuresSurvivable > 0)
                 console.MarkupLine(Survivable(status));
-            foreach (var finding in status.AllFindings ?? [.. status.Findings.Select(finding => new FindingStatus(finding))])
+            foreach (var finding in status.AllFindings ?? [.. (status.Findings ?? []).Select(text => new FindingInfo { What = text })])
                 Print(finding, console);
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
@@ -69,7 +63,7 @@ internal static class StatusCommand
         {
             table.AddRow(
                 Markup.Escape(member.Name) + (member.IsSelf ? " *" : ""),
-                member.State == MemberStatus.Unknown ? "-" : Colored(member.State),
+                member.State.Length == 0 ? "-" : Colored(member.State),
                 member.Share?.ToString("0.0 %", CultureInfo.InvariantCulture) ?? "-",
                 member.Partitions?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 member.DataCenter is null ? "-" : Markup.Escape($"{member.DataCenter}/{member.Rack}"),
@@ -80,11 +74,11 @@ internal static class StatusCommand
         if (status.Members.Count > 0)
             console.Write(table);
         foreach (var member in status.Members.Where(member => status.AllFindings is null && member.State is "suspected" or "down"))
-            console.MarkupLine(Markup.Escape(Doubt(member)));
+            console.MarkupLine(Markup.Escape(Unreachability(member)));
         console.MarkupLineInterpolated($"[dim]* responding node ({server.Authority}); {status.Node} is {status.State}[/]");
     }
 
-    private static void Print(FindingStatus finding, IAnsiConsole console)
+    private static void Print(FindingInfo finding, IAnsiConsole console)
     {
         console.MarkupLineInterpolated($"[yellow]{finding.What}[/]{(finding.Since is { } time ? $" Since {Utc(time)}." : "")}");
         if (finding.NextStep is { } step)
@@ -93,19 +87,25 @@ internal static class StatusCommand
             console.MarkupLineInterpolated($"  [bold]{command}[/]");
     }
 
-    private static string Utc(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture) + " UTC";
+    private static string Utc(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture) + " UTC";
 
-    /// <summary>The condition of the answering node, a line for each part that the answer contains.</summary>
+    /// <summary>Describes the responding node, with one line for each section that the response contains.</summary>
     private static IEnumerable<string> Condition(ClusterStatus status)
     {
         if (status.Load is { } load)
-            yield return $"{status.Node} coordinates {Rate(load.Reads, "reads")} and {Rate(load.Writes, "writes")}; {load.RequestsActive:N0} of at most {load.RequestsLimit:N0} requests are in flight";
+        {
+            yield return $"{status.Node} coordinates {Rate(load.Reads, "reads")} and {Rate(load.Writes, "writes")}; "
+                + $"{load.RequestsActive:N0} of at most {load.RequestsLimit:N0} requests are in flight";
+        }
         if (status.Space is { } space)
         {
             var free = space.FreeBytes is { } bytes ? $", {Units.Bytes(bytes)} free" : "";
-            yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} on disk and {Units.Bytes(space.MemtableBytes)} in memory{free}";
+            yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} on disk and "
+                + $"{Units.Bytes(space.MemtableBytes)} in memory{free}";
+            var reason = Markup.Escape(space.ReadOnlyBecause ?? "see its log");
             if (space.ReadOnlyStores > 0 && status.AllFindings is null)
-                yield return $"[red]{space.ReadOnlyStores} of its stores are read-only:[/] {Markup.Escape(space.ReadOnlyBecause ?? "see its log")}";
+                yield return $"[red]{space.ReadOnlyStores} of its stores are read-only:[/] {reason}";
             if (space.StalledStores > 0)
                 yield return $"[yellow]{space.StalledStores} of its stores are stalling writes[/] until compaction catches up";
         }
@@ -113,16 +113,17 @@ internal static class StatusCommand
         if (status.Repair is { Enabled: true } repair)
         {
             var late = repair.OldestExchangeSeconds > 3 * repair.IntervalSeconds;
-            yield return $"Every partition of {status.Node} was compared with another owner within {(late ? "[yellow]" : "")}{Units.Seconds(repair.OldestExchangeSeconds)}{(late ? "[/]" : "")}";
+            var age = Units.Seconds(repair.OldestExchangeSeconds);
+            yield return $"Every partition of {status.Node} was compared with another owner within {(late ? $"[yellow]{age}[/]" : age)}";
         }
 
         if (status.Hints is { } hints)
-            yield return Held(status.Node, hints);
+            yield return PendingHints(status.Node, hints);
         if (status.Moving is { } moving)
             yield return Moving(status.Node, moving);
     }
 
-    private static string Held(string node, HintsStatus hints)
+    private static string PendingHints(string node, HintsInfo hints)
     {
         if (hints.Targets.Count == 0)
             return $"{node} has no pending hints";
@@ -134,17 +135,20 @@ internal static class StatusCommand
         }));
     }
 
-    private static string Moving(string node, MovingStatus moving)
+    private static string Moving(string node, MovingInfo moving)
     {
-        if (moving is { Pending: 0, Moved: 0, ToHandOn: 0 })
+        if (moving is { Pending: 0, Moved: 0, ToHandOff: 0 })
             return "No partitions are moving";
-        var here = moving.Arriving > 0 ? $"; {node} has pulled {moving.Pulled:N0} of {moving.Arriving:N0} ({Units.Bytes(moving.PulledBytes)})" : "";
-        var handOff = moving.ToHandOn > 0 ? $"; {node} has {moving.ToHandOn:N0} to hand off" : "";
+        var here = moving.Arriving > 0
+            ? $"; {node} has received {moving.Pulled:N0} of {moving.Arriving:N0} ({Units.Bytes(moving.PulledBytes)})"
+            : "";
+        var handOff = moving.ToHandOff > 0 ? $"; {node} has {moving.ToHandOff:N0} to hand off" : "";
         var paused = moving.Paused ? $"; [yellow]paused at {node}[/]" : "";
-        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done{here}{handOff}{paused}";
+        return $"[yellow]Moving:[/] {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done"
+            + $"{here}{handOff}{paused}";
     }
 
-    private static string Rate(RequestRate rate, string what) => rate.PerSecond == 0
+    private static string Rate(RequestRateInfo rate, string what) => rate.PerSecond == 0
         ? $"no {what}"
         : string.Create(CultureInfo.InvariantCulture, $"{rate.PerSecond:N1} {what}/s (p99 {rate.P99Milliseconds:0.##} ms)");
 
@@ -155,17 +159,17 @@ internal static class StatusCommand
         _ => $"[red]{Markup.Escape(state)}[/]",
     };
 
-    /// <summary>Explains why a member is suspected or down: since when, by which witnesses, and what the answering node has observed.</summary>
-    private static string Doubt(MemberStatus member)
+    /// <summary>Explains since when a member is suspected or down, which nodes report it, and what the responding node observed.</summary>
+    private static string Unreachability(MemberInfo member)
     {
         var since = member.Since is { } time ? $" since {Utc(time)}" : "";
-        var witnesses = member.Witnesses.Count > 0 ? $" (reported by {string.Join(" and ", member.Witnesses)})" : "";
+        var witnesses = member.Witnesses is { Count: > 0 } names ? $" (reported by {string.Join(" and ", names)})" : "";
         var reason = string.IsNullOrEmpty(member.Reason) ? "" : $": {member.Reason}";
         return $"{member.Name} is {member.State}{since}{witnesses}{reason}";
     }
 
-    /// <summary>The part of `akka.tcp://akkakv@127.0.0.1:4053` that differs between members, so that the table fits into 80 columns.</summary>
-    private static string HostAndPort(string? address) => address is null ? "-" : address[(address.LastIndexOf('@') + 1)..];
+    /// <summary>Strips the common prefix from <c>akka.tcp://akkakv@127.0.0.1:4053</c>, so the table fits in 80 columns.</summary>
+    private static string HostAndPort(string address) => address.Length == 0 ? "-" : address[(address.LastIndexOf('@') + 1)..];
 
     private static string Survivable(ClusterStatus status) => status.FailuresSurvivable switch
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -16,26 +17,28 @@ internal static class TopCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var console = terminal.OutputConsole();
-            var first = await AskAsync(connection, client.TimeoutOf(parsed), cancellationToken);
+            var first = await GetStatusAsync(connection, client.TimeoutOf(parsed), cancellationToken);
             if (client.IsJson(parsed) || !terminal.OutputIsTerminal)
             {
-                client.Show(parsed, terminal, first, plain => plain.Write(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), int.MaxValue)));
+                client.Show(
+                    parsed, terminal, first, plain => plain.Write(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), int.MaxValue)));
                 return (int)ExitCode.Success;
             }
 
             await console.Live(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), console.Profile.Height)).StartAsync(async live =>
             {
                 live.Refresh();
-                await FollowAsync(connection, client.TimeoutOf(parsed), terminal.Time, shown => live.UpdateTarget(shown), console, cancellationToken);
+                await FollowAsync(connection, client.TimeoutOf(parsed), terminal.Time, live.UpdateTarget, console, cancellationToken);
             });
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    /// <summary>Shows the cluster again and again. Ctrl-C is the usual end, and no failure.</summary>
+    /// <summary>Refreshes the screen until the user presses Ctrl-C, which is a normal exit.</summary>
     private static async Task FollowAsync(
-        KvClient connection, TimeSpan limit, TimeProvider time, Action<Spectre.Console.Rendering.IRenderable> show, IAnsiConsole console, CancellationToken stop)
+        KvClient connection, TimeSpan limit, TimeProvider time, Action<Spectre.Console.Rendering.IRenderable> show, IAnsiConsole console,
+        CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval, time);
         try
@@ -44,23 +47,24 @@ internal static class TopCommand
             {
                 try
                 {
-                    show(TopScreen.Of(AdminQuery.Read<ClusterStatus>(await AskAsync(connection, limit, stop)), console.Profile.Height));
+                    var status = AdminQuery.Read<ClusterStatus>(await GetStatusAsync(connection, limit, stop));
+                    show(TopScreen.Of(status, console.Profile.Height));
                 }
-                catch (CliException silence)
+                catch (CliException error)
                 {
-                    show(new Text($"{silence.Message}\nRetrying until a node responds."));
+                    show(new Text($"{error.Message}\nRetrying until a node responds."));
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            // The last picture stays.
+            // Leave the last screen visible.
         }
     }
 
-    private static async Task<KvResponse> AskAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
+    private static async Task<KvResponse> GetStatusAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
     {
-        var answer = await connection.AskEachOnceAsync(KvRequest.Status(withFigures: true), limit, stop);
-        return answer.IsSuccess ? answer : throw AdminQuery.Refusal(answer);
+        var response = await connection.AskEachOnceAsync(KvRequest.Status(withFigures: true), limit, stop);
+        return response.IsSuccess ? response : throw AdminQuery.Refusal(response);
     }
 }

@@ -7,7 +7,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The CLI's credentials, and the certificate authorities that it trusts.</summary>
+/// <summary>The CLI's credentials and trusted CAs.</summary>
 internal sealed record Access
 {
     public const string TokenVariable = "AKKAKV_ADMIN_TOKEN";
@@ -17,20 +17,22 @@ internal sealed record Access
 
     public static Access None { get; } = new();
 
-    /// <summary>Sent only with requests that need it: those under <c>/cluster</c>.</summary>
+    /// <summary>Sent only with requests under <c>/cluster</c>.</summary>
     public string Token { get; init; } = "";
 
-    /// <summary>The trusted authorities; null for those of this machine.</summary>
+    /// <summary>The trusted CA certificates, or null to use the system trust store.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
 
     /// <summary>The client certificate for mutual TLS; null for none.</summary>
     public X509Certificate2? Certificate { get; init; }
 
-    /// <summary>Reads a token, and removes the whitespace around it, such as the line end of a file.</summary>
-    /// <exception cref="CliException">The token contains characters that no HTTP header can carry.</exception>
+    /// <summary>Validates a token and trims surrounding whitespace, such as a file's trailing newline.</summary>
+    /// <exception cref="CliException">The token contains characters that are not allowed in an HTTP header.</exception>
     public static string ReadToken(string given) => given.Trim() is var token && token.All(letter => letter is > ' ' and <= '~')
         ? token
-        : throw CliException.Usage("The admin token is invalid: it contains a space, a control character or a character outside ASCII.", $"It comes from --token or {TokenVariable}.");
+        : throw CliException.Usage(
+            "The admin token is invalid: it contains a space, a control character or a non-ASCII character.",
+            $"Check the value of --token or {TokenVariable}.");
 
     /// <exception cref="CliException">The file cannot be read.</exception>
     public static X509Certificate2Collection ReadAuthorities(string file)
@@ -41,9 +43,9 @@ internal sealed record Access
             authorities.ImportFromPemFile(file);
             return authorities;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw CliException.Usage($"The authorities in {file} cannot be read: {fault.Message}", "It must be a PEM file.");
+            throw CliException.Usage($"The CA certificates in {file} cannot be read: {error.Message}", "It must be a PEM file.");
         }
     }
 
@@ -56,13 +58,13 @@ internal sealed record Access
         {
             return PeerTls.ReadCertificate(file, keyFile);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw CliException.Usage($"The client certificate {file} cannot be read: {fault.Message}", NextStep);
+            throw CliException.Usage($"The client certificate {file} cannot be read: {error.Message}", NextStep);
         }
     }
 
-    /// <summary>Adds the credentials of the server's URL, and the token if the route requires it.</summary>
+    /// <summary>Adds the credentials from the server URL, and the token if the route requires it.</summary>
     public void Authorize(HttpRequestHeaders headers, Uri server, string target)
     {
         if (server.UserInfo.Length > 0)
@@ -76,7 +78,9 @@ internal sealed record Access
         else headers.Add(HeaderNames.Token, Token);
     }
 
-    /// <summary>Presents the <see cref="Certificate"/>, and trusts the <see cref="Authorities"/> or those of this machine.</summary>
+    /// <summary>
+    /// Creates TLS options that present <see cref="Certificate"/> and trust <see cref="Authorities"/> or the system trust store.
+    /// </summary>
     public SslClientAuthenticationOptions ToTls()
     {
         var tls = new SslClientAuthenticationOptions();

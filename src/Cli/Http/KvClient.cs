@@ -5,13 +5,13 @@ using System.Net.Sockets;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Sends requests to the first available server. A request is tried at one server after the other, with pauses, until a server gives a final answer
-/// or the time is up. Every write has a write id, marked with <c>;retry</c> after an attempt with an unknown outcome, so that it
-/// takes effect once.
+/// Sends requests to the first available server. A request is retried on one server after another, with backoff, until it gets a final
+/// response or times out. Every write has a write ID, marked with <c>;retry</c> after an attempt with an unknown outcome, so the write
+/// takes effect only once.
 /// </summary>
 internal sealed class KvClient : IDisposable
 {
-    /// <summary>Added to the time limit that a server enforces itself, so that its answer can still arrive.</summary>
+    /// <summary>Added to the timeout that the server enforces, so that its response has time to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     private readonly ServerSet _servers;
@@ -21,11 +21,11 @@ internal sealed class KvClient : IDisposable
     private readonly Access _access;
     private Action<string>? _notice;
 
-    /// <param name="servers">The servers to ask.</param>
-    /// <param name="policy">The pauses between attempts.</param>
+    /// <param name="servers">The servers to try.</param>
+    /// <param name="policy">The backoff between attempts.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="access">The admin token and the trusted authorities.</param>
-    /// <param name="notice">Is called once, with a sentence for the user, if a request gets no answer for a while.</param>
+    /// <param name="access">The credentials and trusted CAs.</param>
+    /// <param name="notice">Called at most once, with a message for the user, if a request is slow.</param>
     public KvClient(ServerSet servers, RetryPolicy policy, TimeProvider time, Access? access = null, Action<string>? notice = null)
     {
         _notice = notice;
@@ -34,7 +34,7 @@ internal sealed class KvClient : IDisposable
         _policy = policy;
         _time = time;
 
-        // No redirects, because 300 is an answer of its own here. No proxy, because the servers are usually in the same network.
+        // Redirects are off because status 300 reports siblings. The proxy is off because servers are usually on the same network.
         _http = new HttpClient(new NodeAffinityHandler(new SocketsHttpHandler
         {
             SslOptions = _access.ToTls(),
@@ -49,33 +49,33 @@ internal sealed class KvClient : IDisposable
     }
 
     /// <summary>
-    /// For requests whose answer differs from node to node: asks each server once, in order, until one succeeds. If none does, returns the first
-    /// answer that arrived.
+    /// Tries each server once, in order, until one succeeds. If none does, returns the first response. Use this for requests whose response
+    /// differs between nodes.
     /// </summary>
     public async Task<KvResponse> AskEachOnceAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
-        KvResponse? refusal = null;
+        KvResponse? firstError = null;
         foreach (var server in _servers.Servers)
         {
             var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isRetry: false, cancellationToken));
-            if (attempt.Answer is { IsSuccess: true } answer)
-                return answer;
-            refusal ??= attempt.Answer;
-            tried.Failed(server, attempt.Reason, hasAnswered: attempt.Answer is not null);
+            if (attempt.Response is { IsSuccess: true } response)
+                return response;
+            firstError ??= attempt.Response;
+            tried.Failed(server, attempt.Reason, hasResponded: attempt.Response is not null);
         }
 
-        return refusal ?? throw Unavailable(tried, heard: null);
+        return firstError ?? throw Unavailable(tried, lastError: null);
     }
 
     /// <exception cref="CliException">
-    /// The time was up without a final answer: <see cref="ExitCode.Unavailable"/>, with the last failure of each server.
+    /// No final response arrived in time. The exit code is <see cref="ExitCode.Unavailable"/>.
     /// </exception>
     public async Task<KvResponse> SendAsync(KvRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
         var tried = Begin(timeout);
-        KvResponse? heard = null;
+        KvResponse? lastError = null;
         var isUncertain = false;
         for (var attempts = 1; ; attempts++)
         {
@@ -83,33 +83,33 @@ internal sealed class KvClient : IDisposable
             var left = timeout - _time.GetElapsedTime(started);
             var limit = left < request.AttemptLimit ? left : request.AttemptLimit;
             var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isUncertain, cancellationToken));
-            if (attempt.Answer is { IsWorthRetrying: false } answer)
+            if (attempt.Response is { IsWorthRetrying: false } response)
             {
-                _servers.Answered(server);
-                return answer;
+                _servers.Succeeded(server);
+                return response;
             }
 
-            if (!isUncertain && attempt.Answer?.StampToExceed() is { } stamp)
+            if (!isUncertain && attempt.Response?.StampToExceed() is { } stamp)
             {
                 request = request.Restamped(stamp);
                 if (_time.GetElapsedTime(started) < timeout)
                     continue;
             }
 
-            isUncertain |= !attempt.WasRefused && attempt.Answer is not { IsCertainRefusal: true };
+            isUncertain |= !attempt.WasRefused && attempt.Response is not { IsCertainRefusal: true };
             _servers.Failed(server);
-            tried.Failed(server, attempt.Reason, hasAnswered: attempt.Answer is not null);
-            heard = attempt.Answer ?? heard;
+            tried.Failed(server, attempt.Reason, hasResponded: attempt.Response is not null);
+            lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
-                attempts, _servers.Count, attempt.WasRefused, attempt.Answer?.RetryAfter, Random.Shared.NextDouble());
+                attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());
             if (_time.GetElapsedTime(started) + pause >= timeout)
-                throw Unavailable(tried, heard);
+                throw Unavailable(tried, lastError);
             if (pause > TimeSpan.Zero)
                 await tried.AwaitAsync(Task.Delay(pause, _time, cancellationToken));
         }
     }
 
-    /// <summary>Passes on the lines of a response from the first server that answers, until the response ends or the caller cancels.</summary>
+    /// <summary>Streams the response lines from the first server that responds, until the response ends or the caller cancels.</summary>
     public async Task TailAsync(KvRequest request, TimeSpan limit, Action<string> onLine, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
@@ -121,19 +121,22 @@ internal sealed class KvClient : IDisposable
                 var sent = _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
                 using var response = await tried.AwaitAsync(server, sent.WaitAsync(limit, _time, cancellationToken));
                 if (!response.IsSuccessStatusCode)
-                    throw AdminQuery.Refusal(ReadResponse(response, server, await response.Content.ReadAsByteArrayAsync(cancellationToken), isRetry: false));
+                {
+                    var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
+                    throw AdminQuery.Refusal(ReadResponse(response, server, body, isRetry: false));
+                }
                 using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
                 while (await lines.ReadLineAsync(cancellationToken) is { } line)
                     onLine(line);
                 return;
             }
-            catch (Exception fault) when (fault is HttpRequestException or IOException or TimeoutException)
+            catch (Exception error) when (error is HttpRequestException or IOException or TimeoutException)
             {
-                tried.Failed(server, fault.GetBaseException().Message);
+                tried.Failed(server, error.GetBaseException().Message);
             }
         }
 
-        throw Unavailable(tried, heard: null);
+        throw Unavailable(tried, lastError: null);
     }
 
     public void Dispose() => _http.Dispose();
@@ -154,12 +157,12 @@ internal sealed class KvClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Attempt(null, string.Create(CultureInfo.InvariantCulture, $"no answer within {limit.TotalSeconds:0.#} s"));
+            return new Attempt(null, string.Create(CultureInfo.InvariantCulture, $"no response within {limit.TotalSeconds:0.#} s"));
         }
-        catch (Exception fault) when (fault is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
         {
-            var refused = fault.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            return new Attempt(null, refused ? "connection refused" : fault.GetBaseException().Message, WasRefused: refused);
+            var refused = error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+            return new Attempt(null, refused ? "connection refused" : error.GetBaseException().Message, WasRefused: refused);
         }
     }
 
@@ -198,34 +201,39 @@ internal sealed class KvClient : IDisposable
             Version = Header(HeaderNames.Version),
             Cursor = Header(HeaderNames.Cursor),
             IsSloppy = Header(HeaderNames.Sloppy) == "true",
-            UnseenReplaced = int.TryParse(Header(HeaderNames.UnseenReplaced), NumberStyles.None, CultureInfo.InvariantCulture, out var unseen) ? unseen : 0,
+            UnseenReplaced =
+                int.TryParse(Header(HeaderNames.UnseenReplaced), NumberStyles.None, CultureInfo.InvariantCulture, out var unseen)
+                    ? unseen
+                    : 0,
             RetryAfter = response.Headers.RetryAfter?.Delta,
             IsRetried = isRetry,
         };
     }
 
-    /// <summary>Reports the last error that a server sent, because it says more than a list of attempts; without one, lists the attempts.</summary>
-    private static CliException Unavailable(TriedServers tried, KvResponse? heard)
+    /// <summary>Reports the last error response, which is the most informative. If no server responded, lists the attempts.</summary>
+    private static CliException Unavailable(TriedServers tried, KvResponse? lastError)
     {
-        if (heard is not null)
+        if (lastError is not null)
         {
-            var (error, message) = heard.Error;
-            const string NextStep = "No attempt succeeded in time; `akkakv status` shows which nodes are missing.";
+            var (error, message) = lastError.Error;
+            const string NextStep = "The request timed out. Run `akkakv status` to see which nodes are down.";
             return new CliException(ExitCode.Unavailable, message, NextStep, error);
         }
 
-        return new CliException(ExitCode.Unavailable, $"No server answered: {tried}.", NextStepAfter(tried.ToString()), "NoServer");
+        return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer");
     }
 
     private static string NextStepAfter(string tried) =>
-        tried.Contains("certificate", StringComparison.Ordinal) ? $"Pass the authorities that sign the nodes' certificates with --ca or {Access.AuthoritiesVariable}."
-        : tried.Contains("ended prematurely", StringComparison.Ordinal) ? "Name the HTTP port of the node, not its Akka port. If it is the right one, the node may speak HTTPS: --server https://..."
-        : tried.Contains("frame size", StringComparison.Ordinal) ? "Perhaps the node speaks HTTP: --server http://..."
-        : $"Name a running node with --server or {ServerSet.EnvironmentVariable}, or start a local cluster with `akkakv dev`.";
+        tried.Contains("certificate", StringComparison.Ordinal)
+            ? $"Pass the CA that signed the nodes' certificates with --ca or {Access.AuthoritiesVariable}."
+        : tried.Contains("ended prematurely", StringComparison.Ordinal)
+            ? "Use the node's HTTP port, not its Akka port. If the port is correct, the node may require HTTPS: --server https://..."
+        : tried.Contains("frame size", StringComparison.Ordinal) ? "The node may be using plain HTTP: --server http://..."
+        : $"Specify a running node with --server or {ServerSet.EnvironmentVariable}, or start a local cluster with `akkakv dev`.";
 
-    /// <summary>One attempt at one server: its answer, or the reason why there is none.</summary>
-    private readonly record struct Attempt(KvResponse? Answer, string? Failure = null, bool WasRefused = false)
+    /// <summary>The result of one attempt: a response, or the reason why there is none.</summary>
+    private readonly record struct Attempt(KvResponse? Response, string? Failure = null, bool WasRefused = false)
     {
-        public string Reason => Failure ?? Answer!.Error.Error;
+        public string Reason => Failure ?? Response!.Error.Error;
     }
 }

@@ -5,12 +5,12 @@ using WriteIdSource = AkkaKv.Protocol.WriteIdSource;
 
 namespace AkkaKv.Cli;
 
-/// <summary>An HTTP request before a server is chosen for it. It may be sent many times.</summary>
+/// <summary>An HTTP request that is not bound to a server and can be sent more than once.</summary>
 internal sealed record KvRequest
 {
     private const string HexDigits = "0123456789ABCDEF";
 
-    /// <summary>Creates the ids of this process's writes. Any node recognises them, also those of strong keys.</summary>
+    /// <summary>Creates this process's write IDs. They are timestamps, so any node can deduplicate them, even for strong keys.</summary>
     private static readonly WriteIdSource WriteIds = new();
 
     public required HttpMethod Method { get; init; }
@@ -25,15 +25,17 @@ internal sealed record KvRequest
     /// <summary>Set for all writes, so that they can be retried safely.</summary>
     public WriteId? WriteId { get; init; }
 
-    /// <summary>How long one server may take before the next one is asked.</summary>
+    /// <summary>The timeout of one attempt, after which the next server is tried.</summary>
     public TimeSpan AttemptLimit { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>True to tell the server how long the client waits, so that it does not work for a client that has given up.</summary>
+    /// <summary>Whether to send the timeout to the server, so that it stops working once the client has given up.</summary>
     public bool TakesTimeout { get; init; }
 
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
-    /// <summary>The same write with a new id above a stamp. REQUIRES: no attempt can still take effect.</summary>
+    /// <summary>
+    /// Returns the same write with a new ID above the given stamp. This is safe only if no earlier attempt can still take effect.
+    /// </summary>
     public KvRequest Restamped(ulong above) => this with { WriteId = WriteIds.NextStamp(above) };
 
     public static KvRequest Put(
@@ -78,7 +80,7 @@ internal sealed record KvRequest
         Headers = context is null ? [] : [(HeaderNames.Context, context)],
     };
 
-    /// <summary>A page of keys. Nodes of earlier releases refuse the last two parameters, so the request has them only where they are needed.</summary>
+    /// <summary>Requests a page of keys. Older nodes reject the last two parameters, so they are sent only when needed.</summary>
     public static KvRequest Page(int limit, string? cursor, string prefix = "", bool omitsValues = false) => new()
     {
         Method = HttpMethod.Get,
@@ -89,19 +91,20 @@ internal sealed record KvRequest
             + (cursor is null ? "" : "&cursor=" + PercentEncode(Encoding.UTF8.GetBytes(cursor))),
     };
 
-    /// <param name="withFigures">True for what each member says of itself, too.</param>
+    /// <param name="withFigures">Whether to include each member's statistics.</param>
     public static KvRequest Status(bool withFigures = false) =>
         new() { Method = HttpMethod.Get, Target = "/cluster/status" + (withFigures ? "?figures=now" : "") };
 
     public static KvRequest Ready() => new() { Method = HttpMethod.Get, Target = "/health/ready" };
 
-    /// <summary>A request for information about the cluster, by the name of its route.</summary>
+    /// <summary>A GET request for a route under <c>/cluster</c>.</summary>
     public static KvRequest Admin(string name) => new() { Method = HttpMethod.Get, Target = "/cluster/" + name };
 
-    public static KvRequest Explain(ReadOnlySpan<byte> key) => new() { Method = HttpMethod.Get, Target = "/cluster/explain?key=" + PercentEncode(key) };
+    public static KvRequest Explain(ReadOnlySpan<byte> key) =>
+        new() { Method = HttpMethod.Get, Target = "/cluster/explain?key=" + PercentEncode(key) };
 
-    /// <summary>A command to the Akka cluster, about one member; without an address, about all members to which it applies.</summary>
-    public static KvRequest AkkaOrder(string verb, string? address) => new()
+    /// <summary>An Akka cluster command for one member or, without an address, for all members to which it applies.</summary>
+    public static KvRequest AkkaCommand(string verb, string? address) => new()
     {
         Method = HttpMethod.Post,
         Target = "/cluster/akka:" + verb + (address is null ? "" : "?address=" + PercentEncode(Encoding.UTF8.GetBytes(address))),
@@ -116,12 +119,15 @@ internal sealed record KvRequest
             + (partition is { } one ? string.Create(CultureInfo.InvariantCulture, $"?partition={one}") : ""),
     };
 
-    /// <summary>The time in seconds with three decimals, and at least 1 ms, so that a short time does not become 0.</summary>
+    /// <summary>
+    /// Formats a duration in seconds with millisecond precision. The minimum is 1 ms, so a short duration does not become 0.
+    /// </summary>
     private static string? SecondsOf(TimeSpan? time) => time is { } some
         ? (Math.Max(1, (decimal)Math.Floor(some.TotalMilliseconds)) / 1000).ToString(CultureInfo.InvariantCulture)
         : null;
 
-    private static string TargetOf(ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters) => TargetOf("/kv", key, parameters);
+    private static string TargetOf(ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters) =>
+        TargetOf("/kv", key, parameters);
 
     private static string TargetOf(string path, ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters)
     {

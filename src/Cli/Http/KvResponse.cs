@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The HTTP response of a server.</summary>
+/// <summary>A server's HTTP response.</summary>
 internal sealed class KvResponse
 {
     public required Uri Server { get; init; }
@@ -21,7 +22,7 @@ internal sealed class KvResponse
 
     public string? Cursor { get; init; }
 
-    /// <summary>True if a stand-in answered for an owner of the key.</summary>
+    /// <summary>True if a fallback node responded in place of one of the key's owners.</summary>
     public bool IsSloppy { get; init; }
 
     /// <summary>The number of siblings that a write without a context has replaced.</summary>
@@ -30,42 +31,36 @@ internal sealed class KvResponse
     /// <summary>How long the server wants the client to wait before the next attempt.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>True if an earlier attempt of this request got no answer, but may have been executed.</summary>
+    /// <summary>True if an earlier attempt of this request has an unknown outcome.</summary>
     public bool IsRetried { get; init; }
 
-    /// <summary>True for an error that a node has sent, rather than a proxy or another server.</summary>
+    /// <summary>True if the body is an error from a node, rather than from a proxy or another server.</summary>
     public bool IsNodeError => ReadError() is not null;
 
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
-    /// <summary>True if another server, or the same one later, may execute the request.</summary>
+    /// <summary>True if a retry on this or another server might succeed.</summary>
     public bool IsWorthRetrying => (int)Status >= 500 || Status == HttpStatusCode.TooManyRequests;
 
-    /// <summary>The error in the body; if something other than an AkkaKv node has answered, a description of the response.</summary>
+    /// <summary>The error in the body, or a description of the response if it did not come from an AkkaKv node.</summary>
     public (string Error, string Message) Error =>
-        ReadError() ?? (Status.ToString(), Status switch
+        ReadError() is { } error ? (error.Error, error.Message) : (Status.ToString(), Status switch
         {
             HttpStatusCode.Unauthorized =>
                 $"The proxy at {Server.Authority} requires a valid user name and password: --server {Server.Scheme}://USER:PASSWORD@HOST.",
             HttpStatusCode.RequestEntityTooLarge =>
                 $"The proxy at {Server.Authority} rejected the request as too large. Raise its limit (nginx: client_max_body_size).",
-            _ => $"{Server.Authority} answered {(int)Status} {Status}, which is not an answer of an AkkaKv node.",
+            _ => $"{Server.Authority} returned {(int)Status} {Status}, which is not an AkkaKv response.",
         });
 
-    /// <summary>True if a node has refused the request without writing anything. An error from a proxy proves nothing.</summary>
+    /// <summary>True if a node rejected the request without writing anything. A proxy error gives no such guarantee.</summary>
     public bool IsCertainRefusal =>
         ReadError()?.Error is "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite";
 
-    /// <summary>For <c>StaleWrite</c>, the stamp that the next write id must exceed, or 0 from an older node; otherwise null.</summary>
-    public ulong? StampToExceed()
-    {
-        if (ReadError()?.Error != "StaleWrite") return null;
-        using var json = JsonDocument.Parse(Body);
-        return json.RootElement.TryGetProperty("stamp", out var text)
-            && ulong.TryParse(text.ToString(), CultureInfo.InvariantCulture, out var stamp)
-            ? stamp
-            : 0;
-    }
+    /// <summary>For <c>StaleWrite</c>, the stamp that the next write ID must exceed, or 0 from an older node; otherwise null.</summary>
+    public ulong? StampToExceed() => ReadError() is not { Error: "StaleWrite" } error ? null
+        : ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp) ? stamp
+        : 0;
 
     /// <summary>Writes the values that a program needs for a conditional write.</summary>
     public void WriteTokens(Utf8JsonWriter writer)
@@ -78,8 +73,8 @@ internal sealed class KvResponse
             writer.WriteBoolean("sloppy", true);
     }
 
-    /// <summary>The failure that a refusal is for the user.</summary>
-    /// <param name="message">Takes the place of the server's message.</param>
+    /// <summary>Converts an error response into an exception for the user.</summary>
+    /// <param name="message">Replaces the server's message.</param>
     public CliException ToException(string? message = null)
     {
         var error = Error;
@@ -96,20 +91,19 @@ internal sealed class KvResponse
         if (error.Error == "UnknownPath")
             return new CliException(exitCode, error.Message, "Check the path in --server, and the version of the node.", error.Error);
         var nextStep = exitCode == ExitCode.ConditionFailed && IsRetried
-            ? "An earlier attempt of this command got no answer, and may have written the value already: read the key first."
+            ? "An earlier attempt got no response and may have written the value. Read the key before you retry."
             : null;
         return new CliException(exitCode, message ?? error.Message, nextStep, error.Error);
     }
 
-    /// <summary>The error in the body; null if no AkkaKv node has sent it.</summary>
-    private (string Error, string Message)? ReadError()
+    /// <summary>Parses the error in the body. Returns null if the body is not an AkkaKv error.</summary>
+    private ErrorResponse? ReadError()
     {
         try
         {
-            using var json = JsonDocument.Parse(Body);
-            return (json.RootElement.GetProperty("error").GetString()!, json.RootElement.GetProperty("message").GetString()!);
+            return ApiJson.Deserialize<ErrorResponse>(Body) is { Error.Length: > 0, Message.Length: > 0 } error ? error : null;
         }
-        catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException)
+        catch (FormatException)
         {
             return null;
         }

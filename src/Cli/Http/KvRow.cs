@@ -2,21 +2,21 @@ using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
-/// <summary>One version of a key. A null value is a delete that is concurrent with other versions.</summary>
+/// <summary>One version of a key. A null value is a tombstone that is concurrent with other versions.</summary>
 internal sealed record KvVersion(byte[]? Value, string? Version, string? ContentType, DateTimeOffset? ExpiresAt = null)
 {
-    /// <summary>True if the value was not asked for; <see cref="Value"/> is empty then.</summary>
+    /// <summary>True if the value was not requested. <see cref="Value"/> is then empty.</summary>
     public bool IsValueOmitted { get; init; }
 }
 
-/// <summary>A key with its versions: one, or several concurrent ones.</summary>
+/// <summary>A key with one version or several siblings.</summary>
 internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
 {
     public bool HasSiblings => Versions.Count > 1;
 
     /// <exception cref="FormatException">The text is not a row in the format of the HTTP API.</exception>
     /// <param name="json">One row.</param>
-    /// <param name="omitsValues">True if only keys were asked for, so values may be missing.</param>
+    /// <param name="omitsValues">True if only keys were requested, so values may be missing.</param>
     public static KvRow Parse(ReadOnlyMemory<byte> json, bool omitsValues = false)
     {
         try
@@ -24,9 +24,9 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
             using var document = JsonDocument.Parse(json);
             return Read(document.RootElement, omitsValues);
         }
-        catch (Exception fault) when (fault is JsonException or InvalidOperationException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            throw new FormatException("a row is not in the format of the HTTP API: " + fault.Message, fault);
+            throw new FormatException("a row is not in the format of the HTTP API: " + error.Message, error);
         }
     }
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 /// <summary>Steers the steps of a ring change to the same node when the server address is a load balancer.</summary>
 /// <remarks>
 /// Staged changes live on the node that received them, and each step is a separate run of the CLI. All runs therefore choose by the same
-/// rule: of the nodes behind the address, the one whose name sorts first. A node that was not asked for executes nothing and reports its
+/// rule: of the nodes behind the address, the one whose name sorts first. Any other node executes nothing and reports its
 /// name; older nodes ignore the header.
 /// </remarks>
 internal sealed class NodeAffinityHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
@@ -13,7 +13,7 @@ internal sealed class NodeAffinityHandler(HttpMessageHandler inner) : Delegating
     private const string NodeHeader = "X-AkkaKv-Node";
     private const string FirstMember = "*";
 
-    /// <summary>A random load balancer misses a given node for this long less than once in a thousand runs.</summary>
+    /// <summary>With this many attempts per node, a random load balancer misses a given node in less than 0.1% of runs.</summary>
     private const int AttemptsPerNode = 12;
     private const int MaximumAttempts = 1200;
 

@@ -1,9 +1,9 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// How long to wait before a request is retried. While servers refuse connections, the first round over all of them goes without pauses. After that,
-/// the pause doubles with each attempt up to a limit, and half of it is random, so that clients that failed together do not retry together. A
-/// server's Retry-After is followed, but only up to a cap.
+/// Exponential backoff with jitter. While servers refuse connections, the first pass over the servers has no delay. After that, the delay
+/// doubles with each attempt up to a limit, and half of it is random so that clients do not retry in lockstep. A server's Retry-After is
+/// honored up to a cap.
 /// </summary>
 internal sealed record RetryPolicy
 {
@@ -17,8 +17,8 @@ internal sealed record RetryPolicy
 
     /// <param name="failures">The number of failed attempts, at least 1.</param>
     /// <param name="servers">The number of servers.</param>
-    /// <param name="wasRefused">True if the last attempt was refused a connection.</param>
-    /// <param name="retryAfter">The pause that the server has asked for.</param>
+    /// <param name="wasRefused">True if the last attempt's connection was refused.</param>
+    /// <param name="retryAfter">The delay that the server requested.</param>
     /// <param name="random">A random number from 0 to 1.</param>
     public TimeSpan PauseAfter(int failures, int servers, bool wasRefused, TimeSpan? retryAfter, double random)
     {

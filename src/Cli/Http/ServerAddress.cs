@@ -3,13 +3,13 @@ using System.Globalization;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads the address of a node as people type it: <c>http://127.0.0.1:8081</c>, <c>localhost:8081</c>, <c>[::1]:8081</c>, or a port of this machine,
-/// <c>8081</c>. Refuses text that .NET would take for another machine than it names: 8301 for 0.0.32.109, 10.0.1 for 10.0.0.1.
-/// The address of a proxy may have a path prefix and credentials: <c>https://ann:password@example.net/store</c>.
+/// Parses a node address: <c>http://127.0.0.1:8081</c>, <c>localhost:8081</c>, <c>[::1]:8081</c>, or a local port such as <c>8081</c>.
+/// Rejects abbreviated IPv4 addresses that .NET would silently expand, such as 10.0.1 to 10.0.0.1. A proxy address can have a path prefix
+/// and credentials: <c>https://ann:password@example.net/store</c>.
 /// </summary>
 internal static class ServerAddress
 {
-    private const string NextStep = "Write it like http://127.0.0.1:8081, or only the port for this machine.";
+    private const string NextStep = "Use the form http://127.0.0.1:8081, or just the port for a local node.";
 
     /// <summary>Parses a comma-separated list.</summary>
     /// <exception cref="CliException">An entry is not the address of a node.</exception>
@@ -31,7 +31,7 @@ internal static class ServerAddress
 
     private static string WithScheme(string text) => text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text;
 
-    /// <summary>The path of the result ends in a slash, so that routes can be resolved against it.</summary>
+    /// <summary>The resulting path ends in a slash, so routes can be resolved against it.</summary>
     private static Uri? TryParse(string typed)
     {
         var text = typed.TrimEnd('/');
@@ -45,14 +45,14 @@ internal static class ServerAddress
             : null;
     }
 
-    /// <summary>The port, if there is nothing else; also with the colon that other programs want before it.</summary>
+    /// <summary>Parses an address that is only a port, with or without a leading colon.</summary>
     private static int? PortOf(string text)
     {
         var digits = text.StartsWith(':') ? text[1..] : text;
         return ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;
     }
 
-    /// <summary>.NET completes and converts numbers that are no whole IPv4 address.</summary>
+    /// <summary>.NET expands partial and non-decimal IPv4 addresses, so the parsed host can differ from the input.</summary>
     private static bool IsAsTyped(Uri server) =>
         server.HostNameType != UriHostNameType.IPv4
             || server.OriginalString.Split("://")[1].Split('@')[^1].Split(':', '/')[0] == server.Host;

@@ -2,19 +2,19 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Selects the servers for a command in turn. A server that has failed is skipped for a second, so that a node that is down costs one attempt a
-/// second, and not a share of all requests. If all servers have failed, the one that failed first is next.
+/// Selects servers round-robin. A failed server is skipped for one second, so a node that is down costs one attempt per second instead of a
+/// share of all requests. If all servers have failed, the one that failed first is tried next.
 /// </summary>
 internal sealed class ServerSet
 {
     public const string EnvironmentVariable = "AKKAKV_SERVERS";
 
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Cooldown = TimeSpan.FromSeconds(1);
 
     private readonly Uri[] _servers;
     private readonly long[] _failedAt;
     private readonly TimeProvider _time;
-    private int _turn = -1;
+    private int _counter = -1;
 
     public ServerSet(IEnumerable<Uri> servers, TimeProvider time)
     {
@@ -33,14 +33,14 @@ internal sealed class ServerSet
 
     public Uri Choose()
     {
-        var start = (int)((uint)Interlocked.Increment(ref _turn) % _servers.Length);
+        var start = (int)((uint)Interlocked.Increment(ref _counter) % _servers.Length);
         var now = _time.GetTimestamp();
         var chosen = start;
         for (var step = 0; step < _servers.Length; step++)
         {
             var candidate = (start + step) % _servers.Length;
             var failedAt = Volatile.Read(ref _failedAt[candidate]);
-            if (failedAt == long.MinValue || _time.GetElapsedTime(failedAt, now) >= Rest)
+            if (failedAt == long.MinValue || _time.GetElapsedTime(failedAt, now) >= Cooldown)
                 return _servers[candidate];
             if (failedAt < Volatile.Read(ref _failedAt[chosen]))
                 chosen = candidate;
@@ -51,5 +51,5 @@ internal sealed class ServerSet
 
     public void Failed(Uri server) => Volatile.Write(ref _failedAt[Array.IndexOf(_servers, server)], _time.GetTimestamp());
 
-    public void Answered(Uri server) => Volatile.Write(ref _failedAt[Array.IndexOf(_servers, server)], long.MinValue);
+    public void Succeeded(Uri server) => Volatile.Write(ref _failedAt[Array.IndexOf(_servers, server)], long.MinValue);
 }

@@ -1,49 +1,50 @@
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// The servers that one request has been sent to, and the last result of each. If the request has no answer after a second, the user is told so, and
-/// how long it will still be tried.
+/// Tracks the servers that one request was sent to and the last result from each. If the request is still pending after one second, tells
+/// the user how much longer it will be retried.
 /// </summary>
-/// <param name="tell">Gets that sentence; null for nobody.</param>
+/// <param name="notify">Receives the message for the user. Null disables the message.</param>
 /// <param name="limit">How long the request may take.</param>
 /// <param name="time">The clock.</param>
-internal sealed class TriedServers(Action<string>? tell, TimeSpan limit, TimeProvider time)
+internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Uri, string> _results = [];
-    private bool _hasHeard;
-    private Task? _due = tell is null || limit <= Patience ? null : Task.Delay(Patience, time);
+    private bool _hasResponse;
+    private Task? _due = notify is null || limit <= NoticeDelay ? null : Task.Delay(NoticeDelay, time);
 
-    /// <summary>Waits for an attempt at a server.</summary>
+    /// <summary>Waits for an attempt on a server.</summary>
     public async Task<T> AwaitAsync<T>(Uri server, Task<T> attempt)
     {
-        _results.TryAdd(server, "silent");
+        _results.TryAdd(server, "no response");
         await AwaitAsync(attempt);
         return await attempt;
     }
 
-    /// <summary>Waits for an attempt, or for the pause after it.</summary>
+    /// <summary>Waits for an attempt or for the backoff after it.</summary>
     public async Task AwaitAsync(Task part)
     {
         if (_due is not null && await Task.WhenAny(part, _due) != part)
         {
             _due = null;
-            var (state, left) = (_hasHeard ? "Not done yet" : "No server answers yet", Units.Seconds((limit - Patience).TotalSeconds));
-            tell!($"{state}: {this}; trying for {left} more.");
+            var state = _hasResponse ? "Still waiting" : "No server has responded yet";
+            notify!($"{state}: {this}; retrying for another {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
         }
 
         await part;
     }
 
     /// <param name="server">The server.</param>
-    /// <param name="reason">Why the attempt there has failed.</param>
-    /// <param name="hasAnswered">Whether the server itself has said so.</param>
-    public void Failed(Uri server, string reason, bool hasAnswered = false)
+    /// <param name="reason">Why the attempt failed.</param>
+    /// <param name="hasResponded">Whether the server sent a response.</param>
+    public void Failed(Uri server, string reason, bool hasResponded = false)
     {
         _results[server] = reason;
-        _hasHeard |= hasAnswered;
+        _hasResponse |= hasResponded;
     }
 
-    public override string ToString() => string.Join(", ", _results.Select(result => $"{result.Key.Host}:{result.Key.Port} ({result.Value})"));
+    public override string ToString() =>
+        string.Join(", ", _results.Select(result => $"{result.Key.Host}:{result.Key.Port} ({result.Value})"));
 }

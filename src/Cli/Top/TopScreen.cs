@@ -1,32 +1,34 @@
 using System.Globalization;
+using AkkaKv.Node;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Draws what <c>akkakv top</c> shows, for a terminal of 80 columns and more.</summary>
+/// <summary>Renders <c>akkakv top</c> for a terminal that is at least 80 columns wide.</summary>
 internal static class TopScreen
 {
-    /// <summary>Lines for everything but the nodes.</summary>
+    /// <summary>The number of lines reserved for everything except the node rows.</summary>
     private const int OtherLines = 12;
 
-    private const int LeastNodes = 5;
-    private const int MostFindings = 3;
-    private const int MostKeys = 5;
+    private const int MinimumNodes = 5;
+    private const int MaximumFindings = 3;
+    private const int MaximumKeys = 5;
 
-    /// <param name="status">The cluster.</param>
-    /// <param name="height">The lines of the terminal.</param>
+    /// <param name="status">The cluster status.</param>
+    /// <param name="height">The terminal height in lines.</param>
     public static IRenderable Of(ClusterStatus status, int height)
     {
-        // Whoever is in trouble is shown, however many nodes there are.
+        // Unhealthy nodes come first, so they stay visible when the list is truncated.
         var members = status.Members.OrderBy(member => member.State == "up").ThenBy(member => member.Name, NaturalOrder).ToList();
-        var shown = members.Take(Math.Max(LeastNodes, height - OtherLines)).ToList();
+        var shown = members.Take(Math.Max(MinimumNodes, height - OtherLines)).ToList();
         var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown) };
         if (members.Count > shown.Count) lines.Add(Line($"and {members.Count - shown.Count:N0} more nodes, all of them up"));
         if (HotKeys(status) is { Length: > 0 } keys) lines.Add(Line($"Hot keys (requests/s): {keys}"));
         if (status.Moving is { } moving && moving.Pending + moving.Moved > 0)
             lines.Add(Line($"Moving: {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done"));
-        foreach (var finding in (status.AllFindings ?? []).Take(MostFindings)) lines.Add(new Markup($"[yellow]{Markup.Escape(finding.What)}[/]"));
+        foreach (var finding in (status.AllFindings ?? []).Take(MaximumFindings))
+            lines.Add(new Markup($"[yellow]{Markup.Escape(finding.What)}[/]"));
         return new Rows(lines);
     }
 
@@ -40,20 +42,26 @@ internal static class TopScreen
         var up = status.Members.Count(member => member.State == "up");
         var (reads, writes) = (Sum(status, load => load.Reads.PerSecond), Sum(status, load => load.Writes.PerSecond));
         var state = up == status.Members.Count ? $"[green]{up} nodes, all up[/]" : $"[red]{up} of {status.Members.Count} nodes up[/]";
-        var more = status.FailuresSurvivable switch { null => "", 0 => "[yellow]no fault tolerance[/], ", var count => $"{count} can fail, " };
+        var more = status.FailuresSurvivable switch
+        {
+            null => "",
+            0 => "[yellow]no error tolerance[/], ",
+            var count => $"{count} can fail, ",
+        };
         return string.Create(CultureInfo.InvariantCulture, $"{state}, {more}{reads:N0} reads/s, {writes:N0} writes/s");
     }
 
-    private static double Sum(ClusterStatus status, Func<LoadStatus, double> figure) =>
-        status.Members.Sum(member => member.Figures?.Load is { } load ? figure(load) : 0);
+    private static double Sum(ClusterStatus status, Func<LoadInfo, double> metric) =>
+        status.Members.Sum(member => member.Figures?.Load is { } load ? metric(load) : 0);
 
-    private static Table Nodes(List<MemberStatus> members)
+    private static Table Nodes(List<MemberInfo> members)
     {
         var table = new Table().Border(TableBorder.Rounded).AddColumn("Node").AddColumn("State");
-        foreach (var name in new[] { "Reads/s", "Writes/s", "p50", "p99", "p99.9 ms", "Data", "Hints" }) table.AddColumn(name, column => column.RightAligned().NoWrap());
+        foreach (var name in new[] { "Reads/s", "Writes/s", "p50", "p99", "p99.9 ms", "Data", "Hints" })
+            table.AddColumn(name, column => column.RightAligned().NoWrap());
         foreach (var member in members)
         {
-            var (load, figures) = (member.Figures?.Load, member.Figures);
+            var (load, statistics) = (member.Figures?.Load, member.Figures);
             table.AddRow(
                 Markup.Escape(member.Name),
                 member.State == "up" ? "up" : $"[red]{Markup.Escape(member.State)}[/]",
@@ -62,25 +70,29 @@ internal static class TopScreen
                 Time(load, rate => rate.P50Milliseconds),
                 Time(load, rate => rate.P99Milliseconds),
                 Time(load, rate => rate.P999Milliseconds),
-                figures?.Space is { } space ? Units.Bytes(space.TableBytes + space.MemtableBytes) : "-",
-                Number(figures?.Hints?.Targets.Sum(target => target.Hints)));
+                statistics?.Space is { } space ? Units.Bytes(space.TableBytes + space.MemtableBytes) : "-",
+                Number(statistics?.Hints?.Targets.Sum(target => target.Hints)));
         }
 
         return table;
     }
 
-    private static string Number(double? figure) => figure?.ToString("N0", CultureInfo.InvariantCulture) ?? "-";
+    private static string Number(double? metric) => metric?.ToString("N0", CultureInfo.InvariantCulture) ?? "-";
 
-    /// <summary>The longer latency of reads and writes.</summary>
-    private static string Time(LoadStatus? load, Func<RequestRate, double?> figure)
+    /// <summary>The higher of the read and write latencies.</summary>
+    private static string Time(LoadInfo? load, Func<RequestRateInfo, double?> metric)
     {
-        if (load is null || (figure(load.Reads) ?? figure(load.Writes)) is null) return "-";
-        var time = Math.Max(figure(load.Reads) ?? 0, figure(load.Writes) ?? 0);
+        if (load is null || (metric(load.Reads) ?? metric(load.Writes)) is null) return "-";
+        var time = Math.Max(metric(load.Reads) ?? 0, metric(load.Writes) ?? 0);
         return time == 0 ? "-" : time.ToString(time < 10 ? "0.0" : "N0", CultureInfo.InvariantCulture);
     }
 
-    /// <summary>A key has one coordinator most of the time, but may have several.</summary>
-    private static string HotKeys(ClusterStatus status) => string.Join(", ", status.Members.SelectMany(member => member.Figures?.Load?.HotKeys ?? [])
-        .GroupBy(hot => hot.Name).Select(key => (key.Key, PerSecond: key.Sum(hot => hot.PerSecond))).OrderByDescending(key => key.PerSecond).Take(MostKeys)
+    /// <summary>Sums the rates over all members, because a key can have more than one coordinator.</summary>
+    private static string HotKeys(ClusterStatus status) => string.Join(", ", status.Members
+        .SelectMany(member => member.Figures?.Load?.HotKeys ?? [])
+        .GroupBy(hot => hot.Key ?? $"base64:{hot.Key64}")
+        .Select(key => (key.Key, PerSecond: key.Sum(hot => hot.PerSecond)))
+        .OrderByDescending(key => key.PerSecond)
+        .Take(MaximumKeys)
         .Select(key => string.Create(CultureInfo.InvariantCulture, $"{key.Key} {key.PerSecond:N0}")));
 }
