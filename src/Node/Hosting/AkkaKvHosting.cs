@@ -11,8 +11,8 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The key of a node's router in Akka.Hosting's registry. Inject <c>IRequiredActor&lt;KvRouter&gt;</c>, and send its actor
-/// <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/>.
+/// The Akka.Hosting registry key for a node's request router. Inject <c>IRequiredActor&lt;KvRouter&gt;</c> and send
+/// <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> messages to the actor.
 /// </summary>
 public abstract class KvRouter;
 
@@ -27,10 +27,10 @@ public static partial class AkkaKvHosting
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Adds a node to a host. The node opens its data directory and starts its actor system when the host starts, and closes both when the host
-    /// stops. Send <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> to
-    /// <c>IRequiredActor&lt;KvRouter&gt;</c>. The start throws <see cref="NodeStartException"/> if the directory cannot be used. If the other
-    /// nodes shut this one out of their cluster, <see cref="AkkaKvMembership"/> tells the host.
+    /// Adds a node to a host. The node opens its data directory and starts its actor system when the host starts, and closes both when the
+    /// host stops. Send <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> to
+    /// <c>IRequiredActor&lt;KvRouter&gt;</c>. Startup throws <see cref="NodeStartException"/> if the directory cannot be used.
+    /// <see cref="AkkaKvMembership"/> notifies the host if the cluster downs this node.
     /// </summary>
     public static IServiceCollection AddAkkaKv(this IServiceCollection services, NodeSettings settings)
     {
@@ -41,7 +41,7 @@ public static partial class AkkaKvHosting
     }
 
     /// <summary>
-    /// Adds a node to a host, as <see cref="AddAkkaKv"/> does, and a client of it that needs no socket: inject <see cref="IAkkaKvClient"/>, or
+    /// Adds a node to a host, like <see cref="AddAkkaKv"/>, together with an in-process client. Inject <see cref="IAkkaKvClient"/> or
     /// <c>IRequiredActor&lt;AkkaKvActor&gt;</c>.
     /// </summary>
     /// <example>
@@ -49,7 +49,7 @@ public static partial class AkkaKvHosting
     /// builder.Services.AddAkkaKvNode(node => node.Name = "n1");
     /// </code>
     /// </example>
-    /// <exception cref="SettingsException">Settings are wrong; the message names all of them.</exception>
+    /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
     public static IServiceCollection AddAkkaKvNode(this IServiceCollection services, Action<AkkaKvNodeOptions> configure)
     {
         services.AddSingleton<IAkkaKvClient>(provider => new NodeClient(provider.GetRequiredService<NodeParts>()));
@@ -57,10 +57,10 @@ public static partial class AkkaKvHosting
     }
 
     /// <summary>
-    /// Runs a node in this actor system, which must be named "akkakv". Its actor is <c>IRequiredActor&lt;AkkaKvActor&gt;</c>. The data directory is
-    /// opened at once, and closed when the actor system has ended.
+    /// Runs a node in this actor system, which must be named "akkakv". Inject <c>IRequiredActor&lt;AkkaKvActor&gt;</c> to use it. The data
+    /// directory is opened immediately and closed when the actor system terminates.
     /// </summary>
-    /// <exception cref="SettingsException">Settings are wrong; the message names all of them.</exception>
+    /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
     /// <exception cref="NodeStartException">The data directory cannot be used.</exception>
     public static AkkaConfigurationBuilder WithAkkaKvNode(this AkkaConfigurationBuilder builder, Action<AkkaKvNodeOptions> configure)
     {
@@ -70,7 +70,11 @@ public static partial class AkkaKvHosting
         {
             system.RegisterOnTermination(node.Dispose);
             if (system.Name != SystemName)
-                throw new InvalidOperationException($"The actor system of a node must be named '{SystemName}', not '{system.Name}': nodes find each other by it. Write AddAkka(\"{SystemName}\", ...).");
+            {
+                throw new InvalidOperationException(
+                    $"A node's actor system must be named '{SystemName}', not '{system.Name}', because nodes use the name to find "
+                    + $"each other. Call AddAkka(\"{SystemName}\", ...).");
+            }
         });
         Configure(builder, node, SeedsOf(settings));
         return builder;
@@ -83,28 +87,29 @@ public static partial class AkkaKvHosting
         return options.ToSettings();
     }
 
-    /// <summary>Registers the services that belong to the process and outlive the node's actor systems.</summary>
+    /// <summary>Registers the process-wide services, which survive actor system restarts.</summary>
     internal static void AddNode(IServiceCollection services, NodeSettings settings)
     {
         services.TryAddSingleton<IFileSystem>(LocalFileSystem.Instance);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton(settings);
-        // A service of its own, because metrics exporters start before the stores are open.
+        // Registered separately, because metrics exporters start before the stores are open.
         services.AddSingleton(_ => new NodeMeters(settings.Name));
         services.AddSingleton(provider =>
         {
             var node = NodeParts.Open(
-                settings, provider.GetRequiredService<IFileSystem>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<NodeMeters>());
+                settings, provider.GetRequiredService<IFileSystem>(), provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<NodeMeters>());
             node.Administration.OtherExchange = provider.GetService<IPartitionExchange>();
             return node;
         });
     }
 
-    /// <summary>Configures an actor system of a node, which joins the Akka cluster through the given seed nodes (host:port).</summary>
+    /// <summary>Configures a node's actor system to join the Akka cluster through the given seed nodes (host:port).</summary>
     internal static void Configure(AkkaConfigurationBuilder builder, NodeParts node, IEnumerable<string> seeds)
     {
         var settings = node.Context.Settings;
-        // If the operating system chose the port of the first actor system, later ones keep it: the ring names it to the other nodes.
+        // If the operating system chose the port, reuse it after an actor system restart, because the ring advertises it to peers.
         var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Life.PublicPort;
         var remote = new RemoteOptions { HostName = settings.RemoteHost, Port = port, PublicHostName = settings.PublicHost };
         if (settings.PublicPort != 0) remote.PublicPort = settings.PublicPort;
@@ -128,19 +133,27 @@ public static partial class AkkaKvHosting
             .AddHocon(settings.Config, HoconAddMode.Append)
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append)
             .WithRemoting(remote)
-            .WithClustering(new ClusterOptions { Roles = [Role], SeedNodes = [.. seeds.Select(seed => $"{settings.AkkaScheme}://{SystemName}@{seed}")] })
+            .WithClustering(new ClusterOptions
+            {
+                Roles = [Role],
+                SeedNodes = [.. seeds.Select(seed => $"{settings.AkkaScheme}://{SystemName}@{seed}")],
+            })
             .WithSingleton<FounderActor>(
-                "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Life), new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
+                "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Life),
+                new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         if (settings.RepairJobs.IsEnabled)
         {
             builder.WithSingleton<RepairBudgetActor>(
-                "akkakv-repair-budget", (_, _, _) => RepairBudgetActor.Props(node.Context), new ClusterSingletonOptions { Role = Role }, createProxyToo: true);
+                "akkakv-repair-budget", (_, _, _) => RepairBudgetActor.Props(node.Context),
+                new ClusterSingletonOptions { Role = Role }, createProxyToo: true);
         }
 
         if (settings.Autoscale.Mode != AutoscaleMode.Off)
         {
             builder.WithSingleton<AutoscalerActor>(
-                "akkakv-autoscaler", (_, _, _) => AutoscalerActor.Props(node.Context, node.Peers, node.Administration, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
+                "akkakv-autoscaler",
+                (_, _, _) => AutoscalerActor.Props(
+                    node.Context, node.Peers, node.Administration, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 
@@ -148,7 +161,7 @@ public static partial class AkkaKvHosting
         builder.AddStartup((system, registry) => StartAsync(system, registry, node));
     }
 
-    /// <summary>Hosts Petabridge.Cmd, in a build with <c>-p:WithPetabridgeCmd=true</c>. In other builds the compiler removes the call.</summary>
+    /// <summary>Hosts Petabridge.Cmd when built with <c>-p:WithPetabridgeCmd=true</c>. Otherwise the compiler removes the call.</summary>
     static partial void AddPbm(AkkaConfigurationBuilder builder, NodeParts node);
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, NodeParts node)
@@ -159,7 +172,7 @@ public static partial class AkkaKvHosting
         var path = new RequestPath();
         var router = system.ActorOf(RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Life, path), "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
-        // The supervisor answers once it has created the actors that the router sends requests to.
+        // The supervisor responds only after it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);
         registry.Register<KvRouter>(router);
         registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(new NodeClient(node), router), "akkakv-node-client"));
@@ -167,8 +180,9 @@ public static partial class AkkaKvHosting
         node.Traffic.Router.Use(router);
     }
 
-    /// <summary>The seed nodes of the Akka cluster. A node without any is its own seed, and forms a new cluster.</summary>
-    internal static ImmutableArray<string> SeedsOf(NodeSettings settings) => settings.Cluster.SeedNodes.IsEmpty && settings.RemotePort != 0
-        ? [$"{settings.PublicHost}:{(settings.PublicPort != 0 ? settings.PublicPort : settings.RemotePort)}"]
-        : settings.Cluster.SeedNodes;
+    /// <summary>The Akka cluster's seed nodes. A node with none configured is its own seed and forms a new cluster.</summary>
+    internal static ImmutableArray<string> SeedsOf(NodeSettings settings) =>
+        settings.Cluster.SeedNodes.IsEmpty && settings.RemotePort != 0
+            ? [$"{settings.PublicHost}:{(settings.PublicPort != 0 ? settings.PublicPort : settings.RemotePort)}"]
+            : settings.Cluster.SeedNodes;
 }

@@ -3,18 +3,19 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Node;
 
-/// <summary>Finds the addresses on which the HTTP server listens: those of <c>akkakv.http.host</c> and no others.</summary>
+/// <summary>Resolves <c>akkakv.http.host</c> to the addresses on which the HTTP server listens.</summary>
 internal static class HttpAddresses
 {
-    /// <summary>Means all addresses of this machine; <c>0.0.0.0</c> and <c>::</c> each mean those of one address family.</summary>
+    /// <summary>Selects all local addresses. <c>0.0.0.0</c> and <c>::</c> each select only one address family.</summary>
     public const string Any = "*";
 
     /// <summary>The addresses to listen on; an empty list for <see cref="Any"/>.</summary>
-    /// <param name="settings">The settings with the host.</param>
+    /// <param name="settings">The node's settings.</param>
     /// <param name="resolve">Resolves a host name.</param>
     /// <param name="isOwn">Tells whether an address belongs to this machine (<see cref="IsOwn"/>).</param>
-    /// <exception cref="NodeStartException">The host is not a name of this machine.</exception>
-    public static async Task<IReadOnlyList<IPAddress>> OfAsync(NodeSettings settings, Func<string, Task<IPAddress[]>> resolve, Func<IPAddress, bool> isOwn)
+    /// <exception cref="NodeStartException">The host does not resolve to a local address.</exception>
+    public static async Task<IReadOnlyList<IPAddress>> OfAsync(
+        NodeSettings settings, Func<string, Task<IPAddress[]>> resolve, Func<IPAddress, bool> isOwn)
     {
         var host = settings.HttpHost;
         if (host == Any) return [];
@@ -32,22 +33,23 @@ internal static class HttpAddresses
         if (found.Length == 0)
         {
             throw new NodeStartException(
-                $"The node '{settings.Name}' cannot start: akkakv.http.host is '{host}', which is not a name of this machine ({reason}). "
-                + "Give an address of this machine, or 0.0.0.0 for all.");
+                $"The node '{settings.Name}' cannot start: akkakv.http.host is '{host}', which is not a local host name ({reason}). "
+                + "Use a local address, or 0.0.0.0 to listen on all interfaces.");
         }
 
-        // For port 0 the operating system chooses a different free port for each address. The node has one port, so it takes one address.
+        // With port 0, the operating system picks a different port for each address. A node has one port, so use only one address.
         return settings.HttpPort == 0 ? found[..1] : found;
     }
 
-    /// <summary>The address under which others find an HTTP server: where it listens on all addresses, that with the node's public host.</summary>
+    /// <summary>The URL to advertise for an HTTP server. A wildcard address is replaced with the node's public host.</summary>
     public static Uri PublicOf(Uri listening, string publicHost) =>
-        IPAddress.TryParse(listening.DnsSafeHost, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
+        IPAddress.TryParse(listening.DnsSafeHost, out var address)
+        && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
             ? new UriBuilder(listening) { Host = publicHost }.Uri
             : listening;
 
     /// <summary>
-    /// True if this machine can listen on an address. A name, above all localhost, may resolve to an IPv6 address although IPv6 is switched off.
+    /// True if this machine can bind the address. A name such as localhost can resolve to an IPv6 address even if IPv6 is disabled.
     /// </summary>
     public static bool IsOwn(IPAddress address)
     {

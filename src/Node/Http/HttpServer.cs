@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace AkkaKv.Node;
 
-/// <summary>The addresses and the limits of the web server (Kestrel) of a node.</summary>
+/// <summary>Configures the listeners and limits of the node's web server (Kestrel).</summary>
 internal static class HttpServer
 {
-    /// <summary>A value may come in the query, where one byte can take three characters.</summary>
+    /// <summary>A value can be passed in the query, where percent-encoding takes up to three characters per byte.</summary>
     private const int RequestLineBytes = 128 * 1024;
 
     private const int HeaderBytes = 32 * 1024;
@@ -15,21 +15,21 @@ internal static class HttpServer
     public static void Configure(KestrelServerOptions kestrel, NodeSettings settings, IReadOnlyList<IPAddress> addresses)
     {
         kestrel.AddServerHeader = false;
-        // RequestBody limits the size itself, and tells the client the reason.
+        // RequestBody enforces the size limit and returns a descriptive error.
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MaxRequestLineSize = RequestLineBytes;
-        // In HTTP/2 the target is a header too, and counts with the others.
+        // In HTTP/2 the request target is a header, so it counts against the header limits.
         kestrel.Limits.Http2.MaxRequestHeaderFieldSize = RequestLineBytes;
         kestrel.Limits.MaxRequestHeadersTotalSize = RequestLineBytes + HeaderBytes;
-        // Bounds what the server buffers of a body that the node does not read, because it has enough other large ones.
+        // Limits how much of a body the server buffers when admission control rejects the request without reading it.
         kestrel.Limits.MaxRequestBufferSize = 256 * 1024;
         Listen(kestrel, settings, addresses, settings.HttpPort);
     }
 
-    /// <summary>Listens on a port, with the certificate of the settings if they have one.</summary>
+    /// <summary>Listens on a port, using HTTPS if a certificate is configured.</summary>
     /// <param name="kestrel">The server.</param>
     /// <param name="settings">The node's settings.</param>
-    /// <param name="addresses">The addresses to listen on; none for all.</param>
+    /// <param name="addresses">The addresses to listen on. An empty list selects all addresses.</param>
     /// <param name="port">The port.</param>
     public static void Listen(KestrelServerOptions kestrel, NodeSettings settings, IReadOnlyList<IPAddress> addresses, int port)
     {
