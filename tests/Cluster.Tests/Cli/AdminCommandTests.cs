@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>ring, explain, config and cluster: what they ask, and the text that they make of the answer.</summary>
+/// <summary>The requests that the admin commands send, and how they print the responses.</summary>
 public sealed class AdminCommandTests
 {
     private const string Akka =
@@ -18,7 +18,7 @@ public sealed class AdminCommandTests
     [Fact]
     public async Task Ring_should_show_members_and_on_demand_partitions()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """
             {"node":"n1","clusterId":"6f00","ringEpoch":3,"replicas":2,"members":[
               {"name":"n1","state":"member","dataCenter":"dc1","rack":"r1","weight":1,"partitions":2,"share":0.5,"isReachable":true},
@@ -26,7 +26,7 @@ public sealed class AdminCommandTests
              "partitions":[{"partition":0,"from":"0000000000000000","owners":["n1","n2"]},{"partition":1,"from":"8000000000000000","owners":["n2","n1"]}]}
             """);
 
-        var run = await CliRun.Of("ring", "--partitions", "--server", door.Address.ToString());
+        var run = await CliRun.Of("ring", "--partitions", "--server", server.Address.ToString());
 
         Assert.Equal("GET /cluster/ring", _asked);
         Assert.Equal(
@@ -50,30 +50,30 @@ public sealed class AdminCommandTests
     }
 
     [Fact]
-    public async Task Events_should_show_the_latest_last()
+    public async Task Events_should_be_printed_oldest_first()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """
             {"node":"n1","events":[{"at":"2026-01-31T12:00:09.000Z","kind":"member-up","text":"n3 is up"},
                                    {"at":"2026-01-31T12:00:00.000Z","kind":"node-started","text":"n1 was started"}]}
             """);
 
-        var run = await CliRun.Of("events", "--server", door.Address.ToString());
+        var run = await CliRun.Of("events", "--server", server.Address.ToString());
 
         Assert.Equal("GET /cluster/events", _asked);
         Assert.Equal("2026-01-31 12:00:00 UTC  n1 was started\n2026-01-31 12:00:09 UTC  n3 is up\n", run.Text);
     }
 
     [Fact]
-    public async Task Hints_should_show_what_is_kept_for_whom()
+    public async Task Hints_should_be_listed_by_target()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """
             {"node":"n1","hints":1208,"bytes":3300000,"limitBytes":1073741824,"membersUnheard":0,"targets":[
               {"name":"n2","replicaId":"9f03","hints":1200,"bytes":3200000,"ranges":2,"oldest":"2026-01-31T12:00:00Z","oldestSeconds":90}]}
             """);
 
-        var run = await CliRun.Of("hints", "--server", door.Address.ToString());
+        var run = await CliRun.Of("hints", "--server", server.Address.ToString());
 
         Assert.Equal("GET /cluster/hints", _asked);
         Assert.Equal(
@@ -92,7 +92,7 @@ public sealed class AdminCommandTests
     [Fact]
     public async Task Explain_should_show_where_the_replicas_differ()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """
             {"key":"a b","token":"9f02","partition":17,"ringEpoch":1,"conflicts":"siblings","ownersAgree":false,"replicas":[
               {"name":"n1","role":"owner","hintsFor":["n2"],"state":"held","hash":"01","bytes":88,"vector":"[n1,2],[n2,1]","siblings":[
@@ -102,7 +102,7 @@ public sealed class AdminCommandTests
               {"name":"n3","role":"fallback","state":"refused","reason":"there is no lane to it"}]}
             """);
 
-        var run = await CliRun.Of("explain", "a b", "--server", door.Address.ToString());
+        var run = await CliRun.Of("explain", "a b", "--server", server.Address.ToString());
 
         Assert.Equal("GET /cluster/explain?key=a%20b", _asked);
         Assert.Equal(
@@ -127,14 +127,14 @@ public sealed class AdminCommandTests
     public async Task Cluster_show_should_add_the_names_of_the_nodes()
     {
         const string Names = """{"node":"n1","members":[{"name":"n1","address":"akka.tcp://akkakv@127.0.0.1:4053"}]}""";
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync(context.Request.Path == "/cluster/akka" ? Akka : Names);
             return true;
         };
 
-        var run = await CliRun.Of("cluster", "show", "--server", door.Address.ToString());
+        var run = await CliRun.Of("cluster", "show", "--server", server.Address.ToString());
 
         Assert.Equal(
             """
@@ -150,10 +150,10 @@ public sealed class AdminCommandTests
     [InlineData("""{"ringEpoch":1,"edits":[],"waiting":[],"members":[{"name":"n1"}]}""", "Nothing is staged.\n", "")]
     [InlineData("""{"ringEpoch":1,"edits":[],"waiting":["n4"]}""", "Nothing is staged.\n", "n4 is waiting to join. Run `akkakv cluster join n4 -s PORT` to add it.\n")]
     [InlineData("""{"ringEpoch":1,"edits":["n1 leaves"]}""", "ring epoch: 1\nedits: n1 leaves\n", "Run `akkakv cluster commit -s PORT` to apply these changes, or `akkakv cluster clear -s PORT` to discard them.\n")]
-    public async Task Plan_should_say_what_comes_next(string answer, string shown, string remarks)
+    public async Task Plan_should_say_what_comes_next(string response, string shown, string remarks)
     {
-        await using var door = await DoorAsync(answer);
-        var port = $"{door.Address.Port}";
+        await using var server = await ServerAsync(response);
+        var port = $"{server.Address.Port}";
 
         var run = await CliRun.Of("cluster", "plan", "-s", port);
 
@@ -165,9 +165,9 @@ public sealed class AdminCommandTests
     [InlineData("leader", "akka.tcp://akkakv@127.0.0.1:4053\n")]
     public async Task Cluster_should_print_the_lines_of_pbm(string verb, string expected)
     {
-        await using var door = await DoorAsync(Akka);
+        await using var server = await ServerAsync(Akka);
 
-        var run = await CliRun.Of("cluster", verb, "--server", door.Address.ToString());
+        var run = await CliRun.Of("cluster", verb, "--server", server.Address.ToString());
 
         Assert.Equal(("GET /cluster/akka", expected), (_asked, run.Text));
     }
@@ -175,11 +175,11 @@ public sealed class AdminCommandTests
     [Theory]
     [InlineData("POST /cluster/akka:down?address=akka.tcp%3A%2F%2Fa%40b%3A1", "down", "akka.tcp://a@b:1")]
     [InlineData("POST /cluster/akka:down-unreachable", "down-unreachable")]
-    public async Task Cluster_should_give_the_order_that_it_is_told(string expected, params string[] args)
+    public async Task Cluster_should_send_the_requested_command(string expected, params string[] args)
     {
-        await using var door = await DoorAsync("""{"addresses":["akka.tcp://a@b:1"]}""");
+        await using var server = await ServerAsync("""{"addresses":["akka.tcp://a@b:1"]}""");
 
-        var run = await CliRun.Of(["cluster", .. args, "--server", door.Address.ToString()]);
+        var run = await CliRun.Of(["cluster", .. args, "--server", server.Address.ToString()]);
 
         Assert.Equal((expected, args[0] + " akka.tcp://a@b:1\n"), (_asked, run.Text));
     }
@@ -187,14 +187,14 @@ public sealed class AdminCommandTests
     [Fact]
     public async Task Tail_should_print_what_happens_until_the_server_ends()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """
             {"event":"up","address":"akka.tcp://akkakv@127.0.0.1:4053","roles":["akkakv"],"status":"up","isUnreachable":false,"appVersion":"1.0.0"}
             {"event":"leader","address":"akka.tcp://akkakv@127.0.0.1:4053"}
 
             """);
 
-        var run = await CliRun.Of("cluster", "tail", "--server", door.Address.ToString());
+        var run = await CliRun.Of("cluster", "tail", "--server", server.Address.ToString());
 
         Assert.Equal(
             "up: akka.tcp://akkakv@127.0.0.1:4053 | [akkakv] | up |  | 1.0.0\nleader: akka.tcp://akkakv@127.0.0.1:4053\n",
@@ -202,16 +202,16 @@ public sealed class AdminCommandTests
     }
 
     [Fact]
-    public async Task Token_should_be_shown_to_admin_endpoints_and_to_no_others()
+    public async Task Token_should_be_sent_to_admin_endpoints_and_to_no_others()
     {
-        await using var door = await DoorAsync(Akka);
+        await using var server = await ServerAsync(Akka);
         var setting = new CliRun.Setting { Environment = new() { ["AKKAKV_ADMIN_TOKEN"] = "a-token-of-a-test" } };
 
-        await CliRun.In(setting, "cluster", "leader", "--server", door.Address.ToString());
+        await CliRun.In(setting, "cluster", "leader", "--server", server.Address.ToString());
         Assert.Equal("Bearer a-token-of-a-test", _shown);
-        await CliRun.In(setting, "cluster", "leader", "--token", "another-token-1234", "--server", door.Address.ToString());
+        await CliRun.In(setting, "cluster", "leader", "--token", "another-token-1234", "--server", server.Address.ToString());
         Assert.Equal("Bearer another-token-1234", _shown);
-        await CliRun.In(setting, "get", "a", "--server", door.Address.ToString());
+        await CliRun.In(setting, "get", "a", "--server", server.Address.ToString());
         Assert.Equal("", _shown);
     }
 
@@ -220,14 +220,14 @@ public sealed class AdminCommandTests
     [InlineData("ring")]
     [InlineData("config")]
     [InlineData("cluster", "tail")]
-    public async Task Refusal_for_want_of_a_token_should_say_how_to_give_it(params string[] args)
+    public async Task Missing_token_error_should_explain_how_to_pass_one(params string[] args)
     {
-        await using var door = await DoorAsync("""{"error":"Unauthorized","message":"This takes the admin token."}""", 401);
+        await using var server = await ServerAsync("""{"error":"Unauthorized","message":"This takes the admin token."}""", 401);
 
-        var run = await CliRun.Of([.. args, "--server", door.Address.ToString()]);
+        var run = await CliRun.Of([.. args, "--server", server.Address.ToString()]);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Equal("akkakv: This takes the admin token.\n        Give the token with --token or AKKAKV_ADMIN_TOKEN.\n", run.Error.ReplaceLineEndings("\n"));
+        Assert.Equal("akkakv: This takes the admin token.\n        Pass the token with --token or AKKAKV_ADMIN_TOKEN.\n", run.Error.ReplaceLineEndings("\n"));
     }
 
     [Fact]
@@ -250,7 +250,7 @@ public sealed class AdminCommandTests
         Assert.StartsWith("Settings of n1\n", run.Text, StringComparison.Ordinal);
         Assert.Contains($"akkakv.http.admin-token = (set)  ({file}:2)\n", run.Text, StringComparison.Ordinal);
         Assert.Contains("akkakv.http.port = 9000          (AKKAKV__HTTP__PORT; default 8080)\n", run.Text, StringComparison.Ordinal);
-        Assert.Matches("[0-9]+ more have their default value; --all shows them", run.Text);
+        Assert.Matches("[0-9]+ more have default values; --all shows them", run.Text);
     }
 
     [Fact]
@@ -309,7 +309,7 @@ public sealed class AdminCommandTests
     }
 
     [Fact]
-    public async Task Override_without_a_file_should_be_refused()
+    public async Task Override_without_a_file_should_be_rejected()
     {
         var run = await CliRun.Of("config", "--set", "akkakv.http.port=1");
 
@@ -318,28 +318,28 @@ public sealed class AdminCommandTests
     }
 
     [Fact]
-    public async Task Config_of_a_node_should_show_what_it_says()
+    public async Task Config_of_a_node_should_show_its_settings()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             """{"node":"n1","settings":[{"key":"akkakv.http.port","value":"9000","from":"node.conf","default":"8080"},{"key":"akkakv.log-level","value":"error","from":"reference"}]}""");
 
-        var run = await CliRun.Of("config", "--server", door.Address.ToString());
+        var run = await CliRun.Of("config", "--server", server.Address.ToString());
 
         Assert.Equal("GET /cluster/config", _asked);
         Assert.Equal(
             """
             Settings of n1
             akkakv.http.port = 9000  (node.conf; default 8080)
-            1 more have their default value; --all shows them
+            1 more have default values; --all shows them
 
             """,
             run.Text);
     }
 
-    private async Task<FakeDoor> DoorAsync(string body, int status = 200)
+    private async Task<FakeDoor> ServerAsync(string body, int status = 200)
     {
-        var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             _asked = $"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}";
             _shown = context.Request.Headers.Authorization.ToString();
@@ -347,6 +347,6 @@ public sealed class AdminCommandTests
             await context.Response.WriteAsync(body);
             return true;
         };
-        return door;
+        return server;
     }
 }

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>
-/// One HTTP door of a cluster that keeps everything in a dictionary, on a free port of the loopback. Several doors may share one
-/// dictionary. What it does with a request is scripted; what it saw is kept.
+/// A fake node that serves a dictionary over HTTP on a free loopback port. Several instances can share one dictionary. Tests can script its
+/// responses and inspect the requests that it received.
 /// </summary>
 internal sealed class FakeDoor : IAsyncDisposable
 {
@@ -30,7 +30,7 @@ internal sealed class FakeDoor : IAsyncDisposable
 
     public ConcurrentQueue<SeenRequest> Seen { get; } = new();
 
-    /// <summary>Answers in place of the store when it returns true.</summary>
+    /// <summary>Handles a request instead of the store by returning true.</summary>
     public Func<SeenRequest, HttpContext, Task<bool>> Script { get; set; } = (_, _) => Task.FromResult(false);
 
     public static async Task<FakeDoor> OpenAsync(FakeStore? store = null)
@@ -39,21 +39,21 @@ internal sealed class FakeDoor : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        var door = new FakeDoor(builder.Build(), store ?? new FakeStore());
-        door._app.Run(door.HandleAsync);
-        await door._app.StartAsync();
-        door.Address = new Uri(door._app.Urls.Single());
-        return door;
+        var server = new FakeDoor(builder.Build(), store ?? new FakeStore());
+        server._app.Run(server.HandleAsync);
+        await server._app.StartAsync();
+        server.Address = new Uri(server._app.Urls.Single());
+        return server;
     }
 
-    /// <summary>An address where nobody listens.</summary>
+    /// <summary>An address with no listener.</summary>
     public static async Task<Uri> ClosedAsync()
     {
-        await using var door = await OpenAsync();
-        return door.Address;
+        await using var server = await OpenAsync();
+        return server.Address;
     }
 
-    /// <summary>The first requests fail, each in its way; then the store answers.</summary>
+    /// <summary>Applies one scripted failure to each of the first requests. Later requests reach the store.</summary>
     public void FailFirst(params Func<HttpContext, Task>[] failures)
     {
         var left = new ConcurrentQueue<Func<HttpContext, Task>>(failures);
@@ -94,7 +94,7 @@ internal sealed class FakeDoor : IAsyncDisposable
             await Store.AnswerAsync(seen, context.Response);
     }
 
-    /// <summary>The test's process keeps its own signals.</summary>
+    /// <summary>Keeps the host from handling the test process's signals.</summary>
     private sealed class NoLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -16,24 +16,24 @@ public sealed class KvClientTests
     [Fact]
     public async Task Client_should_carry_every_byte_of_a_key()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var everyByte = Enumerable.Range(0, 256).Select(value => (byte)value).ToArray();
 
-        await SendAsync(KvRequest.Put(everyByte, "v"u8.ToArray(), null), TimeProvider.System, door.Address);
+        await SendAsync(KvRequest.Put(everyByte, "v"u8.ToArray(), null), TimeProvider.System, server.Address);
 
-        Assert.Equal(everyByte, door.Seen.Single().Key);
+        Assert.Equal(everyByte, server.Seen.Single().Key);
     }
 
     [Fact]
-    public async Task Client_should_name_a_write_the_same_each_time_and_say_that_it_is_a_retry()
+    public async Task Client_should_reuse_the_write_id_and_mark_retries()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Drop, FakeDoor.Answer(503, "Timeout"));
+        await using var server = await FakeDoor.OpenAsync();
+        server.FailFirst(FakeDoor.Drop, FakeDoor.Answer(503, "Timeout"));
 
-        var answer = await SendAsync(PutOfK(), TimeProvider.System, door.Address);
+        var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
-        var ids = door.Seen.Select(seen => seen.WriteId).ToList();
-        Assert.True(answer.IsSuccess);
+        var ids = server.Seen.Select(seen => seen.WriteId).ToList();
+        Assert.True(response.IsSuccess);
         Assert.Matches("^[0-9a-f]{32}-[0-9]+$", ids[0]);
         Assert.Equal([ids[0], ids[0] + ";retry", ids[0] + ";retry"], ids);
     }
@@ -43,17 +43,17 @@ public sealed class KvClientTests
     [InlineData("Timeout", 1)]
     public async Task Stale_write_should_get_a_new_id_only_if_no_attempt_can_have_taken_effect(string firstError, int expectedIds)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Answer(503, firstError), FakeDoor.Answer(503, "StaleWrite"));
+        await using var server = await FakeDoor.OpenAsync();
+        server.FailFirst(FakeDoor.Answer(503, firstError), FakeDoor.Answer(503, "StaleWrite"));
 
-        var answer = await SendAsync(PutOfK(), TimeProvider.System, door.Address);
+        var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
-        Assert.True(answer.IsSuccess);
-        Assert.Equal(expectedIds, door.Seen.Select(seen => seen.WriteIdWithoutRetry).Distinct().Count());
+        Assert.True(response.IsSuccess);
+        Assert.Equal(expectedIds, server.Seen.Select(seen => seen.WriteIdWithoutRetry).Distinct().Count());
     }
 
     [Fact]
-    public void Client_should_give_two_writes_two_names_of_one_process()
+    public void Client_should_give_each_write_its_own_id_with_the_same_sender()
     {
         var (first, second) = (KvRequest.Delete([1], null, null).WriteId!.Value, KvRequest.Delete([1], null, null).WriteId!.Value);
 
@@ -66,16 +66,16 @@ public sealed class KvClientTests
     [InlineData(500)]
     [InlineData(502)]
     [InlineData(429)]
-    public async Task Client_should_turn_to_the_next_server_where_trying_again_may_help(int status)
+    public async Task Client_should_fail_over_on_retryable_errors(int status)
     {
         await using var first = await FakeDoor.OpenAsync();
         await using var second = await FakeDoor.OpenAsync();
         first.FailFirst(FakeDoor.Answer(status, "Overloaded", retryAfterSeconds: 1));
 
-        var answer = await SendAsync(PutOfK(), TimeProvider.System, first.Address, second.Address);
+        var response = await SendAsync(PutOfK(), TimeProvider.System, first.Address, second.Address);
 
-        Assert.Equal(second.Address, answer.Server);
-        Assert.False(answer.IsRetried);
+        Assert.Equal(second.Address, response.Server);
+        Assert.False(response.IsRetried);
     }
 
     [Theory]
@@ -84,30 +84,30 @@ public sealed class KvClientTests
     [InlineData(409)]
     [InlineData(412)]
     [InlineData(413)]
-    public async Task Client_should_take_a_refusal_for_an_answer(int status)
+    public async Task Client_should_not_retry_a_final_error(int status)
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Answer(status, "Refused"));
+        await using var server = await FakeDoor.OpenAsync();
+        server.FailFirst(FakeDoor.Answer(status, "Refused"));
 
-        var answer = await SendAsync(PutOfK(), TimeProvider.System, door.Address);
+        var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
-        Assert.Equal((HttpStatusCode)status, answer.Status);
-        Assert.Equal(("Refused", "Refused says the server."), answer.Error);
+        Assert.Equal((HttpStatusCode)status, response.Status);
+        Assert.Equal(("Refused", "Refused says the server."), response.Error);
     }
 
     [Fact]
-    public async Task Client_should_reach_a_server_behind_others_where_nobody_listens()
+    public async Task Client_should_skip_servers_that_refuse_connections()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
 
-        var answer = await SendAsync(
-            PutOfK(), TimeProvider.System, await FakeDoor.ClosedAsync(), await FakeDoor.ClosedAsync(), door.Address);
+        var response = await SendAsync(
+            PutOfK(), TimeProvider.System, await FakeDoor.ClosedAsync(), await FakeDoor.ClosedAsync(), server.Address);
 
-        Assert.Equal(door.Address, answer.Server);
+        Assert.Equal(server.Address, response.Server);
     }
 
     [Fact]
-    public async Task Client_should_leave_a_server_that_does_not_answer_in_time()
+    public async Task Client_should_fail_over_when_a_server_times_out()
     {
         var time = new FakeTimeProvider();
         await using var silent = await FakeDoor.OpenAsync();
@@ -119,33 +119,33 @@ public sealed class KvClientTests
             return true;
         };
 
-        var answer = await SendAsync(PutOfK(), time, silent.Address, other.Address);
+        var response = await SendAsync(PutOfK(), time, silent.Address, other.Address);
 
-        Assert.Equal(other.Address, answer.Server);
+        Assert.Equal(other.Address, response.Server);
         Assert.Equal("5000", silent.Seen.Single().Parameter("timeout"));
     }
 
     [Fact]
-    public async Task Client_should_say_what_the_server_said_last_when_patience_ends()
+    public async Task Client_should_report_the_last_error_on_timeout()
     {
         var time = new FakeTimeProvider();
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             time.Advance(TimeSpan.FromSeconds(4));
             await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
 
-        var fault = await Assert.ThrowsAsync<CliException>(() => SendAsync(PutOfK(), time, door.Address));
+        var fault = await Assert.ThrowsAsync<CliException>(() => SendAsync(PutOfK(), time, server.Address));
 
         Assert.Equal((ExitCode.Unavailable, "NotEnoughReplicas"), (fault.ExitCode, fault.Error));
-        Assert.Equal(3, door.Seen.Count);
-        Assert.Equal(["5000", "5000", "2000"], door.Seen.Select(seen => seen.Parameter("timeout")));
+        Assert.Equal(3, server.Seen.Count);
+        Assert.Equal(["5000", "5000", "2000"], server.Seen.Select(seen => seen.Parameter("timeout")));
     }
 
     [Fact]
-    public async Task Client_should_name_every_server_when_none_answers()
+    public async Task Client_should_name_every_server_when_none_responds()
     {
         var time = new FakeTimeProvider();
         await using var drops = await FakeDoor.OpenAsync();
@@ -165,34 +165,34 @@ public sealed class KvClientTests
     }
 
     [Fact]
-    public async Task Client_should_tell_after_a_second_that_a_server_is_silent()
+    public async Task Client_should_notify_the_user_after_a_second_without_a_response()
     {
         var time = new FakeTimeProvider();
         var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, _) =>
+        await using var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, _) =>
         {
             time.Advance(TimeSpan.FromSeconds(1));
             await told.Task;
             return false;
         };
-        using var client = new KvClient(new ServerSet([door.Address], time), NoPauses, time, notice: told.SetResult);
+        using var client = new KvClient(new ServerSet([server.Address], time), NoPauses, time, notice: told.SetResult);
 
-        var answer = await client.SendAsync(PutOfK(), TimeSpan.FromSeconds(10), CancellationToken.None);
+        var response = await client.SendAsync(PutOfK(), TimeSpan.FromSeconds(10), CancellationToken.None);
 
-        Assert.True(answer.IsSuccess);
-        Assert.Equal($"No server answers yet: {door.Address.Authority} (silent); trying for 9 s more.", await told.Task);
+        Assert.True(response.IsSuccess);
+        Assert.Equal($"No server has responded yet: {server.Address.Authority} (no response); retrying for another 9 s.", await told.Task);
     }
 
     [Fact]
-    public async Task Client_should_not_send_a_timeout_where_none_is_taken()
+    public async Task Client_should_not_send_a_timeout_to_routes_without_that_parameter()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Answer(200, "None"));
+        await using var server = await FakeDoor.OpenAsync();
+        server.FailFirst(FakeDoor.Answer(200, "None"));
 
-        await SendAsync(KvRequest.Page(10, "a b"), TimeProvider.System, door.Address);
+        await SendAsync(KvRequest.Page(10, "a b"), TimeProvider.System, server.Address);
 
-        Assert.Equal("?limit=10&cursor=a%20b", door.Seen.Single().Query);
+        Assert.Equal("?limit=10&cursor=a%20b", server.Seen.Single().Query);
     }
 
     private static KvRequest PutOfK() => KvRequest.Put("k"u8, "v"u8.ToArray(), contentType: null);

@@ -13,11 +13,11 @@ public sealed class RepairCommandTests
         """;
 
     [Fact]
-    public async Task Repair_should_show_the_jobs_that_are_at_it()
+    public async Task Repair_should_show_the_active_jobs()
     {
-        await using var door = await DoorAsync(200, Jobs);
+        await using var server = await ServerAsync(200, Jobs);
 
-        var run = await CliRun.Of("repair", "--server", door.Address.ToString());
+        var run = await CliRun.Of("repair", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.Equal(
@@ -38,24 +38,24 @@ public sealed class RepairCommandTests
     [InlineData("GET /cluster/repair?partition=7", "repair", "show", "--partition", "7")]
     [InlineData("POST /cluster/repair:pause", "repair", "pause")]
     [InlineData("POST /cluster/repair:start?partition=0", "repair", "start", "-p", "0")]
-    public async Task Repair_should_ask_for_what_it_is_told(string expected, params string[] args)
+    public async Task Repair_should_send_the_requested_action(string expected, params string[] args)
     {
         var asked = "";
-        await using var door = await DoorAsync(200, Jobs, http => asked = $"{http.Request.Method} {http.Request.Path}{http.Request.QueryString}");
+        await using var server = await ServerAsync(200, Jobs, http => asked = $"{http.Request.Method} {http.Request.Path}{http.Request.QueryString}");
 
-        var run = await CliRun.Of([.. args, "--json", "--server", door.Address.ToString()]);
+        var run = await CliRun.Of([.. args, "--json", "--server", server.Address.ToString()]);
 
         Assert.Equal(expected, asked);
         Assert.Equal(256, run.Json.GetProperty("partitions").GetInt32());
     }
 
     [Fact]
-    public async Task Repair_should_show_what_it_knows_where_jobs_cannot_be_reached()
+    public async Task Repair_should_show_partial_results_when_jobs_are_unreachable()
     {
-        await using var door = await DoorAsync(
+        await using var server = await ServerAsync(
             503, """{"partitions":8,"running":0,"paused":0,"unreachable":1,"jobs":[{"partition":0,"state":"unreachable"}]}""");
 
-        var run = await CliRun.Of("repair", "--server", door.Address.ToString());
+        var run = await CliRun.Of("repair", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
         Assert.Contains("1 unreachable", run.Text, StringComparison.Ordinal);
@@ -64,24 +64,24 @@ public sealed class RepairCommandTests
     [Fact]
     public async Task Repair_should_say_why_there_are_no_jobs()
     {
-        await using var door = await DoorAsync(400, """{"error":"BadRequest","message":"There are no repair jobs."}""");
+        await using var server = await ServerAsync(400, """{"error":"BadRequest","message":"There are no repair jobs."}""");
 
-        var run = await CliRun.Of("repair", "--server", door.Address.ToString());
+        var run = await CliRun.Of("repair", "--server", server.Address.ToString());
 
         Assert.NotEqual(ExitCode.Success, run.ExitCode);
         Assert.Contains("There are no repair jobs.", run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task<FakeDoor> DoorAsync(int status, string body, Action<HttpContext>? see = null)
+    private static async Task<FakeDoor> ServerAsync(int status, string body, Action<HttpContext>? see = null)
     {
-        var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             see?.Invoke(context);
             context.Response.StatusCode = status;
             await context.Response.WriteAsync(body);
             return true;
         };
-        return door;
+        return server;
     }
 }

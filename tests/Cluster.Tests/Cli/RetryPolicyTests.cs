@@ -12,7 +12,7 @@ public sealed class RetryPolicyTests
     };
 
     [Fact]
-    public void RetryPolicy_should_try_every_server_before_it_waits_where_nobody_listened() =>
+    public void RetryPolicy_should_try_every_server_without_delay_when_connections_are_rejected() =>
         Assert.Equal([0, 0, 400], Pauses(failures: [1, 2, 3], nobodyListened: true, retryAfter: null));
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class RetryPolicyTests
         Assert.Equal([100, 200, 400, 800, 1000, 1000, 1000], Pauses([1, 2, 3, 4, 5, 50, int.MaxValue], false, retryAfter: null));
 
     [Fact]
-    public void RetryPolicy_should_honour_retry_after_up_to_its_cap()
+    public void RetryPolicy_should_honor_retry_after_up_to_its_cap()
     {
         Assert.Equal([1500], Pauses([1], false, TimeSpan.FromSeconds(1.5)));
         Assert.Equal([2000], Pauses([1], false, TimeSpan.FromHours(1)));
@@ -28,11 +28,11 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void RetryPolicy_should_draw_up_to_half_of_the_pause() =>
+    public void RetryPolicy_should_randomize_up_to_half_of_the_pause() =>
         Assert.Equal(TimeSpan.FromMilliseconds(50), Policy.PauseAfter(1, 3, false, null, random: 0));
 
     [Fact]
-    public void ServerSet_should_take_turns()
+    public void ServerSet_should_rotate_through_the_servers()
     {
         var (a, b, servers, _) = TwoServers();
 
@@ -40,7 +40,7 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void ServerSet_should_let_a_server_rest_that_has_failed()
+    public void ServerSet_should_skip_a_failed_server_for_a_while()
     {
         var (a, b, servers, time) = TwoServers();
 
@@ -51,7 +51,7 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void ServerSet_should_ask_the_one_that_rests_longest_when_all_have_failed()
+    public void ServerSet_should_choose_the_earliest_failure_when_all_have_failed()
     {
         var (a, b, servers, time) = TwoServers();
 
@@ -59,7 +59,7 @@ public sealed class RetryPolicyTests
         time.Advance(TimeSpan.FromMilliseconds(10));
         servers.Failed(a);
         Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(b, servers.Choose()));
-        servers.Answered(a);
+        servers.Succeeded(a);
         Assert.Equal(a, servers.Choose());
     }
 

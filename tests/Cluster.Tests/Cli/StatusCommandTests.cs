@@ -28,9 +28,9 @@ public sealed class StatusCommandTests
     [Fact]
     public async Task Status_should_fit_on_one_screen()
     {
-        await using var door = await DoorAsync(200, Serving);
+        await using var server = await ServerAsync(200, Serving);
 
-        var run = await CliRun.Of("status", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.Equal(
@@ -43,7 +43,7 @@ public sealed class StatusCommandTests
             1 of its stores are stalling writes until compaction catches up
             Every partition of n1 was compared with another owner within 7 min
             n1 has pending hints: n2 1,200 keys and 2 ranges (3.05 MB, oldest 90 s); n4 8 keys (97.7 KB, oldest 2 h)
-            Moving: 12 partitions are waiting for data, 3 are nearly done; n1 has pulled 1 of 4 (5.00 MB); n1 has 2 to hand off; paused at n1
+            Moving: 12 partitions are waiting for data, 3 are nearly done; n1 has received 1 of 4 (5.00 MB); n1 has 2 to hand off; paused at n1
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
             │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
             ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
@@ -51,7 +51,7 @@ public sealed class StatusCommandTests
             │ n2   │ down  │ 33.3 % │        256 │ dc1/r2 │      1 │ 127.0.0.1:4054 │
             ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
             n2 is down since 2026-01-31 12:00:00 UTC (reported by n1 and n3): it is silent
-            * responding node ({door.Address.Authority}); n1 is serving
+            * responding node ({server.Address.Authority}); n1 is serving
 
             """,
             run.Text);
@@ -66,9 +66,9 @@ public sealed class StatusCommandTests
                             "nextStep":"Let it in, then commit the change.","command":"akkakv cluster join n4"},
                            {"kind":"copies","what":"Some keys have 2 of 3 copies: the others are being made."}],
             """;
-        await using var door = await DoorAsync(200, Serving.Replace("\"failuresSurvivable\":1,", Findings + "\"failuresSurvivable\":0,", StringComparison.Ordinal));
+        await using var server = await ServerAsync(200, Serving.Replace("\"failuresSurvivable\":1,", Findings + "\"failuresSurvivable\":0,", StringComparison.Ordinal));
 
-        var run = await CliRun.Of("status", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Contains(
             """
@@ -84,11 +84,11 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_should_give_programs_what_the_node_said()
+    public async Task Status_should_print_the_response_unchanged_as_json()
     {
-        await using var door = await DoorAsync(200, Serving);
+        await using var server = await ServerAsync(200, Serving);
 
-        var run = await CliRun.Of("status", "--json", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--json", "--server", server.Address.ToString());
 
         Assert.Equal(1, run.Text.Count(each => each == '\n'));
         Assert.Equal(1, run.Json.GetProperty("failuresSurvivable").GetInt32());
@@ -98,9 +98,9 @@ public sealed class StatusCommandTests
     [Fact]
     public async Task Status_should_say_what_is_missing_while_there_is_no_ring()
     {
-        await using var door = await DoorAsync(503, Forming);
+        await using var server = await ServerAsync(503, Forming);
 
-        var run = await CliRun.Of("status", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
         Assert.StartsWith("No ring yet. n1 is forming, waiting for 1 more node.", run.Text, StringComparison.Ordinal);
@@ -110,8 +110,8 @@ public sealed class StatusCommandTests
     [Fact]
     public async Task Status_should_prefer_a_node_that_serves()
     {
-        await using var forming = await DoorAsync(503, Forming);
-        await using var serving = await DoorAsync(200, Serving);
+        await using var forming = await ServerAsync(503, Forming);
+        await using var serving = await ServerAsync(200, Serving);
 
         var run = await CliRun.Of(
             "status", "--server", $"{(await FakeDoor.ClosedAsync()).Authority},{forming.Address.Authority},{serving.Address.Authority}");
@@ -121,25 +121,25 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_should_say_that_something_else_answers()
+    public async Task Status_should_report_a_server_that_is_not_a_node()
     {
-        await using var door = await DoorAsync(200, "<html>");
+        await using var server = await ServerAsync(200, "<html>");
 
-        var run = await CliRun.Of("status", "--server", door.Address.ToString());
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains("Is it an AkkaKv node", run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task<FakeDoor> DoorAsync(int status, string body)
+    private static async Task<FakeDoor> ServerAsync(int status, string body)
     {
-        var door = await FakeDoor.OpenAsync();
-        door.Script = async (_, context) =>
+        var server = await FakeDoor.OpenAsync();
+        server.Script = async (_, context) =>
         {
             context.Response.StatusCode = status;
             await context.Response.WriteAsync(body);
             return true;
         };
-        return door;
+        return server;
     }
 }

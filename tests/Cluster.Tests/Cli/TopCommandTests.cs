@@ -5,18 +5,18 @@ namespace AkkaKv.Cli.Tests;
 public sealed class TopCommandTests
 {
     [Fact]
-    public async Task Top_should_show_who_is_in_trouble_first_and_fit_into_80_columns()
+    public async Task Top_should_show_unhealthy_nodes_first_and_fit_into_80_columns()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var server = await FakeDoor.OpenAsync();
         var asked = "";
-        door.Script = async (_, context) =>
+        server.Script = async (_, context) =>
         {
             asked = $"{context.Request.Path}{context.Request.QueryString}";
             await context.Response.WriteAsync(
                 """
                 {"node":"n1","clusterId":"6f00","ringEpoch":3,"failuresSurvivable":0,
                  "moving":{"pending":12,"moved":3,"arriving":0,"pulled":0,"pulledBytes":0,"toHandOn":0,"paused":false},
-                 "allFindings":[{"what":"n2 does not answer."}],
+                 "allFindings":[{"what":"n2 does not response."}],
                  "members":[
                   {"name":"n10","state":"up"},
                   {"name":"n1","state":"up","figures":{
@@ -29,7 +29,7 @@ public sealed class TopCommandTests
             return true;
         };
 
-        var run = await CliRun.Of("top", "--server", door.Address.ToString());
+        var run = await CliRun.Of("top", "--server", server.Address.ToString());
 
         Assert.Equal("/cluster/status?figures=now", asked);
         Assert.Equal(
@@ -44,7 +44,7 @@ public sealed class TopCommandTests
             ╰──────┴───────┴─────────┴──────────┴─────┴─────┴──────────┴─────────┴───────╯
             Hot keys (requests/s): base64:/w== 1,000, user:1 900
             Moving: 12 partitions are waiting for data, 3 are nearly done
-            n2 does not answer.
+            n2 does not response.
 
             """,
             run.Text);

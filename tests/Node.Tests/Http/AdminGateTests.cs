@@ -12,7 +12,7 @@ public sealed class AdminGateTests
     private const string Lone = "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }\n";
 
     [Fact]
-    public async Task Admin_endpoints_should_want_the_token_and_keys_health_and_metrics_none()
+    public async Task Admin_endpoints_should_require_the_token_but_keys_health_and_metrics_should_not()
     {
         await using var cluster = await TestCluster1Async($"akkakv.http.admin-token = {Token}");
         var http = cluster.Http;
@@ -52,7 +52,7 @@ public sealed class AdminGateTests
             Assert.Equal(HttpStatusCode.Unauthorized, (await http.PostAsync(path, "")).Status);
             var refused = await http.PostAsync(path, "", viewer);
             Assert.Equal((HttpStatusCode.Forbidden, "Forbidden"), (refused.Status, refused.Error));
-            Assert.EndsWith("the viewer token only lets you look. Send the admin token.", refused.Message, StringComparison.Ordinal);
+            Assert.EndsWith("the viewer token is read-only. Send the admin token.", refused.Message, StringComparison.Ordinal);
         }
 
         Assert.Equal("viewer", (await http.GetAsync("/cluster/status", viewer)).Json.GetProperty("access").GetString());
@@ -61,7 +61,7 @@ public sealed class AdminGateTests
     }
 
     [Fact]
-    public async Task Without_an_admin_token_the_own_machine_should_change_things_and_the_viewer_token_none()
+    public async Task Without_an_admin_token_local_callers_should_make_changes_unless_they_send_the_viewer_token()
     {
         await using var cluster = await TestCluster1Async($"akkakv.http.viewer-token = {ViewerToken}");
         var http = cluster.Http;
@@ -73,14 +73,14 @@ public sealed class AdminGateTests
     }
 
     [Fact]
-    public async Task Without_a_token_only_this_machine_should_be_answered()
+    public async Task Without_a_token_only_local_callers_should_be_accepted()
     {
         var own = Dns.GetHostAddresses(Dns.GetHostName()).FirstOrDefault(address => !IPAddress.IsLoopback(address) && address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork);
         await using var cluster = await TestCluster1Async("akkakv.http { host = 0.0.0.0, hosts = [kv.example] }\nakkakv.security.allow-plaintext = on");
         var port = cluster[0].Running.HttpAddress.Port;
         using var client = new HttpClient();
         Assert.Equal(HttpStatusCode.OK, (await client.GetAsync(new Uri($"http://127.0.0.1:{port}/cluster/status"))).StatusCode);
-        // Through a proxy on this machine, whose name the settings tell, and whose pages are the node's own.
+        // A request from the console through a local proxy whose host name is configured.
         var http = new KvHttp(client, new Uri($"http://127.0.0.1:{port}"));
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/cluster/status", ("Host", "KV.example"))).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await http.PutAsync("/kv/a", "1", ("Origin", "https://kv.example"))).Status);
@@ -90,13 +90,13 @@ public sealed class AdminGateTests
         Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync(new Uri($"http://{own}:{port}/kv/none"))).StatusCode);
         using var elsewhere = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{own}:{port}/kv/none")) { Headers = { Host = "any.example" } };
         Assert.Equal(HttpStatusCode.NotFound, (await client.SendAsync(elsewhere)).StatusCode);
-        // A page that points its own name at the node looks to it like one of its own.
+        // DNS rebinding: the page appears to have the node's own origin.
         using var rebound = new HttpRequestMessage(HttpMethod.Put, new Uri($"http://{own}:{port}/kv/none?value=x")) { Headers = { Host = "any.example" } };
         rebound.Headers.Add("Origin", "http://any.example");
         Assert.Equal(HttpStatusCode.MisdirectedRequest, (await client.SendAsync(rebound)).StatusCode);
     }
 
-    /// <summary>The routes under /cluster that read, and those that change something.</summary>
+    /// <summary>The read-only and the mutating routes under /cluster.</summary>
     private static (List<string> Reads, List<string> Changes) Routes(NodeSettings settings)
     {
         var builder = WebApplication.CreateSlimBuilder();

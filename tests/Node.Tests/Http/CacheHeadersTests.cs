@@ -8,7 +8,7 @@ public sealed class CacheHeadersTests(SharedCluster shared)
     private KvHttp Http => shared.Http;
 
     [Fact]
-    public async Task Every_answer_about_keys_should_tell_caches_to_ask_again_and_that_accept_matters()
+    public async Task Key_responses_should_require_revalidation_and_vary_by_accept()
     {
         var put = await Http.PutAsync("/kv/fresh", "x", ("Content-Type", "text/plain"));
         (HttpStatusCode Status, KvResponse Answer)[] answers =

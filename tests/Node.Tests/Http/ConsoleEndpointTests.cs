@@ -20,7 +20,7 @@ public sealed partial class ConsoleEndpointTests(SharedCluster shared)
 
         var curl = await Http.GetAsync("/", ("Accept", "*/*"));
         Assert.Equal(HttpStatusCode.OK, curl.Status);
-        Assert.Equal("This is n1, a node of AkkaKv. Keys are under /kv/, and browsers find a console at /console.\n", curl.Text);
+        Assert.Equal("This is AkkaKv node n1. Keys are under /kv/, and the web console is at /console.\n", curl.Text);
     }
 
     [Fact]
@@ -45,11 +45,11 @@ public sealed partial class ConsoleEndpointTests(SharedCluster shared)
         Assert.Equal((HttpStatusCode.NotFound, "UnknownPath"), (await Http.GetAsync("/console/none.js") is var none ? (none.Status, none.Error) : default));
     }
 
-    /// <summary>An address of another server; names of schemas are none.</summary>
+    /// <summary>Matches an external URL, but not an XML namespace.</summary>
     [GeneratedRegex(@"https?://(?!www\.w3\.org/2000/svg)")]
     private static partial Regex Elsewhere();
 
-    /// <summary>What makes markup of a text, in which a user's text would become a script.</summary>
+    /// <summary>Matches APIs that parse text as markup, which would allow script injection.</summary>
     [GeneratedRegex(@"innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function|<script>|\son\w+=")]
     private static partial Regex Markup();
 }

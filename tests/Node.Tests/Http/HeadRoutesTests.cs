@@ -16,7 +16,7 @@ public sealed class HeadRoutesTests(SharedCluster shared)
     [InlineData("/lanes")]
     [InlineData("/metrics")]
     [InlineData("/kv?limit=1")]
-    public async Task Head_should_answer_like_get_without_a_body(string target)
+    public async Task Head_should_respond_like_get_without_a_body(string target)
     {
         var head = await Http.HeadAsync(target);
 
@@ -39,6 +39,6 @@ public sealed class HeadRoutesTests(SharedCluster shared)
         Assert.Equal(HttpStatusCode.NotModified, (await Http.HeadAsync("/kv/head", ("Accept", accept), ("If-None-Match", get.ETag))).Status);
     }
 
-    private static IEnumerable<KeyValuePair<string, string>> Described(KvResponse answer) =>
-        answer.Headers.Where(header => header.Key != "Date").OrderBy(header => header.Key, StringComparer.Ordinal);
+    private static IEnumerable<KeyValuePair<string, string>> Described(KvResponse response) =>
+        response.Headers.Where(header => header.Key != "Date").OrderBy(header => header.Key, StringComparer.Ordinal);
 }

@@ -14,11 +14,11 @@ public sealed class HttpAddressesTests
     [InlineData("*", 8080, "")]
     [InlineData("inner", 8080, "10.0.0.7,127.0.0.1")]
     [InlineData("inner", 0, "10.0.0.7")]
-    public async Task Door_should_listen_on_the_addresses_of_its_host_only(string host, int port, string addresses) =>
+    public async Task Server_should_listen_on_the_addresses_of_its_host_only(string host, int port, string addresses) =>
         Assert.Equal(addresses, string.Join(',', await HttpAddresses.OfAsync(Settings(host, port), _ => Task.FromResult<IPAddress[]>([Elsewhere, Inner, IPAddress.Loopback, Inner]), IsOwn)));
 
     [Fact]
-    public async Task Name_that_nobody_has_should_be_refused_with_its_key()
+    public async Task Unresolvable_host_should_be_rejected_with_the_setting_name()
     {
         foreach (var resolve in new Func<string, Task<IPAddress[]>>[] { _ => throw new SocketException((int)SocketError.HostNotFound), _ => Task.FromResult<IPAddress[]>([Elsewhere]) })
         {

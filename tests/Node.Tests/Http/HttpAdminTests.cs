@@ -24,12 +24,12 @@ public sealed class HttpAdminTests(SharedCluster shared)
         Assert.Equal(HttpStatusCode.NoContent, (await shared.Http.PutAsync("/kv/explained?w=all", "12345")).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await shared.Http.PutAsync("/kv/explained?w=all&ttl=100", "1234567")).Status);
 
-        var answer = (await shared.Http.GetAsync("/cluster/explain?key=explained")).Json;
+        var response = (await shared.Http.GetAsync("/cluster/explain?key=explained")).Json;
 
-        Assert.Equal("explained", answer.GetProperty("key").GetString());
-        Assert.Equal(Token.Of("explained"u8).ToString(), answer.GetProperty("token").GetString());
-        Assert.True(answer.GetProperty("ownersAgree").GetBoolean());
-        var replicas = answer.GetProperty("replicas").EnumerateArray().ToList();
+        Assert.Equal("explained", response.GetProperty("key").GetString());
+        Assert.Equal(Token.Of("explained"u8).ToString(), response.GetProperty("token").GetString());
+        Assert.True(response.GetProperty("ownersAgree").GetBoolean());
+        var replicas = response.GetProperty("replicas").EnumerateArray().ToList();
         Assert.Equal(["n1", "n2", "n3"], replicas.Select(replica => replica.GetProperty("name").GetString()!).Order());
         Assert.All(replicas, replica =>
         {
@@ -62,7 +62,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
     [InlineData("/cluster/explain")]
     [InlineData("/cluster/explain?key=")]
     [InlineData("/cluster/explain?key=%zz")]
-    public async Task Explain_without_a_key_should_be_refused(string target) =>
+    public async Task Explain_without_a_key_should_be_rejected(string target) =>
         Assert.Equal(HttpStatusCode.BadRequest, (await shared.Http.GetAsync(target)).Status);
 
     [Fact]
@@ -81,19 +81,19 @@ public sealed class HttpAdminTests(SharedCluster shared)
     public async Task Ring_in_short_form_should_have_the_same_owners_and_be_sent_once_for_each_epoch()
     {
         var ring = (await shared.Http.GetAsync("/cluster/ring")).Json;
-        var answer = await shared.Http.GetAsync("/cluster/ring?form=short");
-        var members = answer.Json.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString()).ToList();
+        var response = await shared.Http.GetAsync("/cluster/ring?form=short");
+        var members = response.Json.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString()).ToList();
         Assert.Equal(
             ring.GetProperty("partitions").EnumerateArray().Select(partition => string.Join(' ', partition.GetProperty("owners").EnumerateArray().Select(owner => owner.GetString()))),
-            answer.Json.GetProperty("owners").EnumerateArray().Select(owners => string.Join(' ', owners.EnumerateArray().Select(owner => members[owner.GetInt32()]))));
-        Assert.Equal("[1,1,2,2]", answer.Json.GetProperty("writeQuorums").GetRawText());
-        Assert.Equal(("{}", "[]"), (answer.Json.GetProperty("next").GetRawText(), answer.Json.GetProperty("moved").GetRawText()));
-        Assert.Equal(HttpStatusCode.NotModified, (await shared.Http.GetAsync("/cluster/ring?form=short", ("If-None-Match", answer.ETag))).Status);
+            response.Json.GetProperty("owners").EnumerateArray().Select(owners => string.Join(' ', owners.EnumerateArray().Select(owner => members[owner.GetInt32()]))));
+        Assert.Equal("[1,1,2,2]", response.Json.GetProperty("writeQuorums").GetRawText());
+        Assert.Equal(("{}", "[]"), (response.Json.GetProperty("next").GetRawText(), response.Json.GetProperty("moved").GetRawText()));
+        Assert.Equal(HttpStatusCode.NotModified, (await shared.Http.GetAsync("/cluster/ring?form=short", ("If-None-Match", response.ETag))).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await shared.Http.GetAsync("/cluster/ring?form=long")).Status);
     }
 
     [Fact]
-    public async Task Status_should_have_what_each_member_says_of_itself_if_it_is_asked_for()
+    public async Task Status_should_have_member_statistics_on_request()
     {
         Assert.All((await TestCluster.StatusAsync(shared.Cluster[0])).GetProperty("members").EnumerateArray(), member => Assert.False(member.TryGetProperty("figures", out _)));
         foreach (var figures in new[] { "now", "history" })
@@ -125,7 +125,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Akka_cluster_should_be_shown_and_refuse_what_is_no_address()
+    public async Task Akka_cluster_should_be_shown_and_reject_invalid_addresses()
     {
         var akka = (await shared.Http.GetAsync("/cluster/akka")).Json;
         var members = akka.GetProperty("members").EnumerateArray().ToList();
@@ -141,8 +141,8 @@ public sealed class HttpAdminTests(SharedCluster shared)
     public async Task Events_of_the_akka_cluster_should_begin_with_the_members_that_are_there()
     {
         using var http = new HttpClient();
-        using var answer = await http.GetAsync(new Uri(shared.Http.Address, "/cluster/akka/events"), HttpCompletionOption.ResponseHeadersRead);
-        using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync());
+        using var response = await http.GetAsync(new Uri(shared.Http.Address, "/cluster/akka/events"), HttpCompletionOption.ResponseHeadersRead);
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
         var seen = new List<string>();
         for (var line = 0; line < 3; line++)
         {
@@ -154,7 +154,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Status_should_tell_of_load_space_and_repair()
+    public async Task Status_should_report_load_space_and_repair()
     {
         for (var i = 0; i < 20; i++) await shared.Http.PutAsync($"/kv/load-{i}", "1");
         await Eventually.HoldsAsync(

@@ -8,7 +8,7 @@ public sealed class HttpConditionTests(SharedCluster shared)
     private KvHttp Http => shared.Http;
 
     [Fact]
-    public async Task Put_with_a_stale_if_match_should_answer_412_and_change_nothing()
+    public async Task Put_with_a_stale_if_match_should_return_412_and_change_nothing()
     {
         var old = await Http.PutAsync("/kv/stale-etag", "one");
         var current = await Http.PutAsync("/kv/stale-etag", "two");
@@ -22,7 +22,7 @@ public sealed class HttpConditionTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Put_with_a_stale_version_should_answer_409_and_change_nothing()
+    public async Task Put_with_a_stale_version_should_return_409_and_change_nothing()
     {
         var old = await Http.PutAsync("/kv/stale-version", "one");
         var current = await Http.PutAsync("/kv/stale-version", "two");
@@ -95,7 +95,7 @@ public sealed class HttpConditionTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Get_with_the_current_etag_in_if_none_match_should_answer_304_without_a_body()
+    public async Task Get_with_the_current_etag_in_if_none_match_should_return_304_without_a_body()
     {
         var put = await Http.PutAsync("/kv/cached", "x");
 
@@ -110,9 +110,9 @@ public sealed class HttpConditionTests(SharedCluster shared)
         Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/not-cached", ("If-None-Match", "*"))).Status);
     }
 
-    /// <summary>A cache that holds one form must not take it for the other.</summary>
+    /// <summary>A cache must not confuse the two representations.</summary>
     [Fact]
-    public async Task Json_and_raw_bytes_should_have_tags_of_their_own_which_a_write_takes_alike()
+    public async Task Json_and_raw_bytes_should_have_different_etags_that_both_work_as_write_conditions()
     {
         (string, string) raw = ("Accept", "text/plain");
         await Http.PutAsync("/kv/forms", "one", ("Content-Type", "text/plain"));

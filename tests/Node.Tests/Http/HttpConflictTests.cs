@@ -20,7 +20,7 @@ public sealed class HttpConflictTests
         Assert.Equal(["cache/", "a/"], conflicts.GetProperty("last-write-wins").EnumerateArray().Select(prefix => prefix.GetString()));
         Assert.Equal(["cache/kept/"], conflicts.GetProperty("siblings").EnumerateArray().Select(prefix => prefix.GetString()));
 
-        // Writers that have all seen the same.
+        // Concurrent writers that all read the same version.
         var won = await WriteAsync(cluster, "/kv/cache/x", 4);
         Assert.All(won, put => Assert.Equal((HttpStatusCode.NoContent, null), (put.Status, put.Header("X-AkkaKv-Warning"))));
         var get = await cluster.Http.GetAsync("/kv/cache/x");

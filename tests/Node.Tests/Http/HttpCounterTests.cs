@@ -4,17 +4,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Numbers that many clients change at once, over HTTP and from C#.</summary>
+/// <summary>Counters that many clients update concurrently, over HTTP and from C#.</summary>
 public sealed class HttpCounterTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["counter/"] }""";
 
     [Fact]
-    public async Task Each_addition_should_count_once_and_be_told_its_own_sum()
+    public async Task Each_addition_should_count_once_and_return_its_own_sum()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, Settings);
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit });
-        // More writers at a time than the key remembers.
+        // More concurrent writers than fit in the key's write ID history.
         var overHttp = Enumerable.Range(0, 80).Select(async place =>
         {
             var added = await AddAsync(cluster[place % 3], "key=counter/a");
@@ -31,13 +31,13 @@ public sealed class HttpCounterTests
         Assert.Equal(("-1", last.ETag, last.Version), (read.Json.GetProperty("value").GetString(), read.ETag, read.Version));
         Assert.Equal(-1, await kv.GetAsync<long>("counter/a"));
 
-        // A read's context or ETag makes it a condition, as for every write.
+        // As with any write, a context or ETag makes the addition conditional.
         Assert.Equal(HttpStatusCode.OK, (await AddAsync(cluster[0], "key=counter/a", ("If-Match", read.ETag))).Status);
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await AddAsync(cluster[0], "key=counter/a", ("If-Match", read.ETag))).Status);
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await AddAsync(cluster[0], "key=counter/a", ("X-AkkaKv-Context", read.Context))).Status);
         Assert.Equal(0, await kv.AddAsync("counter/a", 0));
 
-        // Sent again through another node, it does not count again. A counted id says nothing to the other node, so the outcome is unknown.
+        // A retry through another node does not count twice. That node cannot check a sequential write ID, so the outcome is unknown.
         var id = new WriteIdSource().NextStamp();
         foreach (var (node, mark) in new[] { (0, ""), (1, ";retry"), (2, ";retry") })
             Assert.Equal("1", (await AddAsync(cluster[node], "key=counter/b", ("X-AkkaKv-Write-Id", id + mark))).Json.GetProperty("value").GetString());
@@ -47,7 +47,7 @@ public sealed class HttpCounterTests
     }
 
     [Fact]
-    public async Task Addition_that_cannot_be_made_should_say_why_and_change_nothing()
+    public async Task Invalid_addition_should_say_why_and_change_nothing()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1, """akkakv.cluster { replicas = 1, write-quorum = 1, read-quorum = 1, expect = 1, consistency.strong = ["counter/"] }""");
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit });
@@ -71,7 +71,7 @@ public sealed class HttpCounterTests
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Http.GetAsync("/kv/counter/a")).Status);
     }
 
-    /// <summary>Adds, and again while a busy machine takes too long: it counts once.</summary>
+    /// <summary>Adds, and retries on timeout. The addition counts only once.</summary>
     private static async Task<KvResponse> AddAsync(TestNode node, string query, params (string Name, string Value)[] headers)
     {
         const string WriteId = "X-AkkaKv-Write-Id";
@@ -79,10 +79,10 @@ public sealed class HttpCounterTests
         var id = new WriteIdSource().NextStamp();
         for (var attempts = 1; ; attempts++)
         {
-            var answer = await SendAsync([.. headers, (WriteId, $"{id}")]);
-            if (answer.Status != HttpStatusCode.ServiceUnavailable || attempts == 50) return answer;
-            // Others were faster, and this was not sent before: so it was not made, and needs another id.
-            id = answer.Error == "StaleWrite" && !id.IsRetry ? new WriteIdSource().NextStamp() : id.AsRetry();
+            var response = await SendAsync([.. headers, (WriteId, $"{id}")]);
+            if (response.Status != HttpStatusCode.ServiceUnavailable || attempts == 50) return response;
+            // Newer writes overtook this first attempt, so it was not applied and needs a new ID.
+            id = response.Error == "StaleWrite" && !id.IsRetry ? new WriteIdSource().NextStamp() : id.AsRetry();
         }
 
         Task<KvResponse> SendAsync((string Name, string Value)[] all) => node.Http.PostAsync($"/kv:add?{query}", "", all);

@@ -2,11 +2,11 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Levels and places through the HTTP door.</summary>
+/// <summary>Consistency levels and data center placement over HTTP.</summary>
 public sealed class HttpDataCenterTests
 {
     [Fact]
-    public async Task Two_data_centres_should_form_one_ring_and_answer_at_every_level()
+    public async Task Two_data_centers_should_form_one_ring_and_respond_at_every_level()
     {
         using var directory = new TempDirectory();
         var ports = Enumerable.Range(0, 4).Select(_ => LoopbackPorts.Reserve()).ToList();

@@ -47,7 +47,7 @@ public sealed class HttpExpiryTests(SharedCluster shared)
     [InlineData("0.0001")]
     [InlineData("1.0005")]
     [InlineData("3153600001")]
-    public async Task Time_to_live_that_is_none_should_be_refused(string ttl)
+    public async Task Invalid_time_to_live_should_be_rejected(string ttl)
     {
         var put = await Http.PutAsync($"/kv/refused?ttl={ttl}", "x");
         Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), (put.Status, put.Error));
@@ -62,7 +62,7 @@ public sealed class HttpExpiryTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Status_should_say_how_the_clock_stands()
+    public async Task Status_should_report_the_clock_skew()
     {
         var clock = (await TestCluster.StatusAsync(shared.Cluster[0])).GetProperty("clock");
         Assert.InRange(clock.GetProperty("leadMilliseconds").GetInt64(), -1000, 1000);

@@ -111,7 +111,7 @@ public sealed class HttpKeyTests(SharedCluster shared)
             threads: 1);
 
     [Fact]
-    public async Task Key_that_is_no_utf8_should_be_shown_as_base64_under_a_name_that_says_so()
+    public async Task Key_that_is_not_utf8_should_be_shown_as_base64_under_a_name_that_says_so()
     {
         await Http.PutAsync("/kv/%FF%FE", [0xC3, 0x28]);
         var get = await Http.GetAsync("/kv/%FF%FE");
@@ -123,7 +123,7 @@ public sealed class HttpKeyTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Key_of_1024_bytes_should_be_taken_and_one_of_1025_refused()
+    public async Task Key_of_1024_bytes_should_be_taken_and_one_of_1025_rejected()
     {
         var longest = new string('k', 1024);
         Assert.Equal(HttpStatusCode.NoContent, (await Http.PutAsync($"/kv/{longest}", "x")).Status);
@@ -148,7 +148,7 @@ public sealed class HttpKeyTests(SharedCluster shared)
     [InlineData("/%6Bv/encoded-prefix")]
     [InlineData("/somewhere/../kv/resolved-prefix")]
     [InlineData("/./kv/resolved-prefix")]
-    public async Task Path_that_reaches_the_door_by_another_spelling_should_not_be_taken_for_another_key(string target)
+    public async Task Path_that_reaches_the_server_by_another_spelling_should_not_be_taken_for_another_key(string target)
     {
         var (status, text) = await RawHttp.SendAsync(Http.Address, "PUT", target + "?value=x");
 

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Locks on whole nodes, over HTTP and from C#.</summary>
+/// <summary>Locks on a real cluster, over HTTP and from C#.</summary>
 public sealed class HttpLeaseTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["lock/"] }""";
@@ -65,7 +65,7 @@ public sealed class HttpLeaseTests
     }
 
     [Fact]
-    public async Task Lease_that_cannot_be_given_should_say_why()
+    public async Task Rejected_lease_should_say_why()
     {
         await using var cluster = await TestCluster.StartAsync(
             nodes: 1, """akkakv.cluster { replicas = 1, write-quorum = 1, read-quorum = 1, expect = 1, consistency.strong = ["lock/"] }""");
@@ -85,8 +85,8 @@ public sealed class HttpLeaseTests
 
         async Task<(HttpStatusCode Status, string Error)> Validate(string request)
         {
-            var answer = await PostAsync(cluster[0], request);
-            return (answer.Status, answer.Error);
+            var response = await PostAsync(cluster[0], request);
+            return (response.Status, response.Error);
         }
     }
 

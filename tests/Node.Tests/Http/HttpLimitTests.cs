@@ -4,7 +4,7 @@ using System.Text;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>One node with narrow bounds, so that few clients reach them; each test leaves nothing behind.</summary>
+/// <summary>One node with low limits, so that a few clients reach them. Each check releases what it holds.</summary>
 public sealed class HttpLimitTests : IAsyncLifetime
 {
     private const int Connections = 24;
@@ -28,14 +28,14 @@ public sealed class HttpLimitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bounds_of_the_door_should_refuse_who_comes_late_and_serve_the_others()
+    public async Task Limits_should_reject_excess_requests_and_serve_the_others()
     {
         await LargeValuesAsync();
         await ClientsThatDoNotReadAsync();
         await ConnectionsAsync();
     }
 
-    /// <summary>One that is on its way fills the bound: the next is refused before it is read, small ones are served.</summary>
+    /// <summary>One large upload in flight reaches the limit. The next is rejected before it is read, but small ones succeed.</summary>
     private async Task LargeValuesAsync()
     {
         var slow = await ConnectAsync($"PUT /kv/slow HTTP/1.1\r\nHost: localhost\r\nContent-Length: {ValueBytes}\r\n\r\n");
@@ -50,7 +50,7 @@ public sealed class HttpLimitTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NoContent, (await Http.PutAsync("/kv/late", new byte[ValueBytes])).Status);
     }
 
-    /// <summary>Each asks for more than the system's buffers hold for a connection.</summary>
+    /// <summary>Each client requests more data than the socket buffers can hold.</summary>
     private async Task ClientsThatDoNotReadAsync()
     {
         var request = string.Concat(Enumerable.Repeat("GET /kv/late HTTP/1.1\r\nHost: localhost\r\nAccept: application/octet-stream\r\n\r\n", 12));
@@ -93,6 +93,6 @@ public sealed class HttpLimitTests : IAsyncLifetime
     private static async Task<string> FirstLineAsync(TcpClient client)
     {
         using var reader = new StreamReader(client.GetStream(), leaveOpen: true);
-        return (await Eventually.CompletesAsync(reader.ReadLineAsync(), "an answer"))!;
+        return (await Eventually.CompletesAsync(reader.ReadLineAsync(), "a response"))!;
     }
 }

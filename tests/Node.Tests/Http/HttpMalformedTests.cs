@@ -31,37 +31,37 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("GET", "/kv/bad?limit=2", "'limit'")]
     [InlineData("DELETE", "/kv/bad?value=x", "'value'")]
     [InlineData("PUT", "/kv/bad?w=1&w=2", "'w' is given twice")]
-    [InlineData("PUT", "/kv/bad?value=%4", "'value' holds a '%'")]
-    [InlineData("PUT", "/kv/bad?value=%zz", "'value' holds a '%'")]
-    [InlineData("GET", "/kv?key=%", "'key' holds a '%'")]
+    [InlineData("PUT", "/kv/bad?value=%4", "'value' contains a '%'")]
+    [InlineData("PUT", "/kv/bad?value=%zz", "'value' contains a '%'")]
+    [InlineData("GET", "/kv?key=%", "'key' contains a '%'")]
     [InlineData("GET", "/kv/bad?key=other", "both in the path and in the query")]
-    [InlineData("PUT", "/kv", "no key")]
-    [InlineData("PUT", "/kv/", "no key")]
-    [InlineData("PUT", "/kv?key=&value=x", "no key")]
-    [InlineData("DELETE", "/kv", "no key")]
-    [InlineData("GET", "/kv?key=", "no key")]
+    [InlineData("PUT", "/kv", "A key is required")]
+    [InlineData("PUT", "/kv/", "A key is required")]
+    [InlineData("PUT", "/kv?key=&value=x", "A key is required")]
+    [InlineData("DELETE", "/kv", "A key is required")]
+    [InlineData("GET", "/kv?key=", "A key is required")]
     [InlineData("GET", "/kv?limit=0", "limit is '0'")]
     [InlineData("GET", "/kv?limit=1001", "limit is '1001'")]
     [InlineData("GET", "/kv?limit=few", "limit is 'few'")]
     [InlineData("GET", "/kv?cursor=***", "cursor")]
     [InlineData("GET", "/kv?cursor=AAAA", "cursor")]
-    public async Task Malformed_target_should_be_answered_by_400_that_names_the_fault(string method, string target, string fault)
+    public async Task Malformed_target_should_return_400_that_names_the_cause(string method, string target, string fault)
     {
-        var answer = method switch
+        var response = method switch
         {
             "PUT" => await Http.PutAsync(target),
             "DELETE" => await Http.DeleteAsync(target),
             _ => await Http.GetAsync(target),
         };
 
-        AssertNamed(answer, "BadRequest", fault);
+        AssertNamed(response, "BadRequest", fault);
     }
 
     [Theory]
     [InlineData("/kv/%", "'%'")]
     [InlineData("/kv/a%4", "'%'")]
     [InlineData("/kv/a%zzb", "'%'")]
-    public async Task Path_with_a_broken_percent_encoding_should_be_answered_by_400_that_names_the_fault(string target, string fault)
+    public async Task Path_with_a_broken_percent_encoding_should_return_400_that_names_the_cause(string target, string fault)
     {
         var (status, text) = await RawHttp.SendAsync(Http.Address, "GET", target);
 
@@ -73,7 +73,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("/kv/%00")]
     [InlineData("/kv/\u00e9")]
     [InlineData("/kv/a b")]
-    public async Task Path_that_http_does_not_allow_should_be_answered_by_400(string target) =>
+    public async Task Path_that_http_does_not_allow_should_return_400(string target) =>
         Assert.Equal(400, (await RawHttp.SendAsync(Http.Address, "GET", target)).Status);
 
     [Theory]
@@ -86,7 +86,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("If-Match", "\"a\", \"b\"", "If-Match")]
     [InlineData("If-Match", "W/0123456789abcdef", "If-Match")]
     [InlineData("If-None-Match", "\"0123456789abcdef\"", "If-None-Match")]
-    public async Task Malformed_header_of_a_write_should_be_answered_by_400_that_names_the_fault(string name, string value, string fault)
+    public async Task Malformed_header_of_a_write_should_return_400_that_names_the_cause(string name, string value, string fault)
     {
         AssertNamed(await Http.PutAsync("/kv/bad-header", "x", (name, value)), "BadRequest", fault);
         AssertNamed(await Http.DeleteAsync("/kv/bad-header", (name, value)), "BadRequest", fault);
@@ -98,7 +98,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("X-AkkaKv-Write-Id", "0123456789abcdef0123456789abcdef-1")]
     [InlineData("If-Match", "*")]
     [InlineData("If-None-Match", "*")]
-    public async Task Header_that_is_given_twice_should_not_be_left_out_in_silence(string name, string value)
+    public async Task Header_that_is_given_twice_should_not_be_silently_ignored(string name, string value)
     {
         var header = $"{name}: {value}";
         var (status, text) = await RawHttp.SendAsync(Http.Address, "PUT", "/kv/twice?value=x", header, header);
@@ -112,7 +112,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     [InlineData("not base64!", "base64url")]
     [InlineData("AQ", "damaged")]
     [InlineData("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHw", "damaged")]
-    public async Task Context_that_no_answer_gave_should_be_answered_by_400_bad_context(string context, string fault)
+    public async Task Fabricated_context_should_return_400_bad_context(string context, string fault)
     {
         AssertNamed(await Http.PutAsync("/kv/bad-context", "x", ("X-AkkaKv-Context", context)), "BadContext", fault);
         AssertNamed(await Http.GetAsync("/kv/bad-context", ("X-AkkaKv-Context", context)), "BadContext", fault);
@@ -120,7 +120,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Context_with_one_bit_changed_should_be_answered_by_400_bad_context()
+    public async Task Context_with_one_bit_changed_should_return_400_bad_context()
     {
         var put = await Http.PutAsync("/kv/flipped", "x");
         var bytes = System.Buffers.Text.Base64Url.DecodeFromChars(put.Context);
@@ -134,11 +134,11 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Value_in_body_and_query_at_once_should_be_answered_by_400() =>
+    public async Task Value_in_body_and_query_at_once_should_return_400() =>
         AssertNamed(await Http.PutAsync("/kv/two-values?value=a", "b"), "BadRequest", "both in the body and in the query");
 
     [Fact]
-    public async Task Two_conditions_at_once_should_be_answered_by_400()
+    public async Task Two_conditions_at_once_should_return_400()
     {
         var put = await Http.PutAsync("/kv/two-conditions", "x");
         (string, string) match = ("If-Match", put.ETag);
@@ -151,14 +151,14 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Content_type_longer_than_256_characters_should_be_answered_by_400()
+    public async Task Content_type_longer_than_256_characters_should_return_400()
     {
         var put = await Http.PutAsync("/kv/long-type", "x", ("Content-Type", "text/plain; x=" + new string('x', 256)));
         AssertNamed(put, "BadRequest", "content type");
     }
 
     [Fact]
-    public async Task Compressed_body_should_be_refused_with_415_and_change_nothing()
+    public async Task Compressed_body_should_be_rejected_with_415_and_change_nothing()
     {
         await Http.PutAsync("/kv/coded", "plain");
         foreach (var coding in new[] { "gzip", "GZIP", "identity, br", "aws-chunked" })
@@ -174,7 +174,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Part_of_a_value_should_be_refused_and_change_nothing()
+    public async Task Part_of_a_value_should_be_rejected_and_change_nothing()
     {
         await Http.PutAsync("/kv/part", "whole");
 
@@ -183,7 +183,7 @@ public sealed class HttpMalformedTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Plus_in_a_query_should_stay_a_plus_and_the_answer_should_say_so()
+    public async Task Plus_in_a_query_should_stay_a_plus_and_the_response_should_say_so()
     {
         var put = await Http.PutAsync("/kv?key=a+b&value=c+d");
         Assert.Contains("%20", put.Header("X-AkkaKv-Warning"), StringComparison.Ordinal);
@@ -195,10 +195,10 @@ public sealed class HttpMalformedTests(SharedCluster shared)
         Assert.Null((await Http.PutAsync("/kv?key=a%20b&value=c%20d")).Header("X-AkkaKv-Warning"));
     }
 
-    private static void AssertNamed(KvResponse answer, string error, string fault)
+    private static void AssertNamed(KvResponse response, string error, string fault)
     {
-        Assert.Equal((HttpStatusCode.BadRequest, error), (answer.Status, answer.Error));
-        Assert.Contains(fault, answer.Message, StringComparison.Ordinal);
-        Assert.Equal("application/json; charset=utf-8", answer.Header("Content-Type"));
+        Assert.Equal((HttpStatusCode.BadRequest, error), (response.Status, response.Error));
+        Assert.Contains(fault, response.Message, StringComparison.Ordinal);
+        Assert.Equal("application/json; charset=utf-8", response.Header("Content-Type"));
     }
 }

@@ -81,7 +81,7 @@ public sealed class HttpMultiTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Requests_beyond_the_bounds_should_answer_413()
+    public async Task Requests_beyond_the_bounds_should_return_413()
     {
         var keys = string.Join(',', Enumerable.Range(0, 1001).Select(i => $"\"{i}\""));
         var many = await Http.PostAsync("/kv:get", $$"""{"keys":[{{keys}}]}""");
@@ -118,10 +118,10 @@ public sealed class HttpMultiTests(SharedCluster shared)
     [InlineData("put", "", """{"writes":[{"key":"a","value":"x","ifMatch":"*","version":"v"}]}""")]
     [InlineData("put", "", """{"writes":[{"key":"a","value":"x","writeId":"1"}]}""")]
     [InlineData("put", "", """{"writes":[{"key":"a","value":"x"},{"key":"a","delete":true}]}""")]
-    public async Task Request_that_cannot_be_understood_should_answer_400_and_do_nothing(string verb, string query, string body)
+    public async Task Request_that_cannot_be_understood_should_return_400_and_do_nothing(string verb, string query, string body)
     {
-        var answer = await Http.PostAsync($"/kv:{verb}{query}", body);
-        Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), (answer.Status, answer.Error));
+        var response = await Http.PostAsync($"/kv:{verb}{query}", body);
+        Assert.Equal((HttpStatusCode.BadRequest, "BadRequest"), (response.Status, response.Error));
     }
 
     private static List<JsonElement> Replies(KvResponse response) => [.. response.Json.GetProperty("replies").EnumerateArray()];

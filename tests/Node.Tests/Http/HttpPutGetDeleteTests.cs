@@ -8,7 +8,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     private KvHttp Http => shared.Http;
 
     [Fact]
-    public async Task Put_with_a_value_in_the_query_should_answer_204_with_etag_context_and_version()
+    public async Task Put_with_a_value_in_the_query_should_return_204_with_etag_context_and_version()
     {
         var put = await Http.PutAsync("/kv/put-query?value=john");
 
@@ -20,7 +20,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Get_should_answer_200_with_key_value_and_version()
+    public async Task Get_should_return_200_with_key_value_and_version()
     {
         var put = await Http.PutAsync("/kv/name?value=john");
         var get = await Http.GetAsync("/kv/name");
@@ -33,7 +33,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Every_node_should_answer_for_every_key()
+    public async Task Every_node_should_serve_every_key()
     {
         foreach (var writer in shared.Cluster.Nodes)
         {
@@ -57,7 +57,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Get_of_an_unknown_key_should_answer_404_without_a_context()
+    public async Task Get_of_an_unknown_key_should_return_404_without_a_context()
     {
         var get = await Http.GetAsync("/kv/nobody-knows");
 
@@ -68,7 +68,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Deleted_key_should_answer_404_with_the_context_of_the_delete()
+    public async Task Deleted_key_should_return_404_with_the_context_of_the_delete()
     {
         await Http.PutAsync("/kv/deleted", "x");
         var delete = await Http.DeleteAsync("/kv/deleted");
@@ -80,7 +80,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Delete_of_an_unknown_key_should_answer_204() =>
+    public async Task Delete_of_an_unknown_key_should_return_204() =>
         Assert.Equal(HttpStatusCode.NoContent, (await Http.DeleteAsync("/kv/never-there")).Status);
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Late_repetition_of_a_write_should_not_undo_the_next_one()
+    public async Task Late_retry_of_a_write_should_not_undo_the_next_one()
     {
         const string Id = "0123456789abcdef0123456789abcdef-8;retry";
         await Http.PutAsync("/kv/late", "first", ("X-AkkaKv-Write-Id", Id));

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Scans see every key of a cluster, so these have one of their own.</summary>
+/// <summary>Scans see every key, so these tests use their own cluster.</summary>
 public sealed class HttpScanTests : IAsyncLifetime
 {
     private const int Keys = 300;

@@ -23,8 +23,8 @@ public sealed class HttpServerTests
                 Version = version,
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
-            using var answer = await http.SendAsync(put);
-            Assert.Equal((version, HttpStatusCode.NoContent), (answer.Version, answer.StatusCode));
+            using var response = await http.SendAsync(put);
+            Assert.Equal((version, HttpStatusCode.NoContent), (response.Version, response.StatusCode));
         }
     }
 }

@@ -8,7 +8,7 @@ public sealed class HttpSiblingTests(SharedCluster shared)
     private KvHttp Http => shared.Http;
 
     [Fact]
-    public async Task Concurrent_writes_should_be_answered_by_300_with_all_siblings_and_their_versions()
+    public async Task Concurrent_writes_should_return_300_with_all_siblings_and_their_versions()
     {
         var (_, _) = await DivergeAsync("/kv/cart", "a", "b");
         var get = await Http.GetAsync("/kv/cart");
@@ -53,7 +53,7 @@ public sealed class HttpSiblingTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Siblings_should_be_answered_as_json_also_where_raw_bytes_are_asked_for()
+    public async Task Siblings_should_be_returned_as_json_also_where_raw_bytes_are_asked_for()
     {
         await DivergeAsync("/kv/raw-siblings", "a", "b");
         var get = await Http.GetAsync("/kv/raw-siblings", ("Accept", "application/octet-stream"));
@@ -63,7 +63,7 @@ public sealed class HttpSiblingTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Context_of_another_key_should_be_refused_as_a_bad_context()
+    public async Task Context_of_another_key_should_be_rejected_as_a_bad_context()
     {
         var other = await Http.PutAsync("/kv/one-key", "x");
         (string, string) context = ("X-AkkaKv-Context", other.Context);
@@ -94,7 +94,7 @@ public sealed class HttpSiblingTests(SharedCluster shared)
         Assert.Equal("c", (await Http.GetAsync("/kv/sibling-condition")).Json.GetProperty("value").GetString());
     }
 
-    /// <summary>Two writers who have both seen the same version.</summary>
+    /// <summary>Creates siblings with two writes based on the same version.</summary>
     private async Task<(KvResponse Left, KvResponse Right)> DivergeAsync(string target, string left, string right)
     {
         var seen = await Http.PutAsync(target, "seen by both");

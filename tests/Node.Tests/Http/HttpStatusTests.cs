@@ -15,7 +15,7 @@ public sealed class HttpStatusTests
         var ready = await http.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "1"), (ready.Status, ready.Header("Retry-After")));
         Assert.False(ready.Json.GetProperty("ready").GetBoolean());
-        Assert.Contains("waits for 3 nodes", ready.Json.GetProperty("missing").GetString(), StringComparison.Ordinal);
+        Assert.Contains("is waiting for 3 nodes", ready.Json.GetProperty("missing").GetString(), StringComparison.Ordinal);
         var status = await http.GetAsync("/cluster/status");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status.Status);
         Assert.Equal(("n1", "forming"), (status.Json.GetProperty("node").GetString(), status.Json.GetProperty("state").GetString()));
@@ -23,20 +23,20 @@ public sealed class HttpStatusTests
     }
 
     [Fact]
-    public async Task Node_without_a_ring_should_answer_every_request_by_503_not_ready()
+    public async Task Node_without_a_ring_should_reject_every_request_with_503_not_ready()
     {
         await using var cluster = new TestCluster();
         await cluster[0].StartAsync();
         var http = cluster[0].Http;
 
-        foreach (var answer in new[]
+        foreach (var response in new[]
         {
             await http.GetAsync("/kv/x"), await http.PutAsync("/kv/x", "y"), await http.DeleteAsync("/kv/x"), await http.GetAsync("/kv"),
         })
         {
-            Assert.Equal((HttpStatusCode.ServiceUnavailable, "NotReady"), (answer.Status, answer.Error));
-            Assert.Contains("waits for 3 nodes", answer.Message, StringComparison.Ordinal);
-            Assert.Equal("1", answer.Header("Retry-After"));
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, "NotReady"), (response.Status, response.Error));
+            Assert.Contains("is waiting for 3 nodes", response.Message, StringComparison.Ordinal);
+            Assert.Equal("1", response.Header("Retry-After"));
         }
     }
 
@@ -92,7 +92,7 @@ public sealed class HttpStatusTests
         Assert.Empty(json.GetProperty("hints").GetProperty("targets").EnumerateArray());
         Assert.Equal(0, json.GetProperty("moving").GetProperty("pending").GetInt32());
 
-        // All three own every key: whoever coordinates a write keeps a hint for n3.
+        // All three nodes own every key, so the coordinator of each write stores a hint for n3.
         for (var key = 0; key < 32; key++) await cluster.Http.PutAsync($"/kv/missed-{key}", "x");
         json = await TestCluster.StatusAsync(cluster[0]);
         var target = json.GetProperty("hints").GetProperty("targets").EnumerateArray().Single();

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Keys of which every read sees the latest write.</summary>
+/// <summary>Strong (linearizable) keys over HTTP.</summary>
 public sealed class HttpStrongTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["lock/"] }""";
@@ -37,14 +37,14 @@ public sealed class HttpStrongTests
         var seen = await cluster.Http.GetAsync("/kv/lock/a");
         var changed = await Task.WhenAll(Enumerable.Range(0, 9).Select(writer => cluster[writer % 3].Http.PutAsync("/kv/lock/a", $"{writer}", ("If-Match", seen.Header("ETag")!))));
         Assert.Single(changed, put => put.Status == HttpStatusCode.NoContent);
-        // A context says the same, because there are no siblings to merge.
+        // A context acts as the same condition, because there are no siblings to merge.
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster.Http.PutAsync("/kv/lock/a", "late", ("X-AkkaKv-Context", seen.Context))).Status);
         seen = await cluster.Http.GetAsync("/kv/lock/a");
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/lock/a", "in time", ("X-AkkaKv-Context", seen.Context))).Status);
     }
 
     [Fact]
-    public async Task Strong_key_should_be_refused_at_once_without_a_majority()
+    public async Task Strong_key_should_be_rejected_at_once_without_a_majority()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, Settings);
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/lock/a", "of all")).Status);
@@ -54,7 +54,7 @@ public sealed class HttpStrongTests
         var alone = await cluster.Http.PutAsync("/kv/lock/a", "alone");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "NotEnoughReplicas"), (alone.Status, alone.Error));
         Assert.Equal("NotEnoughReplicas", (await cluster.Http.GetAsync("/kv/lock/a")).Error);
-        // Other keys go on.
+        // Ordinary keys remain available.
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/other?w=1", "alone")).Status);
     }
 
@@ -90,7 +90,7 @@ public sealed class HttpStrongTests
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster[2].Http.PutAsync("/kv/lock/a", "late", ("X-AkkaKv-Context", before.Context))).Status);
 
         await RuleAsync(cluster, "ordinary");
-        // Until then a node may take a context for one from before the key was strong.
+        // Until then, a node may treat a context as one issued before the key became strong.
         await Eventually.HoldsAsync(async () => await PolicyAsync(cluster[1].Http) == "siblings", "the keys are ordinary at the other node too");
         var ordinary = await http.GetAsync("/kv/lock/a");
         Assert.Equal("new", ordinary.Json.GetProperty("value").GetString());

@@ -2,18 +2,18 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Writes that say nothing of what they have seen, and the rule under which that is nothing.</summary>
+/// <summary>Writes without a context, with and without the keep-concurrent rule.</summary>
 public sealed class HttpUnseenTests
 {
     private const string WriteId = "X-AkkaKv-Write-Id";
 
     [Fact]
-    public async Task Write_without_a_context_should_say_what_it_ends_and_end_nothing_where_a_rule_keeps_it()
+    public async Task Write_without_a_context_should_report_replaced_siblings_and_replace_none_under_keep_concurrent()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2, "akkakv.cluster { replicas = 2, expect = 2 }");
         var http = cluster.Http;
 
-        // By default it replaces what is there, and says so where that was more than one version.
+        // By default the write replaces all versions, and reports it if there was more than one.
         var first = await http.PutAsync("/kv/s", "seen by both");
         Assert.Null((await http.PutAsync("/kv/s", "a", ("X-AkkaKv-Context", first.Context))).Header("X-AkkaKv-Unseen-Replaced"));
         await http.PutAsync("/kv/s", "b", ("X-AkkaKv-Context", first.Context));
@@ -24,17 +24,17 @@ public sealed class HttpUnseenTests
         await RuleAsync(cluster, "cart/", "keep-concurrent");
         var puts = await Task.WhenAll(http.PutAsync("/kv/cart/1", "A"), cluster[1].Http.PutAsync("/kv/cart/1", "B", (WriteId, $"{new string('1', 32)}-1")));
         Assert.All(puts, put => Assert.Equal(HttpStatusCode.NoContent, put.Status));
-        // Sent again it is the same write.
+        // A retry is the same write.
         await http.PutAsync("/kv/cart/1", "B", (WriteId, $"{new string('1', 32)}-1;retry"));
         var both = await http.GetAsync("/kv/cart/1");
         Assert.Equal(["A", "B"], both.Json.GetProperty("siblings").EnumerateArray().Select(sibling => sibling.GetProperty("value").GetString()).Order());
 
-        // Whoever was answered has not seen the other one: only a read gives a context of both.
+        // A write's context does not cover its sibling. Only a read returns a context that covers both.
         Assert.Single(puts, put => put.Header("X-AkkaKv-Context") is null);
         await http.PutAsync("/kv/cart/1", "A and B", ("X-AkkaKv-Context", both.Context));
         Assert.Equal("A and B", (await http.GetAsync("/kv/cart/1")).Json.GetProperty("value").GetString());
 
-        // A delete takes what it finds, and leaves nothing that would be merged.
+        // A delete removes every version that it finds, and leaves no siblings.
         await http.PutAsync("/kv/cart/1", "C");
         Assert.Equal("2", (await http.DeleteAsync("/kv/cart/1")).Header("X-AkkaKv-Unseen-Replaced"));
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync("/kv/cart/1")).Status);
@@ -46,7 +46,7 @@ public sealed class HttpUnseenTests
         Assert.Equal("E", (await http.GetAsync("/kv/cart/1")).Json.GetProperty("value").GetString());
         Assert.Equal(HttpStatusCode.Conflict, (await http.PostAsync("/cluster/plan:rule?prefix=cart/&policy=none", "")).Status);
         Assert.Contains("keep-concurrent", (await http.PostAsync("/cluster/plan:rule?prefix=&policy=latest", "")).Message, StringComparison.Ordinal);
-        // A prefix is bytes, as a key is.
+        // Like a key, a prefix can contain any bytes.
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/plan:rule?prefix=%FF&policy=siblings", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/commit", "")).Status);
         Assert.Equal("/w==", (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules")[1].GetProperty("prefix64").GetString());

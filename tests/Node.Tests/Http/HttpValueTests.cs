@@ -24,9 +24,9 @@ public sealed class HttpValueTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Content_type_that_no_header_can_carry_should_be_refused()
+    public async Task Content_type_that_no_header_can_carry_should_be_rejected()
     {
-        // Bytes beyond ASCII reach the door as they are.
+        // Non-ASCII bytes reach the server unchanged.
         var (status, text) = await RawHttp.SendAsync(Http.Address, "PUT", "/kv/cv", "Content-Type: text/plain; name=\u00c3\u00a9", "Content-Length: 0");
         Assert.True(status == 400 && text.Contains("ASCII", StringComparison.Ordinal), text);
         var several = await Http.PostAsync("/kv:put", """{"writes":[{"key":"cv","value":"x","contentType":"text/plain\n"}]}""");
@@ -35,7 +35,7 @@ public sealed class HttpValueTests(SharedCluster shared)
 
         Assert.Equal(HttpStatusCode.NoContent, (await Http.PutAsync("/kv/cv", "x", ("Content-Type", "text/plain;\tname=\"a b\""))).Status);
         Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/kv/cv", ("Accept", "text/plain"))).Status);
-        // What earlier releases have taken is given back all the same.
+        // Values that older releases stored with such a content type are still readable.
         Assert.Equal(("application/octet-stream", "text/plain"), (FoundResponse.ContentTypeOf("text/plain; name=\u00e9"), FoundResponse.ContentTypeOf("text/plain")));
     }
 
@@ -57,7 +57,7 @@ public sealed class HttpValueTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Value_above_the_limit_should_be_refused_with_413_and_change_nothing()
+    public async Task Value_above_the_limit_should_be_rejected_with_413_and_change_nothing()
     {
         var tooLarge = new byte[Limit + 1];
         await Http.PutAsync("/kv/too-large", "small");
@@ -119,7 +119,7 @@ public sealed class HttpValueTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Value_that_is_no_utf8_should_be_shown_as_base64_under_a_name_that_says_so()
+    public async Task Value_that_is_not_utf8_should_be_shown_as_base64_under_a_name_that_says_so()
     {
         await Http.PutAsync("/kv/binary", [0, 255, 1]);
         var get = await Http.GetAsync("/kv/binary");

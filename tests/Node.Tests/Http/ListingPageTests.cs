@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Pages of a listing over 16 partitions, whose coordinators are played by the test.</summary>
+/// <summary>Listing pages over 16 partitions, with fake coordinators.</summary>
 public sealed class ListingPageTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -16,7 +16,7 @@ public sealed class ListingPageTests
     private readonly SortedList<string, string> _keys = new(Comparer<string>.Create(
         (x, y) => RowKey.Of(Encoding.UTF8.GetBytes(x)).AsSpan().SequenceCompareTo(RowKey.Of(Encoding.UTF8.GetBytes(y)))));
 
-    /// <summary>Answers in place of the partition's rows.</summary>
+    /// <summary>Overrides a partition's response.</summary>
     private Func<int, ClientReply?> _script = _ => null;
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ListingPageTests
         };
 
         Assert.False(Assert.IsType<ScanPage>(await PageAsync(new Scan())).Cursor.IsEmpty);
-        // One partition, then two, then four: with the third round five seconds are over.
+        // The rounds scan one, two and four partitions. Five seconds have elapsed after the third.
         Assert.Equal(Enumerable.Range(0, 7), _asked);
     }
 
@@ -120,14 +120,14 @@ public sealed class ListingPageTests
         }
         while (!scan.Cursor.IsEmpty);
 
-        // The last page may be empty: nobody knows that no key follows.
+        // The last page can be empty, because the previous page cannot know that no key follows.
         Assert.InRange(read, pages, pages + 1);
         return keys;
     }
 
     private Task<ClientReply> PageAsync(Scan scan) => new ListingPage(AnswerAsync, _ring, _time).ReadAsync(scan, Timeout, CancellationToken.None);
 
-    /// <summary>As a coordinator of an earlier release, which knows no prefix.</summary>
+    /// <summary>Acts as a coordinator of an older release, which ignores the prefix.</summary>
     private Task<ClientReply> AnswerAsync(Scan scan)
     {
         var partition = _ring.PartitionOf(ScanOperation.TokenOf(scan.Cursor)!.Value);

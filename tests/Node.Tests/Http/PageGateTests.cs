@@ -2,14 +2,14 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>What a browser on this machine sends for pages, its own and those of others.</summary>
+/// <summary>Same-origin and cross-origin requests from a local browser.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class PageGateTests(SharedCluster shared)
 {
     private KvHttp Http => shared.Http;
 
     [Fact]
-    public async Task Change_that_a_page_of_others_asks_for_should_be_refused()
+    public async Task Cross_origin_change_should_be_rejected()
     {
         (string, string)[][] foreign =
         [
@@ -24,7 +24,7 @@ public sealed class PageGateTests(SharedCluster shared)
             Assert.Equal(HttpStatusCode.Forbidden, (await Http.DeleteAsync("/kv/of-others", headers)).Status);
             Assert.Equal(HttpStatusCode.Forbidden, (await Http.PostAsync("/kv:put", """{"writes":[{"key":"of-others","value":"x"}]}""", headers)).Status);
             Assert.Equal(HttpStatusCode.Forbidden, (await Http.PostAsync("/cluster/repair:pause?partition=3", "", headers)).Status);
-            // Browsers do not show that to the page.
+            // The browser hides this response from the page.
             Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/of-others", headers)).Status);
         }
 
@@ -42,13 +42,13 @@ public sealed class PageGateTests(SharedCluster shared)
     [InlineData("10.1.2.3:8080", true)]
     [InlineData("[::1]:8080", true)]
     [InlineData("n1:8080", true)]
-    public async Task Caller_on_this_machine_should_call_the_node_by_a_name_that_no_page_can_have(string host, bool isTaken)
+    public async Task Local_caller_should_need_a_host_name_that_cannot_be_rebound(string host, bool isTaken)
     {
         foreach (var path in new[] { "/cluster/status", "/kv?limit=1", "/metrics" })
         {
-            var answer = await Http.GetAsync(path, ("Host", host));
-            Assert.Equal(isTaken ? HttpStatusCode.OK : HttpStatusCode.MisdirectedRequest, answer.Status);
-            if (!isTaken) Assert.Contains("akkakv.http.hosts", answer.Message, StringComparison.Ordinal);
+            var response = await Http.GetAsync(path, ("Host", host));
+            Assert.Equal(isTaken ? HttpStatusCode.OK : HttpStatusCode.MisdirectedRequest, response.Status);
+            if (!isTaken) Assert.Contains("akkakv.http.hosts", response.Message, StringComparison.Ordinal);
         }
 
         Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/health/live", ("Host", host))).Status);

@@ -13,25 +13,25 @@ public sealed class ServerErrorsTests(SharedCluster shared)
     [Theory]
     [InlineData("/elsewhere")]
     [InlineData("/kvx")]
-    public async Task Unknown_path_should_be_answered_by_404_in_json(string target)
+    public async Task Unknown_path_should_return_404_in_json(string target)
     {
-        var answer = await Http.GetAsync(target);
-        Assert.Equal((HttpStatusCode.NotFound, "UnknownPath"), (answer.Status, answer.Error));
+        var response = await Http.GetAsync(target);
+        Assert.Equal((HttpStatusCode.NotFound, "UnknownPath"), (response.Status, response.Error));
     }
 
     [Theory]
     [InlineData("/kv/x", "DELETE, GET, HEAD, PUT")]
     [InlineData("/kv", "DELETE, GET, HEAD, PUT")]
     [InlineData("/health/live", "GET, HEAD")]
-    public async Task Method_that_a_path_does_not_take_should_be_answered_by_405_that_names_the_others(string target, string others)
+    public async Task Method_that_a_path_does_not_take_should_return_405_that_names_the_others(string target, string others)
     {
-        var answer = await Http.PostAsync(target, "");
-        Assert.Equal((HttpStatusCode.MethodNotAllowed, "MethodNotAllowed", others), (answer.Status, answer.Error, answer.Header("Allow")));
-        Assert.Contains(others, answer.Message, StringComparison.Ordinal);
+        var response = await Http.PostAsync(target, "");
+        Assert.Equal((HttpStatusCode.MethodNotAllowed, "MethodNotAllowed", others), (response.Status, response.Error, response.Header("Allow")));
+        Assert.Contains(others, response.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Body_that_is_no_valid_http_should_be_answered_by_400_in_json()
+    public async Task Body_that_is_not_valid_http_should_return_400_in_json()
     {
         var (status, text) = await RawHttp.SendAsync(Http.Address, "PUT", "/kv/broken", "Transfer-Encoding: chunked", "", "no length");
         Assert.Equal(400, status);
@@ -39,7 +39,7 @@ public sealed class ServerErrorsTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Fault_in_the_node_should_be_answered_by_500_in_json_that_gives_nothing_away()
+    public async Task Unhandled_exception_should_return_500_in_json_without_details()
     {
         using var services = new ServiceCollection().AddLogging().BuildServiceProvider();
         var http = new DefaultHttpContext { RequestServices = services };

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The run of versions that every text on Dynamo shows (section 4.4, figure 3), at the doors of a running cluster.</summary>
+/// <summary>Replays the version history from the Dynamo paper (section 4.4, figure 3) against a running cluster.</summary>
 public sealed class TextbookTests
 {
     [Fact]
@@ -12,11 +12,11 @@ public sealed class TextbookTests
         await cluster.StartAllAsync();
         var (sx, sy, sz) = (cluster[0].Http, cluster[1].Http, cluster[2].Http);
 
-        // A write without a context goes to the key's first owner: a key is needed whose first owner is Sx.
+        // A write without a context goes to the key's first owner, so find a key whose first owner is Sx.
         var (key, d1) = await FirstAtSxAsync(sx);
         Assert.Equal("[Sx,1]", d1.Version);
 
-        // With a context, the owner that is asked handles the write.
+        // With a context, the owner that receives the write coordinates it.
         var d2 = await sx.PutAsync(key, "D2", ("X-AkkaKv-Context", d1.Context));
         Assert.Equal("[Sx,2]", d2.Version);
         var d3 = await sy.PutAsync(key, "D3", ("X-AkkaKv-Context", d2.Context));
@@ -37,12 +37,12 @@ public sealed class TextbookTests
         Assert.Equal(("D5", "[Sx,3],[Sy,1],[Sz,1]"), (merged.Json.GetProperty("value").GetString(), merged.Version));
     }
 
-    private static async Task<(string Key, KvResponse D1)> FirstAtSxAsync(KvHttp door)
+    private static async Task<(string Key, KvResponse D1)> FirstAtSxAsync(KvHttp server)
     {
         for (var number = 0; ; number++)
         {
             var key = $"/kv/textbook-{number}";
-            var written = await door.PutAsync(key, "D1");
+            var written = await server.PutAsync(key, "D1");
             Assert.Equal(HttpStatusCode.NoContent, written.Status);
             if (written.Version.StartsWith("[Sx", StringComparison.Ordinal)) return (key, written);
         }

@@ -11,7 +11,7 @@ public sealed class MemberReportsTests : IDisposable
     public void Dispose() => _node.Dispose();
 
     [Fact]
-    public async Task Pages_that_ask_at_the_same_time_should_share_one_round_of_questions()
+    public async Task Concurrent_callers_should_share_one_round_of_requests()
     {
         var reports = Reports(member => $$"""{"name":"{{member.Name}}"}""");
         var first = await reports.GatherAsync(_node.Ring, withHistory: false);
@@ -25,7 +25,7 @@ public sealed class MemberReportsTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_members_that_are_there_and_know_the_question_should_be_asked()
+    public async Task Only_reachable_members_that_support_reports_should_be_queried()
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
         _node.Parts.Peers.Memories.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
@@ -38,12 +38,12 @@ public sealed class MemberReportsTests : IDisposable
     [InlineData(null)]
     [InlineData("{")]
     [InlineData("7")]
-    public async Task Member_that_says_nothing_or_nonsense_should_be_left_out(string? json) =>
+    public async Task Missing_or_malformed_report_should_be_left_out(string? json) =>
         Assert.Empty(await Reports(_ => json).GatherAsync(_node.Ring, withHistory: false));
 
-    private MemberReports Reports(Func<RingMember, string?> answer) => new(_node.Parts.Context, _node.Parts.Peers, (member, _) =>
+    private MemberReports Reports(Func<RingMember, string?> response) => new(_node.Parts.Context, _node.Parts.Peers, (member, _) =>
     {
         _asked.Add(member.Name);
-        return Task.FromResult(answer(member) is { } json ? new NodeReport(member.ReplicaId.Value, Encoding.UTF8.GetBytes(json)) : null);
+        return Task.FromResult(response(member) is { } json ? new NodeReport(member.ReplicaId.Value, Encoding.UTF8.GetBytes(json)) : null);
     });
 }

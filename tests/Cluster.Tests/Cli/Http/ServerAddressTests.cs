@@ -15,7 +15,7 @@ public sealed class ServerAddressTests
     public void Address_should_be_read_as_people_type_it(string typed, string address) =>
         Assert.Equal(address, ServerAddress.Parse(typed).ToString());
 
-    /// <summary>Some of them are addresses of other machines for .NET.</summary>
+    /// <summary>.NET would parse some of these as the addresses of other machines.</summary>
     [Theory]
     [InlineData("ftp://host")]
     [InlineData("http://host/path?query")]
@@ -29,6 +29,6 @@ public sealed class ServerAddressTests
     [InlineData("0x7f000001:8301")]
     [InlineData("::1:8301")]
     [InlineData("localhost:")]
-    public void Address_of_a_machine_that_nobody_has_named_should_be_refused(string typed) =>
+    public void Ambiguous_or_malformed_address_should_be_rejected(string typed) =>
         Assert.Equal(ExitCode.Usage, Assert.Throws<CliException>(() => ServerAddress.Parse(typed)).ExitCode);
 }

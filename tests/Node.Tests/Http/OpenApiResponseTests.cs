@@ -1,0 +1,157 @@
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Sends requests to a running cluster and validates each request and response against the document that the node serves.</summary>
+public sealed class OpenApiResponseTests : IAsyncLifetime
+{
+    private readonly TestCluster _cluster = new(hocon: "akkakv.repair-jobs.enabled = on\nakkakv.trials.cut-links = on");
+    private readonly HashSet<string> _checkedRoutes = [];
+    private OpenApiChecker _api = null!;
+
+    public async Task InitializeAsync()
+    {
+        await _cluster[0].StartAsync();
+        _api = new OpenApiChecker((await _cluster.Http.GetAsync("/openapi.json")).Text);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Responses_should_match_the_document()
+    {
+        foreach (var target in new[] { "/health/ready", "/cluster/status", "/cluster/ring", "/cluster/repair", "/lanes", "/kv/a" })
+            await CheckAsync(503, $"GET {target}");
+        await Task.WhenAll(_cluster[1].StartAsync(), _cluster[2].StartAsync());
+        await _cluster.ConnectedAsync();
+
+        await CheckKeysAsync();
+        await CheckStrongKeysAsync();
+        await CheckRepairAsync();
+        await CheckPlansAsync();
+        await CheckDegradedClusterAsync();
+
+        // These are binary or endless, or would disrupt the cluster. The JSON ones share their contracts with checked routes.
+        string[] skipped =
+        [
+            "GET /cluster/akka/events", "POST /cluster/akka:down", "POST /cluster/akka:join", "POST /cluster/akka:leave", "POST /kv:batch",
+        ];
+        Assert.Equal(skipped, _api.Routes.Except(_checkedRoutes).Order(StringComparer.Ordinal));
+    }
+
+    private async Task CheckKeysAsync()
+    {
+        var first = await CheckAsync(204, "PUT /kv/cart?w=all", "a", ("Content-Type", "text/plain"));
+        await CheckAsync(200, "GET /kv/cart");
+        await CheckAsync(304, "GET /kv/cart", null, ("If-None-Match", first.ETag));
+        await CheckAsync(200, "GET /kv/cart", null, ("Accept", "application/octet-stream"));
+        await CheckAsync(204, "PUT /kv/cart?w=all&ttl=600", "b", ("X-AkkaKv-Context", first.Context));
+        await CheckAsync(204, "DELETE /kv/cart?w=all", null, ("X-AkkaKv-Context", first.Context));
+        await CheckAsync(300, "GET /kv/cart");
+        await CheckAsync(200, "GET /cluster/explain?key=cart");
+        await CheckAsync(204, "PUT /kv?key=%FF&value=%FE&ttl=600");
+        await CheckAsync(200, "GET /kv?key=%FF");
+        await CheckAsync(200, "GET /cluster/explain?key=%FF");
+        await CheckAsync(204, "DELETE /kv?key=absent");
+        await CheckAsync(404, "GET /kv/absent");
+        await CheckAsync(400, "GET /kv/cart?r=many");
+        await CheckAsync(412, "PUT /kv/cart", "c", ("If-None-Match", "*"));
+        await CheckAsync(415, "PUT /kv/cart", "c", ("Content-Encoding", "gzip"));
+        await CheckAsync(200, "POST /kv:put", """
+            {"writes":[{"key":"a","value":"1","contentType":"text/plain","ttl":60.5},{"key64":"/g==","delete":true},
+                       {"key":"cart","value":"c","ifNoneMatch":"*"}]}
+            """);
+        await CheckAsync(200, "POST /kv:get", """{"keys":["a","cart","absent",{"key64":"/w=="}]}""");
+        await CheckAsync(200, "GET /kv");
+        await CheckAsync(200, "GET /kv?values=false");
+    }
+
+    private async Task CheckStrongKeysAsync()
+    {
+        await CheckAsync(200, "POST /cluster/plan:rule?prefix=strong/&policy=strong");
+        await CheckAsync(200, "POST /cluster/plan:rule?prefix=%FF&policy=last-write-wins");
+        await CheckAsync(200, "POST /cluster/commit");
+        foreach (var node in _cluster.Nodes)
+        {
+            await Eventually.HoldsAsync(
+                async () => (await TestCluster.StatusAsync(node)).GetProperty("conflicts").GetProperty("strong").GetArrayLength() == 1,
+                $"the strong rule is in effect on {node.Name}");
+        }
+
+        await CheckAsync(200, "POST /kv:add?key=strong/count&by=2");
+        await CheckAsync(200, "GET /cluster/explain?key=strong/count");
+        var lease = await CheckAsync(200, "POST /kv:acquire?key=strong/lock&ttl=60&wait=1");
+        await CheckAsync(423, "POST /kv:acquire?key=strong/lock&ttl=60");
+        await CheckAsync(204, $"POST /kv:release?key=strong/lock&holder={lease.Json.GetProperty("holder")}");
+    }
+
+    private async Task CheckRepairAsync()
+    {
+        await Eventually.HoldsAsync(
+            async () => (int)(await CheckAsync(null, "POST /cluster/repair:start?partition=0")).Status == 200, "the repair job starts");
+        await Eventually.HoldsAsync(
+            async () => (await CheckAsync(null, "GET /cluster/repair?partition=0")).Text.Contains("endedAt", StringComparison.Ordinal),
+            "a repair round ends");
+        await CheckAsync(200, "POST /cluster/repair:pause?partition=0");
+        await CheckAsync(200, "POST /cluster/repair:resume?partition=0");
+    }
+
+    private async Task CheckPlansAsync()
+    {
+        await CheckAsync(409, "POST /cluster/commit");
+        await CheckAsync(409, "POST /cluster/recover");
+        await CheckAsync(409, "POST /cluster/plan:join?node=n9");
+        await CheckAsync(409, "POST /cluster/plan:replace?node=n2&with=n9");
+        await CheckAsync(200, "POST /cluster/plan:replicas?count=2&ring=true");
+        await CheckAsync(200, "POST /cluster/plan:weight?node=n1&weight=2&ring=true");
+        foreach (var edit in new[] { "move?node=n1&rack=r2", "partitions?count=128", "leave?node=n2", "remove?node=n3" })
+            await CheckAsync(null, $"POST /cluster/plan:{edit}");
+        foreach (var command in new[] { "plan:clear", "moves:pause", "moves:resume", "moves:cancel", "links:cut?node=n3", "links:restore" })
+            await CheckAsync(200, $"POST /cluster/{command}");
+        await CheckAsync(202, "POST /cluster/akka:down-unreachable");
+    }
+
+    private async Task CheckDegradedClusterAsync()
+    {
+        await _cluster[2].StopAsync();
+        await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(_cluster[0]) == 2, "n1 sees that n3 is down");
+        for (var key = 0; key < 32; key++) await _cluster.Http.PutAsync($"/kv/missed-{key}", "x");
+        await Eventually.HoldsAsync(
+            async () => (await CheckAsync(200, "GET /cluster/hints")).Json.GetProperty("targets").GetArrayLength() > 0, "n1 has hints");
+
+        await CheckAsync(503, "PUT /kv/a?w=all", "x");
+        await CheckAsync(200, "GET /cluster/explain?key=missed-0");
+        await CheckAsync(200, "GET /cluster/status?figures=history");
+        await CheckAsync(200, "GET /cluster/ring?form=short");
+        await CheckAsync(200, "GET /console/index.html");
+        await CheckAsync(421, "GET /cluster/plan", null, ("X-AkkaKv-Node", "n2"));
+        foreach (var route in _api.Routes.Where(route => route.StartsWith("GET", StringComparison.Ordinal) && !route.Contains('{')))
+        {
+            if (route != "GET /cluster/akka/events") await CheckAsync(null, route);
+        }
+    }
+
+    /// <summary>Sends a request such as <c>GET /kv/a?r=1</c>. A null status accepts any documented response.</summary>
+    private async Task<KvResponse> CheckAsync(int? status, string request, string? body = null, params (string, string)[] headers)
+    {
+        var (method, target) = (request.Split(' ')[0], request.Split(' ')[1]);
+        var response = await (method switch
+        {
+            "GET" => _cluster.Http.GetAsync(target, headers),
+            "PUT" => _cluster.Http.PutAsync(target, body ?? "", headers),
+            "DELETE" => _cluster.Http.DeleteAsync(target, headers),
+            _ => _cluster.Http.PostAsync(target, body ?? "", headers),
+        });
+        var route = target.StartsWith("/kv/", StringComparison.Ordinal) ? $"{method} /kv/{{key}}"
+            : target.StartsWith("/console/", StringComparison.Ordinal) ? "GET /console/{file}"
+            : request.Split('?')[0];
+        _checkedRoutes.Add(route);
+
+        var errors = _api.ResponseErrors(route, response).ToList();
+        if (method == "POST" && body is not null) errors.AddRange(_api.RequestErrors(route, body));
+        if (status is not null && status != (int)response.Status) errors.Add($"expected status {status}: {response.Text}");
+        var documented = _api.Operation(route)["parameters"]?.AsArray().Select(parameter => (string?)parameter!["name"]) ?? [];
+        var sent = target.Split('?', '&').Skip(1).Select(pair => pair.Split('=')[0]);
+        errors.AddRange(sent.Except(documented).Select(name => $"the parameter {name} is not documented"));
+        Assert.True(errors.Count == 0, $"{request} returned {(int)response.Status}:\n{string.Join('\n', errors)}");
+        return response;
+    }
+}
