@@ -10,7 +10,7 @@ internal static class StatusCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining error tolerance.");
+        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining fault tolerance.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "How long to wait for each server");
 
         command.SetAction(async (parsed, cancellationToken) =>
@@ -63,7 +63,7 @@ internal static class StatusCommand
         {
             table.AddRow(
                 Markup.Escape(member.Name) + (member.IsSelf ? " *" : ""),
-                member.State.Length == 0 ? "-" : Colored(member.State),
+                member.State is null ? "-" : Colored(member.State),
                 member.Share?.ToString("0.0 %", CultureInfo.InvariantCulture) ?? "-",
                 member.Partitions?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 member.DataCenter is null ? "-" : Markup.Escape($"{member.DataCenter}/{member.Rack}"),
@@ -98,6 +98,7 @@ internal static class StatusCommand
             yield return $"{status.Node} coordinates {Rate(load.Reads, "reads")} and {Rate(load.Writes, "writes")}; "
                 + $"{load.RequestsActive:N0} of at most {load.RequestsLimit:N0} requests are in flight";
         }
+
         if (status.Space is { } space)
         {
             var free = space.FreeBytes is { } bytes ? $", {Units.Bytes(bytes)} free" : "";

@@ -125,6 +125,7 @@ internal sealed class KvClient : IDisposable
                     var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
                     throw AdminQuery.Refusal(ReadResponse(response, server, body, isRetry: false));
                 }
+
                 using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
                 while (await lines.ReadLineAsync(cancellationToken) is { } line)
                     onLine(line);

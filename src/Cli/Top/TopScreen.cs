@@ -45,7 +45,7 @@ internal static class TopScreen
         var more = status.FailuresSurvivable switch
         {
             null => "",
-            0 => "[yellow]no error tolerance[/], ",
+            0 => "[yellow]no fault tolerance[/], ",
             var count => $"{count} can fail, ",
         };
         return string.Create(CultureInfo.InvariantCulture, $"{state}, {more}{reads:N0} reads/s, {writes:N0} writes/s");
@@ -64,7 +64,7 @@ internal static class TopScreen
             var (load, statistics) = (member.Figures?.Load, member.Figures);
             table.AddRow(
                 Markup.Escape(member.Name),
-                member.State == "up" ? "up" : $"[red]{Markup.Escape(member.State)}[/]",
+                member.State == "up" ? "up" : $"[red]{Markup.Escape(member.State ?? "?")}[/]",
                 Number(load?.Reads.PerSecond),
                 Number(load?.Writes.PerSecond),
                 Time(load, rate => rate.P50Milliseconds),

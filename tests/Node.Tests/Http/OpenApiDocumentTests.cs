@@ -35,6 +35,10 @@ public sealed class OpenApiDocumentTests
         Assert.Distinct(document!.Paths.Values.SelectMany(path => path.Operations!.Values).Select(operation => operation.OperationId));
     }
 
+    [Fact]
+    public async Task Only_the_lane_port_should_be_nullable() =>
+        Assert.Equal(1, (await DocumentAsync()).AsSpan().Count("\"null\""));
+
     [Theory]
     [InlineData("""{"ready":true}""", true)]
     [InlineData("""{"ready":true,"extra":1}""", false)]
@@ -66,7 +70,8 @@ public sealed class OpenApiDocumentTests
         var paths = JsonElement.Parse(await client.GetStringAsync("/openapi.json")).GetProperty("paths");
         Assert.Equal(["/orders"], paths.EnumerateObject().Select(path => path.Name));
         Assert.Equal("""{"ORDER_ID":1}""", await client.GetStringAsync("/orders"));
-        Assert.StartsWith("""{"node":"n1","settings":[""", await client.GetStringAsync("/cluster/config"), StringComparison.Ordinal);
+        using var error = await client.GetAsync("/cluster/ring?form=invalid");
+        Assert.StartsWith("""{"error":"BadRequest",""", await error.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     private static async Task<string> DocumentAsync() => Encoding.UTF8.GetString(await OpenApiGenerator.GenerateAsync());

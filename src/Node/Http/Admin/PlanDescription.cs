@@ -10,7 +10,7 @@ internal static class PlanDescription
         var ring = node.Context.Ring!;
         var partitionBytes = BytesPerPartition(node, ring);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
-        // The plan assumes that all members are up. Members that are down already reduce the error tolerance.
+        // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node.Context, node.Peers);
         return new RingPlanAnswer
         {

@@ -93,6 +93,7 @@ internal sealed class MultiRequestReader
                 ? new WriteCondition(WriteConditionKind.Exists)
                 : new WriteCondition(WriteConditionKind.ETagIs, EntityTag.VersionsOf(tag)));
         }
+
         if (TextOf(entry, "ifNoneMatch") is { } none)
         {
             if (none != "*") throw new BadHttpInput("ifNoneMatch must be '*' on a write.");

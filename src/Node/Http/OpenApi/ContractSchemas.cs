@@ -32,6 +32,18 @@ internal static class ContractSchemas
         return Task.CompletedTask;
     }
 
+    /// <summary>Does the same for optional objects, which ASP.NET Core wraps in a union with <c>null</c> after transformers run.</summary>
+    public static void UnwrapOptionalObjects(OpenApiDocument document)
+    {
+        foreach (var properties in document.Components!.Schemas!.Values.Select(schema => schema.Properties!))
+        {
+            foreach (var (name, property) in properties.ToList())
+            {
+                if (property.OneOf is [{ Type: JsonSchemaType.Null }, var reference]) properties[name] = reference;
+            }
+        }
+    }
+
     /// <summary>Allows a plain string as an entry of <see cref="MultiGetBody.Keys"/>, which the C# type cannot express.</summary>
     public static void AllowPlainKeys(OpenApiDocument document)
     {

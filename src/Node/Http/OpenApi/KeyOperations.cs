@@ -79,7 +79,7 @@ internal static class KeyOperations
         ],
     };
 
-    private static readonly ApiContent[] Value = [ApiContent.Json<KeyResponse>(), new("application/octet-stream")];
+    private static readonly ApiContent[] Value = [ApiContent.Json<KeyResponse>(), new("*/*")];
 
     private static readonly ApiResult[] OtherReadResults =
     [

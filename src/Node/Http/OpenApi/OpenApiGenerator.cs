@@ -38,6 +38,7 @@ internal static class OpenApiGenerator
         using var provider = services.BuildServiceProvider();
         var document = await provider.GetRequiredKeyedService<IOpenApiDocumentProvider>(DocumentName).GetOpenApiDocumentAsync()
             .ConfigureAwait(false);
+        ContractSchemas.UnwrapOptionalObjects(document);
         ContractSchemas.AllowPlainKeys(document);
         AddOverview(document);
         AddPaths(document);
