@@ -71,7 +71,7 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         await LinesAsync("put", ("-k", "shown"), ("-v", "x"));
         Assert.Equal(["n1 | owner | [n1,1]"], await LinesAsync("explain", ("-k", "shown")));
         Assert.Equal(["n1 | 8 partitions | up"], await LinesAsync("ring"));
-        Assert.Equal(["nothing is kept for others"], await LinesAsync("hints"));
+        Assert.Equal(["no pending hints"], await LinesAsync("hints"));
         Assert.Matches("^every partition was compared within 0 s; 0 comparisons, 0 differences$", Assert.Single(await LinesAsync("repair")));
     }
 

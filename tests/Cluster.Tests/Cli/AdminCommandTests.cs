@@ -262,7 +262,7 @@ public sealed class AdminCommandTests
         var run = await CliRun.In(new CliRun.Setting { Environment = new() { ["AKKAKV__HTTP__PROT"] = "1" } }, "config", "--config", file);
 
         Assert.Equal(ExitCode.Usage, run.ExitCode);
-        Assert.Contains("akkakv.http.prot is not known; did you mean akkakv.http.port? (AKKAKV__HTTP__PROT)", run.Error, StringComparison.Ordinal);
+        Assert.Contains("akkakv.http.prot is not a known setting; did you mean akkakv.http.port? (AKKAKV__HTTP__PROT)", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -304,7 +304,7 @@ public sealed class AdminCommandTests
         var run = await CliRun.Of("config", "--config", file);
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.Equal($"Warning: http.port sets nothing here; did you mean akkakv.http.port? ({file}:2)\n", run.Error.ReplaceLineEndings("\n"));
+        Assert.Equal($"Warning: http.port has no effect; did you mean akkakv.http.port? ({file}:2)\n", run.Error.ReplaceLineEndings("\n"));
         Assert.Equal(1, (await CliRun.Of("config", "--config", file, "--json")).Json.GetProperty("warnings").GetArrayLength());
     }
 

@@ -274,7 +274,7 @@ public sealed class KeyCommandTests
         var run = await RunAsync(door, "get", "k");
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Contains("not an answer of an AkkaKv node", run.Error, StringComparison.Ordinal);
+        Assert.Contains("not an AkkaKv response", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -286,7 +286,7 @@ public sealed class KeyCommandTests
         var run = await RunAsync(door, "put", "k", "v", "--if-absent");
 
         Assert.Equal(ExitCode.ConditionFailed, run.ExitCode);
-        Assert.Contains("read the key first", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Read the key before you retry", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -110,7 +110,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0], [1, 2]);
         await await Task.WhenAny(
-            cluster[1].WaitForLineAsync("is removed from the Akka cluster", Limit), cluster[2].WaitForLineAsync("is removed from the Akka cluster", Limit));
+            cluster[1].WaitForLineAsync("from the Akka cluster: ", Limit), cluster[2].WaitForLineAsync("from the Akka cluster: ", Limit));
         var alone = new SideWriter(cluster, http, "alone", [0], "&w=1");
         var others = new SideWriter(cluster, http, "others", [1, 2], "&w=2");
         using (var stop = new CancellationTokenSource(CutFor))

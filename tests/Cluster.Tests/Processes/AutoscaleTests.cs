@@ -51,8 +51,8 @@ public sealed class AutoscaleTests
             Assert.False(Directory.Exists(Path.Combine(folder.FullName, "n4", "data")));
             var said = Enumerable.Range(1, 5).SelectMany(node => File.ReadLines(Path.Combine(folder.FullName, $"n{Text(node)}", "node.log")))
                 .Where(line => line.Contains("Autoscaler: ", StringComparison.Ordinal)).ToList();
-            Assert.Contains(said, line => Regex.IsMatch(line, "[45] nodes are asked for instead of 3: [0-9]+ requests a second for each node are more than 20 for 00:00:02"));
-            Assert.Contains(said, line => Regex.IsMatch(line, "n5 leaves. [0-9]+ requests a second for each of 4 nodes would be at most 8 for 00:00:02"));
+            Assert.Contains(said, line => Regex.IsMatch(line, "Scaling from 3 to [45] nodes: [0-9]+ requests/s per node is above 20, sustained for 00:00:02"));
+            Assert.Contains(said, line => Regex.IsMatch(line, "Removing n5 from the ring. 4 nodes would serve [0-9]+ requests/s each [(]threshold 8[)], sustained for 00:00:02"));
             dev.Interrupt();
             Assert.Equal(0, await dev.WaitForExitAsync(Limit));
         }

@@ -55,7 +55,7 @@ public class DiskTests
         Copy(cluster.PathOf("backup"), cluster.PathOf("n2"));
 
         cluster.Begin(2);
-        await cluster[2].WaitForLineAsync("n2 is started again", Limit);
+        await cluster[2].WaitForLineAsync("n2 is restarting", Limit);
         await Wait.UntilAsync(Limit, async () => await ReplicaOfAsync(cluster, 2) is { Length: > 0 } replica && replica != old, "n2 is a new replica");
         Assert.True(File.Exists(Path.Combine(cluster.PathOf("n2"), "aside-1", "identity")));
         for (var key = 0; key < Keys; key++) Assert.Equal("today", await ReadAsync(client, key));

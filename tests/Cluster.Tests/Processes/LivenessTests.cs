@@ -49,11 +49,11 @@ public sealed class LivenessTests
         cluster[2].Pause();
         // Whichever of the two is first; the other finds it done.
         await await Task.WhenAny(
-            cluster[0].WaitForLineAsync("is removed from the Akka cluster", Limit), cluster[1].WaitForLineAsync("is removed from the Akka cluster", Limit));
+            cluster[0].WaitForLineAsync("from the Akka cluster: ", Limit), cluster[1].WaitForLineAsync("from the Akka cluster: ", Limit));
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 1, "meanwhile", ""));
 
         cluster[2].Continue();
-        await cluster[2].WaitForLineAsync("The actor system is made anew", Limit);
+        await cluster[2].WaitForLineAsync("Restarting the actor system", Limit);
         for (var node = 0; node < 3; node++) await StatesAsync(cluster, http, node, ["up", "up", "up"]);
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 2, "after", "&w=all"));
         foreach (var key in new[] { "before", "meanwhile", "after" })

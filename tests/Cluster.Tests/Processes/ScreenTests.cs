@@ -82,7 +82,7 @@ public sealed partial class ScreenTests
             n2 is down (reported by n0 and n1): WHY
               Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace n2 NODE --lost.
             Another node failure would make some keys unwritable. Since TIME UTC.
-              Start n2 again.
+              Restart n2.
             n0 has pending hints: n2 SOME
             No partitions are moving
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮

@@ -42,7 +42,7 @@ public sealed class ReleasedNodesTests
         {
             // A change that the remaining released nodes do not support is refused.
             using var refused = await http.PostAsync(cluster.HttpOf(0, "/cluster/plan:replicas?count=2"), null);
-            Assert.Contains("upgrade it", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains("Upgrade them", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
 
         await WriteEverywhereAsync("moved-by-new");

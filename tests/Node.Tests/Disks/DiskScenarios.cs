@@ -13,9 +13,9 @@ public sealed class DiskScenarios
     /// replica.
     /// </summary>
     [Theory]
-    [InlineData(3, "was seen synced up to row")]
+    [InlineData(3, "had previously synced up to")]
     // The same start count as the lost disk: only the peers can tell them apart.
-    [InlineData(0, "more than half of its peers say")]
+    [InlineData(0, "a majority of its peers")]
     public async Task restored_backup(int starts, string why)
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -108,7 +108,7 @@ public sealed class DiskScenarios
         await cluster[2].StartAsync();
         var returned = cluster[2].Running;
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => Eventually.CompletesAsync(returned.WhenStopped, "n3 is told that it was removed"));
-        Assert.Contains("removed the replica", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("was removed from the ring", refusal.Message, StringComparison.Ordinal);
         Assert.False(returned.WhenServing.IsCompletedSuccessfully);
         await cluster[2].StopAsync();
         await cluster[2].StartAsync();

@@ -47,7 +47,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
 
         await Eventually.HoldsAsync(
             async () => (await fourth.Http.GetAsync("/kv/x")).Text is var text
-                && text.Contains($"the cluster {id} has a ring without this node", StringComparison.Ordinal),
+                && text.Contains($"this node is not a member of cluster {id}", StringComparison.Ordinal),
             "the fourth node says that the ring is without it");
         var put = await fourth.Http.PutAsync("/kv/x", "y");
         Assert.Equal(("NotReady", 503), (put.Error, (int)put.Status));
@@ -65,7 +65,7 @@ public sealed class FoundingTests(ITestOutputHelper output)
         foreach (var node in later)
         {
             await Eventually.HoldsAsync(
-                async () => (await node.Http.GetAsync("/kv/x")).Text.Contains("a ring without this node", StringComparison.Ordinal),
+                async () => (await node.Http.GetAsync("/kv/x")).Text.Contains("this node is not a member of cluster", StringComparison.Ordinal),
                 $"{node.Name} knows that there is a ring");
         }
 

@@ -23,7 +23,7 @@ public sealed class MinorityTests
         // The rejection is immediate. Otherwise the error would be a timeout.
         var refused = await cluster.Http.PutAsync("/kv/alone", "z");
         Assert.Equal(("NotEnoughReplicas", HttpStatusCode.ServiceUnavailable), (refused.Error, refused.Status));
-        Assert.Contains("2 replicas are required, 1 can be reached", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Not enough replicas: 2 required, 1 reachable", refused.Message, StringComparison.Ordinal);
         Assert.Equal("NotEnoughReplicas", (await cluster.Http.GetAsync("/kv/before")).Error);
 
         await cluster[1].StartAsync();

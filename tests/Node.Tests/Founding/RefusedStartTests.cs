@@ -18,7 +18,7 @@ public sealed class RefusedStartTests
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => Eventually.CompletesAsync(stopped, "the stray node has stopped"));
         Assert.Contains(other[2].DataDirectory, refusal.Message, StringComparison.Ordinal);
         Assert.Contains($"belongs to the cluster {otherId}", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains($"are the cluster {id}", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"its peers belong to the cluster {id}", refusal.Message, StringComparison.Ordinal);
         foreach (var node in cluster.Nodes.Take(2))
         {
             Assert.Equal(204, (int)(await node.Http.PutAsync("/kv/still", node.Name)).Status);
@@ -50,7 +50,7 @@ public sealed class RefusedStartTests
 
         Task NamesAsync(TestNode node) => Eventually.HoldsAsync(
             async () => (await node.Http.GetAsync("/kv/x")).Text is var text
-                && text.Contains($"the cluster {otherId} has a ring without this node (n3 has it)", StringComparison.Ordinal),
+                && text.Contains($"this node is not a member of cluster {otherId} (reported by n3)", StringComparison.Ordinal),
             $"{node.Name} names the ring of {otherId}");
     }
 
@@ -96,7 +96,7 @@ public sealed class RefusedStartTests
             await File.WriteAllBytesAsync(path, damaged);
             var refusal = await RefusedAsync(cluster[1]);
             Assert.Contains(path, refusal, StringComparison.Ordinal);
-            Assert.Contains("damaged", refusal, StringComparison.Ordinal);
+            Assert.Contains("is corrupt", refusal, StringComparison.Ordinal);
         }
 
         await File.WriteAllBytesAsync(path, whole);

@@ -39,7 +39,7 @@ public sealed class HttpDataCenterTests
             Assert.Equal("n3, n4", (await nodes[2].Http.GetAsync("/kv/x?r=2&replicas=true")).Header("X-AkkaKv-Replicas"));
             Assert.Null((await nodes[2].Http.GetAsync("/kv/x?r=2")).Header("X-AkkaKv-Replicas"));
             var beyond = await nodes[2].Http.GetAsync("/kv/x?r=3");
-            Assert.Equal((HttpStatusCode.BadRequest, "r is 3, and a key has 2 replicas in data centre west."), (beyond.Status, beyond.Message));
+            Assert.Equal((HttpStatusCode.BadRequest, "r is 3, but the replication factor in data center west is 2. Use a lower value."), (beyond.Status, beyond.Message));
         }
         finally
         {

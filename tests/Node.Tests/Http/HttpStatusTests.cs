@@ -19,7 +19,7 @@ public sealed class HttpStatusTests
         var status = await http.GetAsync("/cluster/status");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status.Status);
         Assert.Equal(("n1", "forming"), (status.Json.GetProperty("node").GetString(), status.Json.GetProperty("state").GetString()));
-        Assert.Contains("3 nodes to make the first ring", status.Json.GetProperty("waitingFor").GetString(), StringComparison.Ordinal);
+        Assert.Contains("3 nodes to form the first ring", status.Json.GetProperty("waitingFor").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class HttpStatusTests
         json = await TestCluster.StatusAsync(cluster[0]);
         Assert.Equal((0, 0), (Number("failuresSurvivable"), Number("partitionsWithoutWriteQuorum")));
         var findings = json.GetProperty("allFindings").EnumerateArray().ToDictionary(finding => finding.GetProperty("kind").GetString()!);
-        Assert.Equal("Start n3 again.", findings["no-failure-survivable"].GetProperty("nextStep").GetString());
+        Assert.Equal("Restart n3.", findings["no-failure-survivable"].GetProperty("nextStep").GetString());
         Assert.True(findings["no-failure-survivable"].GetProperty("since").GetDateTimeOffset() <= DateTimeOffset.UtcNow);
         Assert.Empty(json.GetProperty("hints").GetProperty("targets").EnumerateArray());
         Assert.Equal(0, json.GetProperty("moving").GetProperty("pending").GetInt32());

@@ -53,7 +53,7 @@ public sealed class RangeDropTests : TestKit
         await StoreAsync("old", default);
         var exchange = new Exchange { Outcome = ExchangeOutcome.Failed };
         var handover = new RangeHandover(exchange, AskAsync, All, 1);
-        Assert.StartsWith("an owner was not given what it lacks", await handover.RunAsync(0, [Target], CancellationToken.None), StringComparison.Ordinal);
+        Assert.StartsWith("could not send an owner its missing records", await handover.RunAsync(0, [Target], CancellationToken.None), StringComparison.Ordinal);
         Assert.Equal("old", await ValueAsync("old"));
     }
 

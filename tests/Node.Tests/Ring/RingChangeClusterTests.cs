@@ -88,7 +88,7 @@ public sealed class RingChangeClusterTests
 
         await cluster[3].StartAsync();
         await Eventually.HoldsAsync(
-            async () => (await cluster[3].Http.GetAsync("/health/ready")).Text.Contains("'n4' has left it", StringComparison.Ordinal),
+            async () => (await cluster[3].Http.GetAsync("/health/ready")).Text.Contains("'n4' has left the ring", StringComparison.Ordinal),
             "n4 knows that it waits for a command");
         Assert.Equal(3, await MembersAsync(cluster[0]));
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/plan:join?node=n4", "")).Status);
@@ -171,7 +171,7 @@ public sealed class RingChangeClusterTests
         Assert.Equal((HttpStatusCode.Conflict, "RingChange"), (refused.Status, refused.Error));
         Assert.Contains("3 replicas", refused.Message, StringComparison.Ordinal);
         var unknown = await cluster.Http.PostAsync("/cluster/plan:join?node=n7", "");
-        Assert.Contains("waits outside", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains("is waiting to join", unknown.Message, StringComparison.Ordinal);
         var plan = await cluster.Http.PostAsync("/cluster/plan:weight?node=n1&weight=2", "");
         Assert.Equal("n1 has weight 2", plan.Json.GetProperty("edits")[0].GetString());
         Assert.Equal((1, 1), (plan.Json.GetProperty("failuresSurvivable").GetInt32(), plan.Json.GetProperty("failuresSurvivableMeanwhile").GetInt32()));

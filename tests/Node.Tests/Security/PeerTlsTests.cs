@@ -94,7 +94,7 @@ public sealed class PeerTlsTests : IDisposable
         var (certificate, key) = _own.Write("n1");
         Assert.StartsWith("akkakv.remote.tls.certificate-file is empty", Fault("akkakv.remote.tls.enabled = on"), StringComparison.Ordinal);
         Assert.StartsWith(
-            "akkakv.remote.tls.authorities-file is empty, and so is akkakv.remote.tls.pinned",
+            "akkakv.remote.tls.authorities-file and akkakv.remote.tls.pinned are both empty",
             Fault($"akkakv.remote.tls {{ enabled = on, certificate-file = \"{certificate}\", key-file = \"{key}\" }}"),
             StringComparison.Ordinal);
         Assert.StartsWith(

@@ -47,7 +47,7 @@ public sealed class NamedTypeTests : IDisposable
         ShopEvent paid = new Paid(4);
         Assert.Equal("shop.event", _serializer.Manifest(paid));
         Assert.Equal(paid, _serializer.FromBinary(_serializer.ToBinary(paid), "shop.event"));
-        Assert.Contains("has no name here", Assert.Throws<SerializationException>(() => _serializer.Manifest(new Undeclared())).Message, StringComparison.Ordinal);
+        Assert.Contains("is not registered. Add it", Assert.Throws<SerializationException>(() => _serializer.Manifest(new Undeclared())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class NamedTypeTests : IDisposable
     public void Clr_type_name_should_not_be_deserialized()
     {
         foreach (var name in (string[])["", "nobody", typeof(Moved).AssemblyQualifiedName!, "System.IO.FileInfo"])
-            Assert.Contains("is not a name", Assert.Throws<SerializationException>(() => _serializer.FromBinary("{}"u8.ToArray(), name)).Message, StringComparison.Ordinal);
+            Assert.Contains("is not registered in", Assert.Throws<SerializationException>(() => _serializer.FromBinary("{}"u8.ToArray(), name)).Message, StringComparison.Ordinal);
         Assert.Throws<SerializationException>(() => _serializer.FromBinary("[7"u8.ToArray(), "moved"));
     }
 
     [Theory]
-    [InlineData("a = \"Shop.Nothing, Shop\"", "a names 'Shop.Nothing, Shop', but that type was not found")]
-    [InlineData("a = \"System.Version\", b = \"System.Version\"", "System.Version 2 names")]
+    [InlineData("a = \"Shop.Nothing, Shop\"", "a refers to the type 'Shop.Nothing, Shop', which was not found")]
+    [InlineData("a = \"System.Version\", b = \"System.Version\"", "System.Version under 2 names")]
     public void Invalid_configuration_should_be_rejected(string types, string why) => Assert.Contains(
         why, Assert.Throws<ConfigurationException>(() => NamedTypes.From(ConfigurationFactory.ParseString($"{NamedTypes.Path} {{ {types} }}"))).Message,
         StringComparison.Ordinal);

@@ -105,7 +105,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
     private ReplicaId Asked(ReplicaId owner, ReplicaRequest request)
     {
         if (bug == StrongBug.StandInVotes && !Node.IsReachable(owner))
-            return Node.Ring.FallbacksOf(Node.Ring.PartitionOf(request.RowToken!.Value), near: "").FirstOrDefault()?.ReplicaId ?? owner;
+            return Node.Ring.FallbacksOf(Node.Ring.PartitionOf(request.RowToken!.Value), localDataCenter: "").FirstOrDefault()?.ReplicaId ?? owner;
         if (bug != StrongBug.ReadFromOneOwner || request is not ReplicaRead) return owner;
         if (_believed.Question != request) _believed = (request, Simulation.Chance.OneOf(Node.Ring.OwnersOf(request.RowToken!.Value)).ReplicaId);
         return _believed.Owner;

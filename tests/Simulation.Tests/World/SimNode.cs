@@ -406,7 +406,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Somebody who is no owner speaks for one that is away: planted.</summary>
     private ReplicaId StandInFor(ReplicaId replica, ReplicaRequest request) =>
         Simulation.Bug == PlantedBug.FallbackSpeaksForOwner && request is ReplicaRead read && !IsReachable(replica)
-            ? Simulation.Ring.FallbacksOf(Simulation.Ring.PartitionOf(Token.Of(read.Key.Span)), near: "").FirstOrDefault()?.ReplicaId ?? replica
+            ? Simulation.Ring.FallbacksOf(Simulation.Ring.PartitionOf(Token.Of(read.Key.Span)), localDataCenter: "").FirstOrDefault()?.ReplicaId ?? replica
             : replica;
 
     /// <summary>Looks after deadlines for as long as there are requests.</summary>

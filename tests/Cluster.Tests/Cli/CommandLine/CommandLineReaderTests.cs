@@ -130,7 +130,7 @@ public sealed class CommandLineReaderTests
 
         var run = await CliRun.Of("put", "k", "v", "--timeout", "1ms", "-s", door.Address.Authority);
 
-        Assert.Contains($"`akkakv status -s {door.Address.Authority}` shows which nodes are missing", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"`akkakv status -s {door.Address.Authority}` to see which nodes are down", run.Error, StringComparison.Ordinal);
     }
 
     private static Task<CliRun> RunAsync(FakeDoor door, params string[] args) =>
