@@ -193,14 +193,14 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         isPlanShown.SetResult();
         await page.Tab.GetByLabel("Weight", new PageGetByLabelOptions { Exact = true }).FillAsync("3");
         await page.Button("Stage").ClickAsync();
-        await ConsolePage.SeesAsync(page.Heading, "n2 has weight 3");
+        await ConsolePage.SeesAsync(page.Heading, "n2 gets the weight 3");
         await ConsolePage.SeesAsync(page.Text("Any one node"), "Any one node");
 
         // An invalid change is rejected with a reason and leaves the plan unchanged.
         await page.Tab.GetByLabel("Change", new PageGetByLabelOptions { Exact = true }).SelectOptionAsync("leave");
         await page.Button("Stage").ClickAsync();
         await ConsolePage.SeesAsync(page.Tab.GetByRole(AriaRole.Alert), "3 replicas");
-        await ConsolePage.SeesAsync(page.Heading, "n2 has weight 3");
+        await ConsolePage.SeesAsync(page.Heading, "n2 gets the weight 3");
 
         await page.Button("Commit").ClickAsync();
         await page.Tab.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Commit" }).ClickAsync();

@@ -173,14 +173,14 @@ public sealed class RingChangeClusterTests
         var unknown = await cluster.Http.PostAsync("/cluster/plan:join?node=n7", "");
         Assert.Contains("is waiting to join", unknown.Message, StringComparison.Ordinal);
         var plan = await cluster.Http.PostAsync("/cluster/plan:weight?node=n1&weight=2", "");
-        Assert.Equal("n1 has weight 2", plan.Json.GetProperty("edits")[0].GetString());
+        Assert.Equal("n1 gets the weight 2", plan.Json.GetProperty("edits")[0].GetString());
         Assert.Equal((1, 1), (plan.Json.GetProperty("failuresSurvivable").GetInt32(), plan.Json.GetProperty("failuresSurvivableMeanwhile").GetInt32()));
 
         // Preview the resulting ring, then unstage one of the edits.
         await cluster.Http.PostAsync("/cluster/plan:weight?node=n2&weight=3", "");
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n3%20leaves", "")).Status);
         var left = (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n1%20has%20weight%202&ring=true", "")).Json;
-        Assert.Equal("n2 has weight 3", Assert.Single(left.GetProperty("edits").EnumerateArray()).GetString());
+        Assert.Equal("n2 gets the weight 3", Assert.Single(left.GetProperty("edits").EnumerateArray()).GetString());
         Assert.Equal([1, 3, 1], left.GetProperty("ring").GetProperty("members").EnumerateArray()
             .OrderBy(member => member.GetProperty("name").GetString()).Select(member => member.GetProperty("weight").GetInt32()));
         Assert.Equal(0, (await cluster.Http.PostAsync("/cluster/plan:clear", "")).Json.GetProperty("edits").GetArrayLength());

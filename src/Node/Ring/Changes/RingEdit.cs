@@ -11,7 +11,10 @@ internal abstract record RingEdit
     /// <summary>A short human-readable description.</summary>
     public abstract string Text { get; }
 
-    /// <summary>The description with replica IDs resolved to member names.</summary>
+    /// <summary>
+    /// The description with replica IDs resolved to member names. The wording is part of the API, because <c>plan:clear?edit=</c> selects
+    /// an edit by this text.
+    /// </summary>
     public virtual string TextIn(Ring ring) => Text;
 }
 
@@ -46,13 +49,13 @@ internal sealed record RemoveEdit(string Name) : RingEdit
 internal sealed record ReplaceEdit(ReplicaId Replica, MemberCard Card, bool IsLost) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"{Card.Name} ({new ReplicaId(Card.Replica)}) replaces {Replica}{(IsLost ? ", which is lost" : "")}";
+    public override string Text => $"{Card.Name} ({new ReplicaId(Card.Replica)}) takes the place of {Replica}{(IsLost ? ", which is lost" : "")}";
 
     /// <inheritdoc/>
     public override string TextIn(Ring ring)
     {
         var before = ring.NameOf(Replica);
-        return $"{Card.Name} replaces {(before == Card.Name ? "its previous instance" : before)}{(IsLost ? ", which is lost" : "")}";
+        return $"{Card.Name} takes the place of {(before == Card.Name ? "the old one" : before)}{(IsLost ? ", which is lost" : "")}";
     }
 }
 
@@ -62,7 +65,7 @@ internal sealed record ReplaceEdit(ReplicaId Replica, MemberCard Card, bool IsLo
 internal sealed record WeightEdit(string Name, int Weight) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"{Name} has weight {Weight}";
+    public override string Text => $"{Name} gets the weight {Weight}";
 }
 
 /// <summary>Changes the data center and the rack of a member.</summary>
@@ -72,7 +75,7 @@ internal sealed record WeightEdit(string Name, int Weight) : RingEdit
 internal sealed record PlaceEdit(string Name, string DataCenter, string Rack) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"{Name} is in rack '{Rack}' of data center '{DataCenter}'";
+    public override string Text => $"{Name} is in rack '{Rack}' of data centre '{DataCenter}'";
 }
 
 /// <summary>Changes the number of partitions.</summary>
@@ -80,7 +83,7 @@ internal sealed record PlaceEdit(string Name, string DataCenter, string Rack) : 
 internal sealed record PartitionsEdit(int Partitions) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"the ring has {Partitions} partitions";
+    public override string Text => $"there are {Partitions} partitions";
 }
 
 /// <summary>Changes the number of replicas. W and R change with it, so that reads still see all acknowledged writes.</summary>
@@ -117,7 +120,7 @@ internal sealed record ReplicasEdit(int? Everywhere) : RingEdit
     }
 
     private static string Copies(int count, string where) =>
-        string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "replica" : "replicas")}{where}");
+        string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "copy" : "copies")}{where}");
 }
 
 /// <summary>Changes how conflicts are resolved for the keys with a prefix. Nothing moves.</summary>
