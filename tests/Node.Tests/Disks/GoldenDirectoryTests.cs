@@ -19,7 +19,9 @@ public sealed class GoldenDirectoryTests
     private const string SingleNode = "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, partitions = 8 }";
 
     [Theory]
+    [InlineData("72dfee1")]
     [InlineData("3e6d0d7")]
+    [InlineData("4834dae")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -31,8 +33,17 @@ public sealed class GoldenDirectoryTests
             new AkkaKvOptions { Endpoints = [node.Http.Address.ToString()], Timeout = Eventually.Limit });
 
         await CheckOrdinaryKeysAsync(kv);
-        await CheckStrongKeysAsync(kv, node.Http);
-        await CheckTagIndexAsync(port);
+        switch (commit)
+        {
+            case "3e6d0d7":
+                await CheckPrefixRuleAsync(kv);
+                await CheckStrongKeysAsync(kv, node.Http);
+                await CheckTagIndexAsync(port);
+                break;
+            case "4834dae":
+                await CheckRecoveredRingAsync(kv);
+                break;
+        }
     }
 
     private static async Task CheckOrdinaryKeysAsync(IAkkaKvClient kv)
@@ -40,10 +51,22 @@ public sealed class GoldenDirectoryTests
         for (var user = 0; user < 100; user++) Assert.Equal($"name-{user}", await kv.GetAsync<string>($"user/{user}"));
         Assert.Null(await kv.GetAsync<string>("deleted"));
         Assert.Null(await kv.GetAsync<string>("expired"));
+    }
 
+    private static async Task CheckPrefixRuleAsync(IAkkaKvClient kv)
+    {
         // The stored keep-concurrent rule still applies.
         await kv.PutAsync("cart/1", "plum");
         Assert.Equal(3, (await kv.GetEntryAsync<string>("cart/1")).Siblings.Count);
+    }
+
+    private static async Task CheckRecoveredRingAsync(IAkkaKvClient kv)
+    {
+        const long storedRevisionFloor = 1_798_225_432_979_000;
+        Assert.Equal(43, await kv.AddAsync("strong/counter"));
+        Assert.Null(await kv.GetAsync<string>("strong/window"));
+        await using var lease = await kv.TryAcquireAsync("strong/new-lock", Eventually.Limit);
+        Assert.True(lease?.FencingToken > storedRevisionFloor, "The fencing token must exceed the ring's revision floor.");
     }
 
     private static async Task CheckStrongKeysAsync(IAkkaKvClient kv, KvHttp http)
