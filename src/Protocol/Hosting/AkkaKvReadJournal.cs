@@ -79,11 +79,11 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
 
     /// <summary>Streams the events with a tag after an offset, or from the start if the offset is null. Never completes.</summary>
     /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
-    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset) => ByTag(tag, offset, _refresh);
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => ByTag(tag, offset, _refresh);
 
     /// <summary>Streams the existing events with a tag after an offset, or from the start if the offset is null, then completes.</summary>
     /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
-    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset) => ByTag(tag, offset, null);
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(tag, offset, null);
 
     private static TimeSpan Interval(Config config, string key, TimeSpan byDefault)
     {
