@@ -40,10 +40,13 @@ public class LayeringTests
         var page = Markdown.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs/design/architecture.md")));
         var diagram = page.Descendants<FencedCodeBlock>().Single(block => block.Arguments == "layers").Lines.ToString();
         var layers = diagram.Split('\n').Where(line => !line.StartsWith(' ')).Select(line => line.Split(' ')[0]).ToList();
-        var files = Repository.Sources("src/Node").ToDictionary(file => file, file => file.FilePath.Split('/')[2]);
+        var files = Repository.Sources("src/Node").ToDictionary(file => file, file => LayerOf(file.FilePath.Split('/')));
 
         Assert.Equal(files.Values.Distinct().Order(), layers.Order());
-        Assert.Empty(UpwardReferences(files, layers));
+        Assert.Equal("", string.Join('\n', UpwardReferences(files, layers).Distinct()));
+
+        // A subfolder can be a layer of its own.
+        string LayerOf(string[] path) => layers.Contains($"{path[2]}/{path[3]}") ? $"{path[2]}/{path[3]}" : path[2];
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal static class AdminQuery
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.AskEachOnceAsync(request(parsed), client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(request(parsed), client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw Refusal(response);
             var read = Read<T>(response);

@@ -45,11 +45,11 @@ internal static class ClusterCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.AskEachOnceAsync(KvRequest.Admin("akka"), client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(KvRequest.Admin("akka"), client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var status = client.IsJson(parsed)
                 ? null
-                : await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
+                : await connection.TryEachServerAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
             client.Show(parsed, terminal, response, _ =>
             {
                 var names = AdminQuery.Read<ClusterStatus>(status!).Members

@@ -27,7 +27,7 @@ internal static class CommitCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/commit", AttemptLimit = RequestTimeout };
-            var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var commit = AdminQuery.Read<CommitResponse>(response);
             var isJson = client.IsJson(parsed);
@@ -59,7 +59,7 @@ internal static class CommitCommand
         {
             while (pending.Count > 0 && time.GetElapsedTime(started) < timeout && await timer.WaitForNextTickAsync(cancellationToken))
             {
-                var response = await connection.AskEachOnceAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
+                var response = await connection.TryEachServerAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
                 // Behind a load balancer, the response may come from a node that has not seen the commit yet.
                 if (response.IsSuccess && AdminQuery.Read<RulesResponse>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
                     pending = [.. pending.Intersect(ring.PendingRules)];

@@ -62,7 +62,7 @@ internal static class ConfigCommand
         ParseResult parsed, ClientOptions client, Terminal terminal, CancellationToken cancellationToken)
     {
         using var connection = client.Connect(parsed, terminal);
-        var response = await connection.AskEachOnceAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
+        var response = await connection.TryEachServerAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
         if (!response.IsSuccess)
             throw AdminQuery.Refusal(response);
         var read = AdminQuery.Read<ConfigResponse>(response);

@@ -12,7 +12,7 @@ internal static class ReadyCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.AskEachOnceAsync(KvRequest.Ready(), client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(KvRequest.Ready(), client.TimeoutOf(parsed), cancellationToken);
             if (client.IsJson(parsed))
             {
                 using var json = System.Text.Json.JsonDocument.Parse(response.Body);

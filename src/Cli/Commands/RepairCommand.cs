@@ -27,7 +27,7 @@ internal static class RepairCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var request = KvRequest.Repair(parsed.GetRequiredValue(action), parsed.GetValue(partition));
-            var response = await connection.AskEachOnceAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
             var status = Parse(response);
             client.Show(parsed, terminal, response, console => Print(status, console));
             return (int)(response.IsSuccess ? ExitCode.Success : ExitCode.Unavailable);

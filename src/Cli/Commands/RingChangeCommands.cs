@@ -134,7 +134,7 @@ internal static class RingChangeCommands
             using var connection = client.Connect(parsed, terminal);
             var (method, target) = request(parsed);
             // Changes are staged on a single node: the first server that accepts the request.
-            var response = await connection.AskEachOnceAsync(
+            var response = await connection.TryEachServerAsync(
                 new KvRequest { Method = method, Target = target, AttemptLimit = TimeSpan.FromSeconds(30) },
                 client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
@@ -145,7 +145,7 @@ internal static class RingChangeCommands
                 if (IsEmptyPlan(fields)) console.WriteLine("Nothing is staged.");
                 else Print(fields, console);
                 if (!fields.TryGetProperty("edits", out _)) return;
-                foreach (var step in NextSteps(AdminQuery.Read<RingPlanAnswer>(response)))
+                foreach (var step in NextSteps(AdminQuery.Read<PlanResponse>(response)))
                     terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
             });
             return (int)ExitCode.Success;
@@ -155,7 +155,7 @@ internal static class RingChangeCommands
 
     private static bool IsEmptyPlan(JsonElement fields) => fields.TryGetProperty("edits", out var edits) && edits.GetArrayLength() == 0;
 
-    private static IEnumerable<string> NextSteps(RingPlanAnswer plan)
+    private static IEnumerable<string> NextSteps(PlanResponse plan)
     {
         if (plan.Edits.Count > 0)
             yield return "Run `akkakv cluster commit` to apply these changes, or `akkakv cluster clear` to discard them.";

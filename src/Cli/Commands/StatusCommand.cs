@@ -16,7 +16,7 @@ internal static class StatusCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.AskEachOnceAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
+            var response = await connection.TryEachServerAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
             if (response.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 throw AdminQuery.Refusal(response);
             var status = Parse(response);

@@ -64,7 +64,7 @@ internal static class TopCommand
 
     private static async Task<KvResponse> GetStatusAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
     {
-        var response = await connection.AskEachOnceAsync(KvRequest.Status(withFigures: true), limit, stop);
+        var response = await connection.TryEachServerAsync(KvRequest.Status(withStatistics: true), limit, stop);
         return response.IsSuccess ? response : throw AdminQuery.Refusal(response);
     }
 }

@@ -37,9 +37,9 @@ internal static class ValueSources
         try
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.AskEachOnceAsync(KvRequest.Admin("plan"), Timeout, terminal.Stop.Token);
+            var response = await connection.TryEachServerAsync(KvRequest.Admin("plan"), Timeout, terminal.Stop.Token);
             if (!response.IsSuccess) return [];
-            var ring = AdminQuery.Read<RingPlanAnswer>(response);
+            var ring = AdminQuery.Read<PlanResponse>(response);
             return (isWaiting ? ring.Waiting : ring.Members.Select(member => member.Name)).Select(name => new CompletionItem(name));
         }
         catch (CliException)

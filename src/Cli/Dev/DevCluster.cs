@@ -201,9 +201,9 @@ internal sealed class DevCluster : IAsyncDisposable
         using var others = new KvClient(new ServerSet(addresses, _time), RetryPolicy.Default, _time, _access);
         try
         {
-            var response = await others.AskEachOnceAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
+            var response = await others.TryEachServerAsync(KvRequest.Admin("plan"), TimeSpan.FromSeconds(1), cancellationToken);
             if (!response.IsSuccess) return false;
-            var ring = AdminQuery.Read<RingPlanAnswer>(response);
+            var ring = AdminQuery.Read<PlanResponse>(response);
             return ring.Waiting.Contains(node.Plan.Name) && ring.Members.All(member => member.Name != node.Plan.Name);
         }
         catch (CliException)
@@ -217,11 +217,11 @@ internal sealed class DevCluster : IAsyncDisposable
         const string Starting = "starting";
         try
         {
-            var response = await client.AskEachOnceAsync(KvRequest.Status(), TimeSpan.FromSeconds(1), cancellationToken);
+            var response = await client.TryEachServerAsync(KvRequest.Status(), TimeSpan.FromSeconds(1), cancellationToken);
             if (response.Status == HttpStatusCode.Unauthorized)
             {
                 // The status route requires a token, but the readiness check does not.
-                var ready = await client.AskEachOnceAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), cancellationToken);
+                var ready = await client.TryEachServerAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), cancellationToken);
                 return (ready.IsSuccess, ready.IsSuccess ? "serving" : Starting);
             }
 

@@ -52,7 +52,7 @@ internal sealed class KvClient : IDisposable
     /// Tries each server once, in order, until one succeeds. If none does, returns the first response. Use this for requests whose response
     /// differs between nodes.
     /// </summary>
-    public async Task<KvResponse> AskEachOnceAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
+    public async Task<KvResponse> TryEachServerAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
         KvResponse? firstError = null;

@@ -91,9 +91,9 @@ internal sealed record KvRequest
             + (cursor is null ? "" : "&cursor=" + PercentEncode(Encoding.UTF8.GetBytes(cursor))),
     };
 
-    /// <param name="withFigures">Whether to include each member's statistics.</param>
-    public static KvRequest Status(bool withFigures = false) =>
-        new() { Method = HttpMethod.Get, Target = "/cluster/status" + (withFigures ? "?figures=now" : "") };
+    /// <param name="withStatistics">Whether to include each member's statistics.</param>
+    public static KvRequest Status(bool withStatistics = false) =>
+        new() { Method = HttpMethod.Get, Target = "/cluster/status" + (withStatistics ? "?figures=now" : "") };
 
     public static KvRequest Ready() => new() { Method = HttpMethod.Get, Target = "/health/ready" };
 

@@ -113,7 +113,7 @@ internal sealed class Guide
         using var client = Connect(ServerOf(number));
         var probe = KvRequest.Get(Encoding.UTF8.GetBytes(key), "all", context: null);
         await PollAsync(async () =>
-            await client.AskEachOnceAsync(probe, ProbeTimeout, Stop) is { IsSuccess: false, Error: ("NotEnoughReplicas", _) });
+            await client.TryEachServerAsync(probe, ProbeTimeout, Stop) is { IsSuccess: false, Error: ("NotEnoughReplicas", _) });
     }
 
     /// <summary>Waits until the cluster status satisfies a condition.</summary>

@@ -110,7 +110,7 @@ internal sealed class TourCluster : IAsyncDisposable
         {
             try
             {
-                return (await client.AskEachOnceAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), stop)).IsSuccess;
+                return (await client.TryEachServerAsync(KvRequest.Ready(), TimeSpan.FromSeconds(1), stop)).IsSuccess;
             }
             catch (CliException)
             {

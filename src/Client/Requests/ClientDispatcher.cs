@@ -53,7 +53,7 @@ internal sealed class ClientDispatcher
     /// <summary>
     /// Queues a request for the next <see cref="Pump"/>. A request that is passed a second time has been canceled, and is removed.
     /// </summary>
-    public void Take(PendingRequest request)
+    public void Accept(PendingRequest request)
     {
         if (request.IsTaken)
         {
@@ -90,7 +90,7 @@ internal sealed class ClientDispatcher
     public void Received(LaneFrame frame)
     {
         if (Links.LaneOf(frame.Session) is not { } link || link.Inbox.Accept(frame, out var messages) is not { } ack) return;
-        link.LastHeard = Now;
+        link.LastReceivedAt = Now;
         if (frame.NeedsAck) _port.Send(link, ack);
         if (frame.RingEpoch > Links.RingEpoch) Links.QueryRing(link, Now);
         foreach (var item in messages) HandleResponse(link, item);
@@ -99,7 +99,7 @@ internal sealed class ClientDispatcher
     /// <summary>A response has arrived over HTTP.</summary>
     public void Received(HttpLink link, LaneItem item)
     {
-        link.LastHeard = Now;
+        link.LastReceivedAt = Now;
         HandleResponse(link, item);
     }
 
@@ -107,7 +107,7 @@ internal sealed class ClientDispatcher
     public void Acknowledged(LaneAck ack)
     {
         if (Links.LaneOf(ack.Session) is not { } link) return;
-        link.LastHeard = Now;
+        link.LastReceivedAt = Now;
         link.Outbox.Acknowledge(ack.Session, ack.Through);
     }
 

@@ -128,7 +128,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
         Interlocked.Decrement(ref _requests);
-        if (_finished.Count == 0) _loop.Post(TurnEnd.Send, _completeFinished, this);
+        if (_finished.Count == 0) _loop.Post(LoopStage.Send, _completeFinished, this);
         _finished.Add(new FinishedRequest(request, reply));
     }
 
@@ -148,7 +148,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             return;
         }
 
-        _dispatcher.Take(request);
+        _dispatcher.Accept(request);
         PumpSoon();
     }
 
@@ -165,7 +165,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     {
         if (_isPumpDue) return;
         _isPumpDue = true;
-        _loop.Post(TurnEnd.Send, _pump, this);
+        _loop.Post(LoopStage.Send, _pump, this);
     }
 
     private void Pump()

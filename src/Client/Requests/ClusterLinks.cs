@@ -116,13 +116,13 @@ internal sealed class ClusterLinks
         {
             // A contact that owns nothing, or is another address of an owner.
             var isSpare = hasOpenOwner && !_ownerLinks.Contains(lane);
-            if (lane.IsOpen && (lane.LastHeard < silentSince || (isSpare && lane.RequestsInFlight == 0))) Close(lane, now);
+            if (lane.IsOpen && (lane.LastReceivedAt < silentSince || (isSpare && lane.RequestsInFlight == 0))) Close(lane, now);
             if (!isSpare && lane.IsReconnectDue(now, hasOpenEndpoint)) Connect(lane, now);
         }
 
         foreach (var link in _endpoints)
         {
-            if (link is { IsOpen: true, IsBusy: true } && link.LastHeard < silentSince) Close(link);
+            if (link is { IsOpen: true, IsBusy: true } && link.LastReceivedAt < silentSince) Close(link);
             if (!HasOpenLane && link.TryBeginProbe(now, isUrgent: hasWaitingRequests && !hasOpenEndpoint)) _port.Probe(link);
         }
 

@@ -58,7 +58,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
         Seal();
         while (_sealed.TryDequeue(out var batch))
         {
-            if (_batchesInFlight++ == 0) LastHeard = now;
+            if (_batchesInFlight++ == 0) LastReceivedAt = now;
             port.Post(this, batch);
         }
     }
@@ -85,7 +85,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
         return true;
     }
 
-    public void ProbeSucceeded(long now) => (_isProbing, _isOpen, _failures, Error, LastHeard) = (false, true, 0, null, now);
+    public void ProbeSucceeded(long now) => (_isProbing, _isOpen, _failures, Error, LastReceivedAt) = (false, true, 0, null, now);
 
     public void ProbeFailed(string reason)
     {

@@ -43,7 +43,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     public void Open(long now, LaneConnection? connection)
     {
         (Connection, Error, _hasOpened) = (connection, null, true);
-        (LastHeard, LastSent, AvoidUntil, _reconnectMilliseconds) = (now, now, 0, FirstReconnectMilliseconds);
+        (LastReceivedAt, LastSent, AvoidUntil, _reconnectMilliseconds) = (now, now, 0, FirstReconnectMilliseconds);
         Outbox.Open(Session);
         Inbox.Open(Session);
     }

@@ -14,7 +14,7 @@ internal abstract class NodeLink(string address)
 
     public int RequestsInFlight { get; set; }
 
-    public long LastHeard { get; set; }
+    public long LastReceivedAt { get; set; }
 
     /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }

@@ -32,7 +32,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Monotonic milliseconds.</summary>
     public long Deadline { get; } = deadline;
 
-    /// <summary>True once <see cref="ClientDispatcher.Take"/> has taken the request.</summary>
+    /// <summary>True once <see cref="ClientDispatcher.Accept"/> has taken the request.</summary>
     public bool IsTaken { get; set; }
 
     public long TakenAt { get; set; }

@@ -5,7 +5,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Protocol;
 
 /// <summary>The stages that run after all other work in an <see cref="EventLoop"/> iteration.</summary>
-internal enum TurnEnd
+internal enum LoopStage
 {
     /// <summary>Appends the iteration's writes to the commit log as one batch.</summary>
     Commit,
@@ -83,10 +83,10 @@ internal sealed class EventLoop : IDisposable
     }
 
     /// <summary>Runs an action in one of the final stages of the current iteration.</summary>
-    public void Post(TurnEnd when, Action<object> run, object state)
+    public void Post(LoopStage when, Action<object> run, object state)
     {
         Invariant.Assert(IsHere);
-        (when == TurnEnd.Commit ? _commits : _sends).Enqueue(new Item(run, state));
+        (when == LoopStage.Commit ? _commits : _sends).Enqueue(new Item(run, state));
     }
 
     /// <summary>Runs an action after at least this many milliseconds.</summary>

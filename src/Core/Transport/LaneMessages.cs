@@ -41,7 +41,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     public int LanePort { get; init; }
 
     /// <summary>True if <see cref="LanePort"/> is a valid port.</summary>
-    internal bool TakesConnections => LanePort is > 0 and <= ushort.MaxValue;
+    internal bool HasLanePort => LanePort is > 0 and <= ushort.MaxValue;
 
     /// <summary>
     /// A random number generated at process start, which distinguishes processes running on copies of one data directory; 0 from a client.

@@ -21,14 +21,14 @@ internal interface IRepairSide
 internal readonly record struct PurgeView(ulong Number, bool IsOpen, long? ExpiredBy);
 
 /// <summary>The local side of an exchange, which can also read individual records.</summary>
-internal interface INearSide : IRepairSide
+internal interface ILocalSide : IRepairSide
 {
     /// <summary>The state of the latest purge of a partition, as this node knows it.</summary>
     PurgeView PurgeOf(RepairRange range);
 
     /// <summary>Adopts another owner's register floor, left by a partition's purged strong keys. Durable when it returns.</summary>
     /// <exception cref="IOException">The floor cannot be written.</exception>
-    void TakeFloor(RepairRange range, RegisterFloor floor);
+    void AdoptFloor(RepairRange range, RegisterFloor floor);
 
     /// <summary>Reads the records for the row keys, in order. Missing records are null.</summary>
     /// <exception cref="RepairException">A record cannot be read.</exception>

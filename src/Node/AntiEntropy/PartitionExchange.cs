@@ -31,7 +31,7 @@ internal sealed class PartitionExchange
     /// <summary>Entries in a page; their tokens and hashes are 32 KiB.</summary>
     private const int EntriesAtOnce = 2048;
 
-    private readonly INearSide _local;
+    private readonly ILocalSide _local;
     private readonly IRepairSide _remote;
     private readonly IRateLimiter _rateLimiter;
     private readonly RepairRange _range;
@@ -40,7 +40,7 @@ internal sealed class PartitionExchange
     private readonly RecordRepair _recordRepair;
 
     private PartitionExchange(
-        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
+        ILocalSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
         CancellationToken cancellation)
     {
         _local = local;
@@ -59,7 +59,7 @@ internal sealed class PartitionExchange
     /// <param name="mode">The direction in which to send records.</param>
     /// <param name="cancellation">Ends the exchange early: <see cref="OperationCanceledException"/>.</param>
     public static async Task<ExchangeReport> RunAsync(
-        INearSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
+        ILocalSide local, IRepairSide remote, IRateLimiter rateLimiter, RepairRange range, ExchangeMode mode,
         CancellationToken cancellation)
     {
         var exchange = new PartitionExchange(local, remote, rateLimiter, range, mode, cancellation);

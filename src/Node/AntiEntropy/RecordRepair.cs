@@ -19,7 +19,7 @@ namespace AkkaKv.Node;
 /// <param name="mode">The direction in which to send records.</param>
 /// <param name="cancellation">Cancels the repair.</param>
 internal sealed class RecordRepair(
-    INearSide local, Func<RepairRequest, Task<ReplicaReply>> sendRemote, RepairRange range, ExchangeMode mode,
+    ILocalSide local, Func<RepairRequest, Task<ReplicaReply>> sendRemote, RepairRange range, ExchangeMode mode,
     CancellationToken cancellation)
 {
     private readonly RowBundle _toStore = new();
@@ -73,7 +73,7 @@ internal sealed class RecordRepair(
         {
             var reply = await sendRemote(
                 new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes) { PurgeNumber = _purge.Number }).ConfigureAwait(false);
-            if (RowDelivery.IsOfContent(reply))
+            if (RowDelivery.IsContentError(reply))
             {
                 await InHalvesAsync(tokens, (ReplicaRefusal)reply, some => FetchAsync(some, fetched)).ConfigureAwait(false);
                 return;
@@ -161,7 +161,7 @@ internal sealed class RecordRepair(
         {
             var reply = await local.AskAsync(new RecordQuery(range, tokens, after, RecordQuery.MaximumLimitBytes), cancellation)
                 .ConfigureAwait(false);
-            if (RowDelivery.IsOfContent(reply))
+            if (RowDelivery.IsContentError(reply))
             {
                 await InHalvesAsync(tokens, (ReplicaRefusal)reply, some => SendOthersAsync(some, merged)).ConfigureAwait(false);
                 return;

@@ -55,7 +55,7 @@ internal sealed class RepairLog(TimeProvider time)
         _ring is { } ring && (Of(partition)?.ComparedWith.Count ?? 0) < Math.Max(1, (ring.OwnerIdsOf(partition).Length - 1) / 2);
 
     /// <summary>True once this node has compared each partition with enough owners, under the ring of an epoch or a later one.</summary>
-    public bool IsWholeSince(long ringEpoch) => Interlocked.Read(ref _countsFrom) >= ringEpoch && !_owned.Any(Lacks);
+    public bool IsComparedSince(long ringEpoch) => Interlocked.Read(ref _countsFrom) >= ringEpoch && !_owned.Any(Lacks);
 
     /// <summary>Switches to a new ring. While keys are becoming strong, all partitions must be compared again.</summary>
     /// <param name="ring">The ring.</param>

@@ -24,7 +24,7 @@ internal interface IRecordWriter
 /// <param name="rows">The node's rows.</param>
 /// <param name="writer">Stores records.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
-internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordWriter writer, IRateLimiter disk) : INearSide
+internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordWriter writer, IRateLimiter disk) : ILocalSide
 {
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
@@ -48,7 +48,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     }
 
     /// <inheritdoc/>
-    public void TakeFloor(RepairRange range, RegisterFloor floor) => Purges.RaiseFloor(TokenRange.Of(range), floor);
+    public void AdoptFloor(RepairRange range, RegisterFloor floor) => Purges.RaiseFloor(TokenRange.Of(range), floor);
 
     /// <inheritdoc/>
     public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
@@ -68,7 +68,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
                 RecordPush push => await StoreAsync(push, ringEpoch, cancellation).ConfigureAwait(false),
                 TransferQuery query => await RangeAsync(query, cancellation).ConfigureAwait(false),
                 EntryOffer offer => await LackingAsync(offer, cancellation).ConfigureAwait(false),
-                PurgeRequest purge when Purger is { } purger => await purger.AnswerAsync(purge, cancellation).ConfigureAwait(false),
+                PurgeRequest purge when Purger is { } purger => await purger.HandleAsync(purge, cancellation).ConfigureAwait(false),
                 PurgeNumbersQuery => new PurgeNumbers(Purges.Encoded),
                 _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unsupported request {request.GetType().Name}"),
             };

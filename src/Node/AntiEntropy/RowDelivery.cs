@@ -13,7 +13,7 @@ internal static class RowDelivery
     /// True if a replica rejected the records because of their content rather than its own state: they are too large for a lane, would
     /// create too many siblings, or are corrupt.
     /// </summary>
-    public static bool IsOfContent(ReplicaReply reply) =>
+    public static bool IsContentError(ReplicaReply reply) =>
         reply is ReplicaRefusal { Reason: RefusalReason.Unreadable or RefusalReason.TooManySiblings };
 
     /// <summary>Delivers all rows that can be delivered.</summary>
@@ -25,7 +25,7 @@ internal static class RowDelivery
         RecordPush push, Func<RecordPush, Task<ReplicaReply>> send, Action<ReplicaRow, ReplicaRefusal> withhold)
     {
         var reply = await send(push).ConfigureAwait(false);
-        if (!IsOfContent(reply)) return reply;
+        if (!IsContentError(reply)) return reply;
         if (push.Rows.Length == 1)
         {
             withhold(push.Rows[0], (ReplicaRefusal)reply);

@@ -74,13 +74,13 @@ internal sealed class Coordinator : IRegisterPort
     public int Count { get; private set; }
 
     /// <summary>Writes that have responded and are still replicating.</summary>
-    public int CountBehind { get; private set; }
+    public int BackgroundCount { get; private set; }
 
     /// <summary>True if <see cref="Sweep"/> has nothing to do.</summary>
-    public bool IsAtRest => _checks.Count == 0 && _registers is not { DueAt: < long.MaxValue };
+    public bool IsIdle => _checks.Count == 0 && _registers is not { DueAt: < long.MaxValue };
 
     /// <summary>True if further writes must store hints at once instead of waiting for their remaining replicas.</summary>
-    public bool IsBackgroundFull => CountBehind >= 4 * Environment.RequestLimit;
+    public bool IsBackgroundFull => BackgroundCount >= 4 * Environment.RequestLimit;
 
     /// <summary>True if responses are probably slow because of load, which extra replica requests would make worse.</summary>
     public bool IsBusy => Count > Environment.RequestLimit / 2;
@@ -156,17 +156,17 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Handles a replica's response to the request with that number, or a local failure to deliver the request.</summary>
-    public void Answer(ulong number, ReplicaReply reply)
+    public void OnResponse(ulong number, ReplicaReply reply)
     {
         if (number % 2 != 0)
         {
-            Registers.Answer(number / 2, reply);
+            Registers.OnResponse(number / 2, reply);
             return;
         }
 
         // A dot request has two responses: the dot, and the acknowledgment after the sync.
-        var isLast = reply is not Minted;
-        if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) NoteSpeed(probe.Replica, probe.SentAt);
+        var isLast = reply is not DotAssigned;
+        if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) RecordLatency(probe.Replica, probe.SentAt);
         if (_repairs.Remove(number, out var repair) && reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
             Environment.AdoptPurge(repair.Token, stale.PurgeNumber);
         if (!_pending.TryGetValue(number, out var pending)) return;
@@ -176,7 +176,7 @@ internal sealed class Coordinator : IRegisterPort
             return;
         }
 
-        if (reply is ReplicaRecord) NoteSpeed(pending.Replica, pending.SentAt);
+        if (reply is ReplicaRecord) RecordLatency(pending.Replica, pending.SentAt);
         if (isLast)
         {
             _pending.Remove(number);
@@ -187,13 +187,13 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Fails all requests to a replica whose connection was lost.</summary>
-    public void PeerLost(ReplicaId replica)
+    public void OnPeerLost(ReplicaId replica)
     {
-        _registers?.PeerLost(replica);
+        _registers?.OnPeerLost(replica);
         foreach (var number in _probes.Where(probe => probe.Value.Replica == replica).Select(probe => probe.Key).ToList())
             _probes.Remove(number);
         foreach (var number in _pending.Where(pending => pending.Value.Replica == replica).Select(pending => pending.Key).ToList())
-            Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
+            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
     }
 
     /// <summary>Delivers ticks and deadlines. Called every few milliseconds.</summary>
@@ -224,7 +224,7 @@ internal sealed class Coordinator : IRegisterPort
 
         // The new ring has the same owners for this key; otherwise the operation would have moved to it.
         _pending[number] = pending with { RingEpoch = Ring.Epoch };
-        _port.Ask(pending.Replica, number, pending.Request, pending.Deadline, Ring.Epoch);
+        _port.Send(pending.Replica, number, pending.Request, pending.Deadline, Ring.Epoch);
     }
 
     /// <summary>Ticks twice per hedging delay, so that a slow response is noticed at most half a delay late.</summary>
@@ -237,10 +237,10 @@ internal sealed class Coordinator : IRegisterPort
     private ulong NewNumber() => _lastNumber += 2;
 
     /// <summary>Requests for strong keys have odd numbers, and all others even numbers.</summary>
-    void IRegisterPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
-        _port.Ask(replica, number * 2 + 1, request, deadline, ringEpoch);
+    void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
+        _port.Send(replica, number * 2 + 1, request, deadline, ringEpoch);
 
-    internal void NoteRead(long milliseconds) => _readLatencies.Add(milliseconds);
+    internal void RecordReadLatency(long milliseconds) => _readLatencies.Add(milliseconds);
 
     internal ulong Send(Operation operation, ReplicaId replica, ReplicaRequest request) =>
         Send(operation, replica, request, operation.Deadline);
@@ -253,7 +253,7 @@ internal sealed class Coordinator : IRegisterPort
         var number = NewNumber();
         _pending.Add(number, new PendingReplicaRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         operation.PendingRequests.Add(number);
-        _port.Ask(replica, number, request, deadline, operation.RingEpoch);
+        _port.Send(replica, number, request, deadline, operation.RingEpoch);
         return number;
     }
 
@@ -265,19 +265,19 @@ internal sealed class Coordinator : IRegisterPort
         {
             if (probe.Replica != replica) continue;
             // The previous probe is still pending, so count its age as the latency.
-            NoteSpeed(replica, probe.SentAt);
+            RecordLatency(replica, probe.SentAt);
             _probes.Remove(old);
             break;
         }
 
         var number = NewNumber();
         _probes.Add(number, (replica, Now));
-        _port.Ask(replica, number, new ReplicaRead(key.ToArray()), Now + 60_000, Ring?.Epoch ?? 0);
+        _port.Send(replica, number, new ReplicaRead(key.ToArray()), Now + 60_000, Ring?.Epoch ?? 0);
     }
 
-    private void NoteSpeed(ReplicaId replica, long sentAt)
+    private void RecordLatency(ReplicaId replica, long sentAt)
     {
-        if (Speeds.Note(replica, Now - sentAt)) Environment.SpeedChanged(Speeds.Slow);
+        if (Speeds.RecordLatency(replica, Now - sentAt)) Environment.SpeedChanged(Speeds.Slow);
     }
 
     /// <summary>Forgets an operation's pending requests, so that their responses are ignored. The replicas still execute them.</summary>
@@ -287,7 +287,7 @@ internal sealed class Coordinator : IRegisterPort
         {
             // A hedged read lost the race. Count its age as the latency, or a slow replica would never be detected.
             if (_pending.Remove(number, out var pending) && operation is ReadOperation && Now - pending.SentAt >= ReplicaSpeeds.Factor)
-                NoteSpeed(pending.Replica, pending.SentAt);
+                RecordLatency(pending.Replica, pending.SentAt);
         }
 
         operation.PendingRequests.Clear();
@@ -307,11 +307,11 @@ internal sealed class Coordinator : IRegisterPort
         }
 
         if (_repairs.Count < RepairLimit) _repairs.Add(number, (token, deadline));
-        _port.Ask(replica, number, store, deadline, ringEpoch);
+        _port.Send(replica, number, store, deadline, ringEpoch);
     }
 
     internal void SendOneWay(ReplicaId replica, ReplicaRequest request, long ringEpoch) =>
-        _port.Ask(replica, NewNumber(), request, Now + 1000, ringEpoch);
+        _port.Send(replica, NewNumber(), request, Now + 1000, ringEpoch);
 
     /// <summary>Responds to the client. The operation continues in the background until <see cref="End"/>.</summary>
     internal void Respond(Operation operation, ClientReply reply)
@@ -319,7 +319,7 @@ internal sealed class Coordinator : IRegisterPort
         if (!operation.IsInFlight || operation.HasResponded) return;
         operation.HasResponded = true;
         Count--;
-        CountBehind++;
+        BackgroundCount++;
         _port.Reply(operation.Ticket, reply);
     }
 
@@ -337,7 +337,7 @@ internal sealed class Coordinator : IRegisterPort
     {
         if (!operation.IsInFlight) return;
         operation.IsInFlight = false;
-        CountBehind--;
+        BackgroundCount--;
         CancelRequests(operation);
     }
 

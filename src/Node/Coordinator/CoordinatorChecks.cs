@@ -12,7 +12,7 @@ internal static class CoordinatorChecks
     public static RequestFailure? ValidateRecord(CoordinatorEnvironment environment, Ring ring, Record? record) =>
         record is null ? null
         : !ring.Seal.Knows(record.Vector) ? new StaleRing(ring.Epoch)
-        : record.DependsOnClock() && !environment.Clocks.MayJudge ? ClockFailure(environment, ring)
+        : record.DependsOnClock() && !environment.Clocks.CanCheckExpiry ? ClockFailure(environment, ring)
         : null;
 
     /// <summary>Checks the clock for a write that needs a timestamp or an expiration time.</summary>
@@ -22,8 +22,8 @@ internal static class CoordinatorChecks
     /// </remarks>
     public static RequestFailure? ValidateWrite(CoordinatorEnvironment environment, Ring ring, in WriteIntent write)
     {
-        var isUnsafe = (write.Policy == ConflictPolicy.LastWriteWins && !environment.Clocks.MayStamp)
-            || (write.Request is Put { TimeToLive: not null } && !environment.Clocks.MayJudge);
+        var isUnsafe = (write.Policy == ConflictPolicy.LastWriteWins && !environment.Clocks.CanTimestamp)
+            || (write.Request is Put { TimeToLive: not null } && !environment.Clocks.CanCheckExpiry);
         return isUnsafe ? ClockFailure(environment, ring) : null;
     }
 

@@ -9,10 +9,10 @@ internal interface ICoordinatorPort
 {
     /// <summary>
     /// Sends a request to a local or remote replica. The response, or a <see cref="ReplicaRefusal"/> if the request cannot be delivered,
-    /// arrives through <see cref="Coordinator.Answer"/>; it may also never arrive. A replica rejects the request if the partition's owners
-    /// have changed since <paramref name="ringEpoch"/>.
+    /// arrives through <see cref="Coordinator.OnResponse"/>; it may also never arrive. A replica rejects the request if the partition's
+    /// owners have changed since <paramref name="ringEpoch"/>.
     /// </summary>
-    void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
+    void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
 
     void Reply(ulong ticket, ClientReply reply);
 }

@@ -90,7 +90,7 @@ internal sealed class IdentityCheck
     public void Use(IEnumerable<ReplicaId> others)
     {
         lock (_gate) _others = [.. others];
-        Look();
+        Evaluate();
     }
 
     /// <summary>Records that a peer has confirmed the disk.</summary>
@@ -107,7 +107,7 @@ internal sealed class IdentityCheck
             _outlivedBy.Remove(by);
         }
 
-        Look();
+        Evaluate();
     }
 
     /// <summary>
@@ -132,7 +132,7 @@ internal sealed class IdentityCheck
     }
 
     /// <summary>Evaluates the confirmations and the timeout. Must be polled until the disk is accepted.</summary>
-    public void Look()
+    public void Evaluate()
     {
         lock (_gate)
         {

@@ -60,7 +60,7 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
         var isLost = request switch
         {
             ReplicaRead read => IsLost(read.Key.Span),
-            MintRequest mint => IsLost(mint.Key.Span),
+            AssignDotRequest dotRequest => IsLost(dotRequest.Key.Span),
             RegisterRequest register => IsLost(register.Key.Span),
             ReplicaScan { TakesPartial: false } scan => IsLost(scan.From.Span, scan.Until.Span, isStrong: false),
             _ => false,

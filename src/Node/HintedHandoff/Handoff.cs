@@ -60,7 +60,7 @@ internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Fail
 /// <param name="local">Reads and removes the hints' rows.</param>
 /// <param name="send">Sends a request to another node.</param>
 /// <param name="rateLimiter">Limits the rate of bytes sent.</param>
-internal sealed class Handoff(HintIndex index, IHintSide local, AskReplica send, IRateLimiter rateLimiter)
+internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica send, IRateLimiter rateLimiter)
 {
     /// <summary>The clock that decides when withheld hints are tried again.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <param name="send">Sends a request to a replica; used only for the local one.</param>
 /// <param name="settleStores">Waits until everything that the stores have accepted is durable.</param>
 internal sealed class StoredCopies(
-    ImmutableArray<IStorageEngine> stores, ReplicaId self, AskReplica send,
+    ImmutableArray<IStorageEngine> stores, ReplicaId self, SendToReplica send,
     Func<CancellationToken, Task<ReplicaReply>> settleStores) : ICopySide
 {
     /// <inheritdoc/>

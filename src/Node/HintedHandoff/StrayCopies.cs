@@ -105,7 +105,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         foreach (var range in hints.RangesOf(target))
         {
             if (await SettleAsync(ring, target, range, cancellation).ConfigureAwait(false) is not { } refusal) continue;
-            if (!RowDelivery.IsOfContent(refusal)) return refusal;
+            if (!RowDelivery.IsContentError(refusal)) return refusal;
             withheld ??= refusal;
         }
 

@@ -110,9 +110,9 @@ public sealed class AkkaKvNode : IAsyncDisposable
         NodeSystems? systems = null;
         try
         {
-            app.Use(next => http => ServerErrors.AnswerAsync(http, next));
+            app.Use(next => http => ServerErrors.InvokeAsync(http, next));
             var early = new EarlyResponses();
-            app.Use(next => http => early.AnswerAsync(http, next));
+            app.Use(next => http => early.InvokeAsync(http, next));
             app.MapAkkaKv();
             NodeTelemetry.Map(app, settings);
             // Start the HTTP server before opening the stores, so that health checks get a response during log replay after a crash.

@@ -16,7 +16,7 @@ internal interface ILanePort
     void ToCoordinator(Token token, CoordinatorWork work);
 
     /// <summary>A response for this node. Returns false if its number matches no local sender (<see cref="SenderMark"/>).</summary>
-    bool TryAnswer(Answer response);
+    bool TryDeliverResponse(WorkResponse response);
 
     /// <summary>The peer's report of its hints for this node.</summary>
     void Reported(HintReport report);
@@ -78,7 +78,7 @@ internal sealed class LaneProtocol
     private long Now => Monotonic.Milliseconds(_time);
 
     /// <summary>Starts a new inbound session, and drops incomplete messages from the previous one.</summary>
-    public void OpenFromThere(ulong session) => _inbox.Open(session);
+    public void OpenInbound(ulong session) => _inbox.Open(session);
 
     /// <summary>Handles a frame of the inbound session.</summary>
     /// <returns>The acknowledgment to send; null for none.</returns>
@@ -99,7 +99,7 @@ internal sealed class LaneProtocol
     }
 
     /// <summary>Queues a request. Returns null on success, or the rejection for its sender.</summary>
-    public ReplicaRefusal? Ask(LaneWork work)
+    public ReplicaRefusal? SendRequest(LaneWork work)
     {
         Debug.Assert(work.RingEpoch == long.MaxValue || work.RingEpoch <= RingEpoch, "No sender may use a newer ring than the lane.");
         if (!Outbox.IsOpen) return new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
@@ -108,9 +108,9 @@ internal sealed class LaneProtocol
     }
 
     /// <summary>Queues the response to a peer's request.</summary>
-    public void Answer(Answer response)
+    public void SendResponse(WorkResponse response)
     {
-        if (response.Message is Minted || Enqueue(response.Number, response.Message, long.MaxValue) is not { } refusal) return;
+        if (response.Message is DotAssigned || Enqueue(response.Number, response.Message, long.MaxValue) is not { } refusal) return;
         // The response exceeds the remaining capacity or the message size limit. Tell the peer, which would otherwise wait in vain.
         IProtocolMessage? substitute = response.Message switch
         {
@@ -168,7 +168,7 @@ internal sealed class LaneProtocol
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
-        else Answer(new Answer(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
+        else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
 
     private void Dispatch(HeldRequest held)
@@ -188,11 +188,11 @@ internal sealed class LaneProtocol
                 break;
             case ClientRequest or Scan when Routing.TokenOf(message) is { } token:
                 if (_ring() is { } ring && ringEpoch < RingFence.ChangedIn(ring, new TokenRange(token, token)))
-                    Answer(new Answer(number, new StaleRing(ring.Epoch)));
+                    SendResponse(new WorkResponse(number, new StaleRing(ring.Epoch)));
                 else
                     _port.ToCoordinator(token, new CoordinatorWork(number, message, deadline));
                 break;
-            case ReplicaReply or ClientReply when _port.TryAnswer(new Answer(number, message)):
+            case ReplicaReply or ClientReply when _port.TryDeliverResponse(new WorkResponse(number, message)):
                 break;
             default:
                 _port.Report($"{PeerName} sent an unexpected {message.GetType().Name} on its lane", null);

@@ -61,10 +61,10 @@ internal sealed class ClockWatch
     }
 
     /// <summary>True if this clock may be used for timestamps: neither the physical clock nor the hybrid clock is too far ahead.</summary>
-    public bool MayStamp => LeadMilliseconds <= ToleranceMilliseconds && !Hybrid.IsAhead;
+    public bool CanTimestamp => LeadMilliseconds <= ToleranceMilliseconds && !Hybrid.IsAhead;
 
     /// <summary>True if this clock may be used to set expiries and to decide what has expired.</summary>
-    public bool MayJudge => Math.Abs(LeadMilliseconds) <= ToleranceMilliseconds;
+    public bool CanCheckExpiry => Math.Abs(LeadMilliseconds) <= ToleranceMilliseconds;
 
     /// <summary>
     /// Values that expired at or before this Unix time, in milliseconds, may be dropped; null while none may. This needs a clock within
@@ -88,7 +88,7 @@ internal sealed class ClockWatch
     /// The peers seen in the last minute whose clocks are out of tolerance, and how far each is ahead of this clock. Empty if this clock is
     /// itself out of tolerance.
     /// </summary>
-    public IReadOnlyList<(ReplicaId Peer, long LeadMilliseconds)> PeersOff()
+    public IReadOnlyList<(ReplicaId Peer, long LeadMilliseconds)> SkewedPeers()
     {
         lock (_gate)
         {

@@ -114,13 +114,13 @@ internal sealed class Liveness
     }
 
     /// <summary>Records that a member acknowledged messages on its lane.</summary>
-    public void Answered(ReplicaId peer, long now)
+    public void Responded(ReplicaId peer, long now)
     {
         lock (_gate)
         {
             if (!_peers.TryGetValue(peer, out var evidence)) return;
             evidence.Heard(now);
-            evidence.Answered(now);
+            evidence.Responded(now);
         }
     }
 
@@ -174,9 +174,9 @@ internal sealed class Liveness
     }
 
     /// <summary>True if a member's actor system is proven dead, because a newer system of the same replica has connected.</summary>
-    public bool IsSucceeded(ReplicaId peer, int akkaUid)
+    public bool IsSuperseded(ReplicaId peer, int akkaUid)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.IsSucceeded(akkaUid);
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.IsSuperseded(akkaUid);
     }
 
     /// <summary>Creates this node's heartbeat for a member. The caller adds the Akka cluster state.</summary>
@@ -193,13 +193,13 @@ internal sealed class Liveness
     /// <summary>Handles a member's heartbeat.</summary>
     /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds. Null if this heartbeat is the first from
     /// its process, or is ignored.</returns>
-    public long? Take(SignOfLife heartbeat, long now)
+    public long? OnHeartbeat(SignOfLife heartbeat, long now)
     {
         lock (_gate)
         {
             if (heartbeat.ClusterId != _cluster || !_peers.TryGetValue(heartbeat.Replica, out var evidence)) return null;
             var (before, known) = (evidence.HeartbeatAt, evidence.Known);
-            if (!evidence.Take(heartbeat, now)) return null;
+            if (!evidence.OnHeartbeat(heartbeat, now)) return null;
             RecordSuspicions(heartbeat, now);
             return before is { } last && heartbeat.Incarnation.Starts == known.Starts ? Math.Max(0, now - last - _settings.Interval) : null;
         }

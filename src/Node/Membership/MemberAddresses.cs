@@ -54,7 +54,7 @@ internal sealed class MemberAddresses(ReplicaId self)
     public void SetLanePort(ReplicaId replica, int port) => _lanePorts[replica] = port;
 
     /// <summary>Handles a new ring. If it changes the address of a member, that address is newer than the announced one.</summary>
-    public void Take(Ring? before, Ring ring)
+    public void OnRing(Ring? before, Ring ring)
     {
         foreach (var member in ring.Members.Where(member => member.ReplicaId != self))
         {

@@ -40,14 +40,14 @@ internal sealed class PeerEvidence
     public PeerEvidence(LivenessSettings settings, long now)
     {
         _settings = settings;
-        HeardAt = AnsweredAt = _closedAt = now;
+        HeardAt = RespondedAt = _closedAt = now;
     }
 
     /// <summary>When the member's latest message arrived.</summary>
     public long HeardAt { get; private set; }
 
     /// <summary>The send time of the latest message that the member is known to have received.</summary>
-    public long AnsweredAt { get; private set; }
+    public long RespondedAt { get; private set; }
 
     /// <summary>When the latest heartbeat arrived; null before the first.</summary>
     public long? HeartbeatAt { get; private set; }
@@ -74,20 +74,20 @@ internal sealed class PeerEvidence
     public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter;
 
     /// <summary>True if the member's next message or echo is late. The member may not be suspected yet.</summary>
-    public bool IsLate(long now) => now - Math.Min(HeardAt, AnsweredAt) > _settings.LateAfter;
+    public bool IsLate(long now) => now - Math.Min(HeardAt, RespondedAt) > _settings.LateAfter;
 
     /// <summary>True if a newer actor system of the same replica has connected after this one.</summary>
-    public bool IsSucceeded(int akkaUid) => _systems.Count > 1 && _systems[^1] != akkaUid && _systems.Contains(akkaUid);
+    public bool IsSuperseded(int akkaUid) => _systems.Count > 1 && _systems[^1] != akkaUid && _systems.Contains(akkaUid);
 
     /// <summary>Records that a message arrived from the member.</summary>
     public void Heard(long now) => HeardAt = Math.Max(HeardAt, now);
 
     /// <summary>Records that the member received a message that was sent at the given time.</summary>
-    public void Answered(long sentAt) => AnsweredAt = Math.Max(AnsweredAt, sentAt);
+    public void Responded(long sentAt) => RespondedAt = Math.Max(RespondedAt, sentAt);
 
     /// <summary>Handles a heartbeat.</summary>
     /// <returns>False if the heartbeat is ignored because it is from an earlier process or actor system.</returns>
-    public bool Take(SignOfLife heartbeat, long now)
+    public bool OnHeartbeat(SignOfLife heartbeat, long now)
     {
         if (heartbeat.Incarnation < Known) return false;
         if (_systems.Count == 0 || _systems[^1] != heartbeat.AkkaUid)
@@ -103,7 +103,7 @@ internal sealed class PeerEvidence
         (Known, Echo, LatestHeartbeat, HeartbeatAt) = (heartbeat.Incarnation, heartbeat.SentAt, heartbeat, now);
         Heard(now);
         // The echo may be a clock reading from before this machine rebooted, and can then be in the future.
-        if (heartbeat.Echo <= now) Answered(heartbeat.Echo);
+        if (heartbeat.Echo <= now) Responded(heartbeat.Echo);
         return true;
     }
 
@@ -119,7 +119,7 @@ internal sealed class PeerEvidence
     public void ExtendDeadlines(long milliseconds, long now)
     {
         HeardAt = Math.Min(now, HeardAt + milliseconds);
-        AnsweredAt = Math.Min(now, AnsweredAt + milliseconds);
+        RespondedAt = Math.Min(now, RespondedAt + milliseconds);
         _closedAt = Math.Min(now, _closedAt + milliseconds);
     }
 
@@ -175,7 +175,7 @@ internal sealed class PeerEvidence
     private string? WhyOverdue(long now, long limit)
     {
         if (now - HeardAt > limit) return Text($"it has been silent for {now - HeardAt} ms");
-        if (now - AnsweredAt > limit) return Text($"its messages arrive, but it has received nothing for {now - AnsweredAt} ms");
+        if (now - RespondedAt > limit) return Text($"its messages arrive, but it has received nothing for {now - RespondedAt} ms");
         if (_isLaneOpen) return null;
         // Suspect the member sooner if an open connection broke and nothing has arrived since. If the connection merely cannot be opened,
         // the full timeout applies.

@@ -60,7 +60,7 @@ internal sealed class RingMajorityDowning
         foreach (var member in candidates)
         {
             var key = (member.Address, member.Uid);
-            if (member.Replica is { } replica && liveness.IsSucceeded(replica, member.Uid))
+            if (member.Replica is { } replica && liveness.IsSuperseded(replica, member.Uid))
             {
                 downings.Add(new Downing(member.Address, "its replica has a newer actor system"));
                 continue;

@@ -5,13 +5,15 @@ namespace AkkaKv.Node;
 
 // Messages between the actors of one node. None of them leaves the process.
 
-/// <summary>Asks a coordinator to handle a request. The response is an <see cref="Answer"/>.</summary>
+/// <summary>Asks a coordinator to handle a request. The response is an <see cref="WorkResponse"/>.</summary>
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
 /// <param name="Request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
 /// <param name="Deadline">In monotonic milliseconds.</param>
 internal sealed record CoordinatorWork(ulong Number, IProtocolMessage Request, long Deadline) : INoSerializationVerificationNeeded;
 
-/// <summary>Sends a request to a store. The response is one <see cref="Answer"/>, or two for a <see cref="MintRequest"/>.</summary>
+/// <summary>
+/// Sends a request to a store. The response is one <see cref="WorkResponse"/>, or two for a <see cref="AssignDotRequest"/>.
+/// </summary>
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
 /// <param name="Request">The request.</param>
 /// <param name="Deadline">When the sender stops waiting, in monotonic milliseconds.</param>
@@ -24,8 +26,8 @@ internal sealed record ReplicaWork(ulong Number, ReplicaRequest Request, long De
 }
 
 /// <summary>
-/// Asks a lane (the multiplexed channel to a peer) to send a request. The response is an <see cref="Answer"/> that carries the peer's reply
-/// or the lane's own rejection.
+/// Asks a lane (the multiplexed channel to a peer) to send a request. The response is an <see cref="WorkResponse"/> that carries the peer's
+/// reply or the lane's own rejection.
 /// </summary>
 /// <param name="Number">The correlation ID, tagged with the sender's <see cref="SenderMark"/>.</param>
 /// <param name="Request">A <see cref="ReplicaRequest"/>, <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
@@ -42,7 +44,7 @@ internal sealed record LaneWork(ulong Number, IProtocolMessage Request, long Dea
 /// <summary>The response to any of the requests above.</summary>
 /// <param name="Number">The request's correlation ID.</param>
 /// <param name="Message">A <see cref="ReplicaReply"/> or <see cref="ClientReply"/>.</param>
-internal sealed record Answer(ulong Number, IProtocolMessage Message) : INoSerializationVerificationNeeded;
+internal sealed record WorkResponse(ulong Number, IProtocolMessage Message) : INoSerializationVerificationNeeded;
 
 /// <summary>The node has a new ring.</summary>
 internal sealed record RingChanged(Ring Ring) : INoSerializationVerificationNeeded;

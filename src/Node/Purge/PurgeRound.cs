@@ -58,7 +58,7 @@ internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 /// <param name="nameOf">The name of a member.</param>
 internal sealed class PurgeRound(
     RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members,
-    PurgeCandidates candidates, AskReplica ask, Func<ReplicaId, string> nameOf)
+    PurgeCandidates candidates, SendToReplica ask, Func<ReplicaId, string> nameOf)
 {
     private const uint CandidatesPerPage = 1000;
 

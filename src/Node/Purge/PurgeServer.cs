@@ -60,7 +60,7 @@ internal sealed class PurgeServer(
     public Action<TokenRange> CopiesFound { get; init; } = _ => { };
 
     /// <summary>Executes one step.</summary>
-    public async Task<ReplicaReply> AnswerAsync(PurgeRequest request, CancellationToken cancellation)
+    public async Task<ReplicaReply> HandleAsync(PurgeRequest request, CancellationToken cancellation)
     {
         if (standingOf(request.Range) is not { } standing || standing.Digest != request.Ticket.RingDigest)
             return new ReplicaRefusal(

@@ -20,7 +20,7 @@ internal sealed class RepairBudget(int slots, long leaseMilliseconds, long begun
     /// <param name="urgency">Jobs with a lower number go first.</param>
     /// <param name="isHolder">True if the job was granted a slot and has not released it.</param>
     /// <param name="now">Monotonic milliseconds.</param>
-    public bool Ask(int partition, long urgency, bool isHolder, long now)
+    public bool Request(int partition, long urgency, bool isHolder, long now)
     {
         foreach (var (holder, until) in _leases.ToList())
         {

@@ -215,7 +215,7 @@ internal sealed record RepairJob(int Partition) : IRepairMessage
     }
 
     /// <summary>Abandons a hint range that cannot be compared, for example because its node has left, and requests a full round.</summary>
-    public RepairJob GaveUpRange(long now) => Current is { Kind: RepairRoundKind.HintedRange }
+    public RepairJob AbandonRange(long now) => Current is { Kind: RepairRoundKind.HintedRange }
         ? (this with { HintedRanges = HintedRanges.RemoveAt(0), IsRequested = true }).Ended(ExchangeOutcome.Failed, now)
         : this;
 

@@ -60,11 +60,11 @@ internal sealed record PurgeDone(long Number, PurgeReport Report) : IRepairMessa
 /// <summary>The result of an exchange.</summary>
 internal sealed record ExchangeDone(long Number, ExchangeReport Report) : IRepairMessage;
 
-/// <summary>Requests or renews a slot in the budget. <see cref="PlaceGranted"/> is sent only if the job gets the slot.</summary>
-internal sealed record PlaceWanted(int Partition, long Urgency, bool IsHolder) : IRepairMessage;
+/// <summary>Requests or renews a slot in the budget. <see cref="SlotGranted"/> is sent only if the job gets the slot.</summary>
+internal sealed record SlotWanted(int Partition, long Urgency, bool IsHolder) : IRepairMessage;
 
 /// <summary>The job holds a slot for as long as it keeps renewing it.</summary>
-internal sealed record PlaceGranted(int Partition) : IRepairMessage;
+internal sealed record SlotGranted(int Partition) : IRepairMessage;
 
 /// <summary>The job releases its slot.</summary>
-internal sealed record PlaceReturned(int Partition) : IRepairMessage;
+internal sealed record SlotReturned(int Partition) : IRepairMessage;

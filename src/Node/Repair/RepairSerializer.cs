@@ -32,9 +32,9 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
         RepairShown => Shown,
         ExchangeOrder => Exchange,
         ExchangeDone => Done,
-        PlaceWanted => Wanted,
-        PlaceGranted => Granted,
-        PlaceReturned => Returned,
+        SlotWanted => Wanted,
+        SlotGranted => Granted,
+        SlotReturned => Returned,
         PurgeOrder => Purge,
         PurgeDone => Purged,
         _ => throw new SerializationException($"{o.GetType()} is not a repair message."),
@@ -56,8 +56,8 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
             Differences = done.Report.Differences,
             Bytes = done.Report.BytesSent + done.Report.BytesReceived,
         },
-        PlaceWanted wanted => new Wire.TokenRequest { Partition = wanted.Partition, Urgency = wanted.Urgency, IsHolder = wanted.IsHolder },
-        PlaceGranted granted => new Wire.TokenGrant { Partition = granted.Partition },
+        SlotWanted wanted => new Wire.TokenRequest { Partition = wanted.Partition, Urgency = wanted.Urgency, IsHolder = wanted.IsHolder },
+        SlotGranted granted => new Wire.TokenGrant { Partition = granted.Partition },
         PurgeOrder order => new Wire.PurgeOrder { Number = order.Number, Partition = order.Partition, Run = ToWire(order.Run) },
         PurgeDone done => new Wire.PurgeDone
         {
@@ -68,7 +68,7 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
             RingDigest = done.Report.RingDigest,
             Removed = done.Report.Removed,
         },
-        PlaceReturned returned => (IMessage)new Wire.TokenReturn { Partition = returned.Partition },
+        SlotReturned returned => (IMessage)new Wire.TokenReturn { Partition = returned.Partition },
         _ => throw new SerializationException($"{obj.GetType()} is not a repair message."),
     }).ToByteArray();
 
@@ -86,13 +86,13 @@ internal sealed class RepairSerializer(ExtendedActorSystem system) : SerializerW
                     ? new ExchangeOrder(order.Number, order.Partition, new ReplicaId(order.Peer)) : null!,
                 Done => FromWire(Wire.ExchangeDone.Parser.ParseFrom(bytes)),
                 Wanted => Wire.TokenRequest.Parser.ParseFrom(bytes) is var wanted
-                    ? new PlaceWanted(wanted.Partition, wanted.Urgency, wanted.IsHolder) : null!,
-                Granted => new PlaceGranted(Wire.TokenGrant.Parser.ParseFrom(bytes).Partition),
+                    ? new SlotWanted(wanted.Partition, wanted.Urgency, wanted.IsHolder) : null!,
+                Granted => new SlotGranted(Wire.TokenGrant.Parser.ParseFrom(bytes).Partition),
                 Purge => Wire.PurgeOrder.Parser.ParseFrom(bytes) is var purge
                     ? new PurgeOrder(purge.Number, purge.Partition, FromWire(purge.Run))
                     : null!,
                 Purged => FromWire(Wire.PurgeDone.Parser.ParseFrom(bytes)),
-                Returned => new PlaceReturned(Wire.TokenReturn.Parser.ParseFrom(bytes).Partition),
+                Returned => new SlotReturned(Wire.TokenReturn.Parser.ParseFrom(bytes).Partition),
                 _ => throw new SerializationException($"'{manifest}' is not a repair message manifest."),
             };
         }

@@ -175,7 +175,7 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     /// <summary>Sends the queued responses and clears the round. If the commit failed, every caller gets the rejection instead.</summary>
     public void End(IStorePort port, ReplicaRefusal? refusal)
     {
-        foreach (var (caller, number, reply) in _writers) port.Answer(caller, new Answer(number, refusal ?? reply));
+        foreach (var (caller, number, reply) in _writers) port.Respond(caller, new WorkResponse(number, refusal ?? reply));
         Clear();
     }
 

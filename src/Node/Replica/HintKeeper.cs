@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// The record. The replica usually has it already, but stores it again if it was handed off and removed in the meantime.
 /// </param>
 /// <param name="Targets">The replicas that may be missing the record.</param>
-internal sealed record KeepHints(ReplicaStore Store, IReadOnlyList<ReplicaId> Targets) : ReplicaRequest
+internal sealed record StoreHintsRequest(ReplicaStore Store, IReadOnlyList<ReplicaId> Targets) : ReplicaRequest
 {
     /// <inheritdoc/>
     internal override Token? RowToken => Store.RowToken;

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 internal interface IStorePort
 {
     /// <summary>Sends a response. Responses arrive in call order, and those from one step may be batched into one message.</summary>
-    void Answer(object caller, Answer answer);
+    void Respond(object caller, WorkResponse answer);
 
     /// <summary>
     /// Schedules a call to <see cref="StoreReplica.Drain"/> after the messages already in the replica's mailbox, so that their writes join

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>A write that is queued but not yet applied.</summary>
 /// <param name="Work">
-/// A <see cref="MintRequest"/>, <see cref="ReplicaStore"/>, <see cref="RemoveRequest"/> or <see cref="StoreBarrier"/>, for example.
+/// A <see cref="AssignDotRequest"/>, <see cref="ReplicaStore"/>, <see cref="RemoveRequest"/> or <see cref="StoreBarrier"/>, for example.
 /// </param>
 /// <param name="Caller">The recipient of the response.</param>
 /// <param name="RowKey">The row to change.</param>

@@ -66,7 +66,7 @@ internal sealed class RecordMerge
     }
 
     /// <summary>Assigns a dot to a write and adds it to the record. Retrying a write that already took effect changes nothing.</summary>
-    public WriteOutcome Mint(Record? held, MintRequest request)
+    public WriteOutcome AssignDot(Record? held, AssignDotRequest request)
     {
         var before = held;
         var token = Token.Of(request.Key.Span);
@@ -77,17 +77,17 @@ internal sealed class RecordMerge
             new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(held?.LatestTimestamp ?? default));
 
         // A retry is a no-op, unless it must replace all versions and its first attempt ended up as one sibling among others.
-        var isRetry = held is not null && (held.Knows(written) || (request.First != default && held.Vector.Covers(request.First)));
+        var isRetry = held is not null && (held.Knows(written) || (request.FirstDot != default && held.Vector.Covers(request.FirstDot)));
         if (isRetry && !(request.ReplacesAll && HasConcurrentSiblings(held!, written)))
             return new WriteOutcome(held, IsChanged: !held!.Equals(before));
-        if (request.IsChecked && before is not null && !(request.Seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
+        if (request.IsConditional && before is not null && !(request.Seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
-        var seenPast = request.Past;
+        var seenPast = request.Supersedes;
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) seenPast = seenPast.Without(pruned.ToHashSet());
-        if (RaiseEpochsIfLost(token, held, request.Past)) written = written with { Dot = new Dot(ActorOf(token), 1) };
+        if (RaiseEpochsIfLost(token, held, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
-        var isBlind = request.IsBlind || (request.KeepsOthers && held?.IsGone(request.ExpiredBy) == true);
+        var isBlind = request.IsBlind || (request.KeepsSiblings && held?.IsGone(request.ExpiredBy) == true);
         var past = isBlind && held is not null ? seenPast.Merge(held.Vector) : seenPast;
         var record = isRetry
             ? Record.WriteAgain(held!, past, written with { WriteId = written.WriteId.AsRetry() })

@@ -46,7 +46,7 @@ internal sealed class RingFence
     {
         ReplicaRead read => One(read.Key),
         ReplicaStore store => One(store.Key),
-        MintRequest mint => One(mint.Key),
+        AssignDotRequest dotRequest => One(dotRequest.Key),
         RegisterRequest register => One(register.Key),
         ReplicaScan { From.Length: >= RowKey.TokenBytes } scan => new TokenRange(RowKey.TokenOf(scan.From.Span), LastOf(scan)),
         _ => null,

@@ -115,15 +115,15 @@ internal sealed class RoundWriter(
             watch.Note(row.Key);
             if (!EnsureLoaded(round, write, row)) return;
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
-            if (_now >= write.Work.Deadline && write.Work.Request is MintRequest)
+            if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
-            else if (write.Work.Request is MintRequest mint) Mint(round, write, row, mint);
+            else if (write.Work.Request is AssignDotRequest dotRequest) AssignDot(round, write, row, dotRequest);
             else if (write.Work.Request is RewriteRequest) Rewrite(round, write, row);
             else if (write.Work.Request is RemoveRequest remove) Remove(round, write, row, remove);
             else if (write.Work.Request is PruneRequest prune) Prune(round, write, row, prune);
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
-            else if (write.Work.Request is KeepHints keep) Keep(round, write, row, keep);
+            else if (write.Work.Request is StoreHintsRequest keep) Keep(round, write, row, keep);
             else if (write.Work.Request is KeepRegisterHint hint) Keep(round, write, row, hint);
             else if (write.Work.Request is SettleHint settle) Settle(round, write, row, settle);
             else if (write.Work.Request is HintSettled settled)
@@ -148,11 +148,11 @@ internal sealed class RoundWriter(
         return false;
     }
 
-    private void Mint(CommitRound round, in PendingWrite write, RoundRow row, MintRequest mint)
+    private void AssignDot(CommitRound round, in PendingWrite write, RoundRow row, AssignDotRequest dotRequest)
     {
         // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
         var purgeNumber = merge.Purges.NumberOf(RowKey.TokenOf(row.Key));
-        var outcome = merge.Mint(row.Record, mint);
+        var outcome = merge.AssignDot(row.Record, dotRequest);
         if (outcome.Refusal is { Reason: RefusalReason.Changed } conflict)
         {
             // Respond after the commit: the conflicting write may be in this round, and the coordinator must see it when it rereads.
@@ -167,8 +167,8 @@ internal sealed class RoundWriter(
             Observer?.Applied(write, row.Record, outcome.Record);
             var encoded = RecordCodec.Encode(outcome.Record!);
             if (outcome.IsChanged) round.Replace(row, outcome.Record!, encoded);
-            foreach (var target in mint.HintsFor) Hints?.Keep(round, mint.Key, target, outcome.Record!, encoded.Length);
-            ReplyNow(write, new Minted(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
+            foreach (var target in dotRequest.HintsFor) Hints?.Keep(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
+            ReplyNow(write, new DotAssigned(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
             round.ReplyAfterCommit(write, Stored);
         }
     }
@@ -256,7 +256,7 @@ internal sealed class RoundWriter(
         round.ReplyAfterCommit(write, Stored);
     }
 
-    private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepHints keep)
+    private void Keep(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest keep)
     {
         var (token, incoming) = (RowKey.TokenOf(row.Key), RecordCodec.Decode(keep.Store.Record));
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
@@ -313,7 +313,8 @@ internal sealed class RoundWriter(
     }
 
     /// <summary>Responds without waiting for the commit.</summary>
-    private void ReplyNow(in PendingWrite write, ReplicaReply reply) => port.Answer(write.Caller, new Answer(write.Work.Number, reply));
+    private void ReplyNow(in PendingWrite write, ReplicaReply reply) =>
+        port.Respond(write.Caller, new WorkResponse(write.Work.Number, reply));
 
     [InlineArray(GroupLimit)]
     private struct KeyBuffer

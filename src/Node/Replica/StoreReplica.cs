@@ -15,10 +15,10 @@ namespace AkkaKv.Node;
 /// (<see cref="PendingWrites"/>).</para>
 /// <code>
 /// ReplicaRead                          -> ReplicaRecord, immediately from memory or after a disk read
-/// MintRequest                          -> Minted when applied, then ReplicaStored when durable
+/// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
 /// ReplicaStore                         -> ReplicaStored when durable
 /// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
-/// KeepHints, KeepRegisterHint          -> ReplicaStored when durable
+/// StoreHintsRequest, KeepRegisterHint  -> ReplicaStored when durable
 /// SettleHint, HintSettled              -> ReplicaStored when durable
 /// ReplicaScan                          -> ReplicaRows
 /// RemoveRequest, PruneRequest          -> PurgeApplied when durable
@@ -119,7 +119,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Handles a request.</summary>
-    public void Take(object caller, ReplicaWork work)
+    public void Handle(object caller, ReplicaWork work)
     {
         _readsCaller = caller;
         Begin(caller, work);
@@ -127,7 +127,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Handles several requests that arrived in one message.</summary>
-    public void Take(object caller, IReadOnlyList<ReplicaWork> requests)
+    public void Handle(object caller, IReadOnlyList<ReplicaWork> requests)
     {
         _readsCaller = caller;
         foreach (var work in requests) Begin(caller, work);
@@ -143,7 +143,7 @@ internal sealed class StoreReplica
         if (WhyReadOnly is { } why)
         {
             var refusal = new ReplicaRefusal(RefusalReason.ReadOnly, why);
-            while (_pending.TryTake(out var write)) _port.Answer(write.Caller, new Answer(write.Work.Number, refusal));
+            while (_pending.TryTake(out var write)) _port.Respond(write.Caller, new WorkResponse(write.Work.Number, refusal));
         }
         else if (_drops.Count == 0)
         {
@@ -228,14 +228,14 @@ internal sealed class StoreReplica
 
         if (Gate?.WhyNot(work.Request) is { } closed)
         {
-            _port.Answer(caller, new Answer(work.Number, closed));
+            _port.Respond(caller, new WorkResponse(work.Number, closed));
             return;
         }
 
         // Writes are checked against the ring when they are applied.
         if (work.Request is ReplicaRead or ReplicaScan && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
         {
-            _port.Answer(caller, new Answer(work.Number, refusal));
+            _port.Respond(caller, new WorkResponse(work.Number, refusal));
             return;
         }
 
@@ -249,8 +249,8 @@ internal sealed class StoreReplica
             case ReplicaScan scan:
                 _port.Scan(caller, work.Number, scan);
                 break;
-            case MintRequest mint:
-                Enqueue(caller, work, RowKey.Of(mint.Key.Span));
+            case AssignDotRequest dotRequest:
+                Enqueue(caller, work, RowKey.Of(dotRequest.Key.Span));
                 break;
             case ReplicaStore store:
                 Enqueue(caller, work, RowKey.Of(store.Key.Span));
@@ -258,7 +258,7 @@ internal sealed class StoreReplica
             case RegisterRequest register:
                 Enqueue(caller, work, RowKey.Of(register.Key.Span));
                 break;
-            case KeepHints keep:
+            case StoreHintsRequest keep:
                 Enqueue(caller, work, RowKey.Of(keep.Store.Key.Span));
                 break;
             case KeepRegisterHint hint:
@@ -330,7 +330,7 @@ internal sealed class StoreReplica
         else if (row.Lookup != MemoryLookup.OnDisk)
         {
             var value = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
-            _port.Answer(_readsCaller, new Answer(number, ReplyOf(read, value, purge)));
+            _port.Respond(_readsCaller, new WorkResponse(number, ReplyOf(read, value, purge)));
         }
         else if (!_port.TryRead(_readsCaller, number, read, rowKey, purge))
         {
@@ -439,5 +439,5 @@ internal sealed class StoreReplica
             : new Token(ulong.MaxValue);
 
     private void Reject(object caller, ulong number, RefusalReason reason, string detail) =>
-        _port.Answer(caller, new Answer(number, new ReplicaRefusal(reason, detail)));
+        _port.Respond(caller, new WorkResponse(number, new ReplicaRefusal(reason, detail)));
 }

@@ -70,7 +70,7 @@ internal sealed class FoundingProposal(
     }
 
     /// <summary>Handles a vote.</summary>
-    public void Take(IControlMessage vote, long now)
+    public void OnVote(IControlMessage vote, long now)
     {
         if (_attempt is null) return;
         if (vote is RingPromise { AcceptedRing.Length: > 0 } promise && promise.Ballot == _attempt.Ballot
@@ -98,7 +98,7 @@ internal sealed class FoundingProposal(
 
         // A previously accepted ring may not include this node, in which case its vote does not count.
         if (vote is not RingReject && !_voters.Contains(voter)) return;
-        if (_attempt.Take(vote) is { } next) StartPhase(next);
+        if (_attempt.Handle(vote) is { } next) StartPhase(next);
         if (_attempt.Beaten is not { } beaten) return;
         _round = Math.Max(_round, beaten.Round);
         _notBefore = now + random.Next(1000, 3000);

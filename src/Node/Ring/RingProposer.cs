@@ -47,7 +47,7 @@ internal sealed class RingProposer
 
     /// <summary>Handles a voter's response.</summary>
     /// <returns>The next message for all voters; null if there is none yet.</returns>
-    public IControlMessage? Take(IControlMessage response)
+    public IControlMessage? Handle(IControlMessage response)
     {
         switch (response)
         {

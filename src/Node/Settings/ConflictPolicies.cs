@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 internal sealed class ConflictPolicies
 {
     /// <summary>The number of rules is limited because every request searches them linearly.</summary>
-    public const int MostRules = 256;
+    public const int MaximumRules = 256;
 
     /// <summary>The policy names used in settings, commands and responses.</summary>
     public static ImmutableArray<(string Name, ConflictPolicy Policy)> Names { get; } =

@@ -34,7 +34,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     public void MayTakeEffect() => IsRepeated = Request is WriteRequest;
 
     /// <summary>Responds to the client, unless the request has already ended.</summary>
-    public void Answer(ClientReply result)
+    public void Respond(ClientReply result)
     {
         if (IsOver) return;
         IsOver = true;

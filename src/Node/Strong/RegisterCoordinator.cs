@@ -7,9 +7,9 @@ internal interface IRegisterPort
 {
     /// <summary>
     /// Sends a request to a replica, which may be the local one. The response, or a locally generated <see cref="ReplicaRefusal"/>, arrives
-    /// later through <see cref="RegisterCoordinator.Answer"/>. It may also never arrive.
+    /// later through <see cref="RegisterCoordinator.OnResponse"/>. It may also never arrive.
     /// </summary>
-    void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
+    void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
 }
 
 /// <summary>The node services and settings that a <see cref="RegisterCoordinator"/> uses.</summary>
@@ -104,7 +104,7 @@ internal sealed class RegisterCoordinator
     public long DueAt => Math.Min(_hints.DueAt, _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt);
 
     /// <summary>The error to return while this node's clock is too inaccurate to expire values; otherwise null.</summary>
-    public ClockOff? ClockFault => Environment.Clocks.MayJudge ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
+    public ClockOff? ClockFault => Environment.Clocks.CanCheckExpiry ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Monotonic.Milliseconds(Environment.Time);
@@ -155,13 +155,13 @@ internal sealed class RegisterCoordinator
         {
             var newest = tally.Newest;
             if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
-            else if (tally.IsAgreed) call.Answer(call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer);
-            else call.Answer(new RequestTimeout(0, 0));
+            else if (tally.IsAgreed) call.Respond(call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer);
+            else call.Respond(new RequestTimeout(0, 0));
         }, _ => otherwise());
     }
 
     /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
-    public void Answer(ulong number, ReplicaReply reply)
+    public void OnResponse(ulong number, ReplicaReply reply)
     {
         if (!_inFlight.Remove(number, out var sent))
         {
@@ -184,10 +184,10 @@ internal sealed class RegisterCoordinator
     }
 
     /// <summary>Fails the in-flight requests to a replica whose lane has gone down.</summary>
-    public void PeerLost(ReplicaId replica)
+    public void OnPeerLost(ReplicaId replica)
     {
         foreach (var number in _inFlight.Where(sent => sent.Value.Owner == replica).Select(sent => sent.Key).ToList())
-            Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
+            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
     }
 
     /// <summary>Resends or ends the broadcasts that are due, and restarts rounds after their backoff.</summary>
@@ -272,7 +272,7 @@ internal sealed class RegisterCoordinator
         {
             _inFlight.Add(++_lastNumber, (broadcast, owner));
             broadcast.Numbers.Add(_lastNumber);
-            _port.Ask(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
+            _port.Send(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
         }
     }
 
@@ -291,7 +291,7 @@ internal sealed class RegisterCoordinator
     {
         if (owner == Environment.Self || _ring.MemberOf(owner) is null) return;
         var deadline = Now + Environment.DefaultTimeoutMilliseconds;
-        _port.Ask(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), deadline, _ring.Epoch);
+        _port.Send(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), deadline, _ring.Epoch);
     }
 
     private bool IsOutdated(RegisterBroadcast broadcast) =>
@@ -300,13 +300,13 @@ internal sealed class RegisterCoordinator
     private void Read(RegisterCall call) => Broadcast(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
-        if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Answer(off);
+        if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
         else if (!newest.IsDeleted && newest.Revision < (ulong)_ring.Document.RevisionFloor) Propose(call);
-        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Answer(call.Shown(newest, now));
+        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Shown(newest, now));
         else Propose(call);
     }, tally =>
     {
-        if (tally.NotEnough is { } failure) call.Answer(failure);
+        if (tally.NotEnough is { } failure) call.Respond(failure);
         else Propose(call);
     });
 
@@ -314,7 +314,7 @@ internal sealed class RegisterCoordinator
     {
         if (call.Request is Get { IsForwardable: true })
         {
-            call.Answer(new ContendedRead());
+            call.Respond(new ContendedRead());
             return;
         }
 

@@ -65,7 +65,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         if (!ring.Conflicts.IsStrong(_key.Span))
         {
             // The key is ordinary again, so its replicas must not vote on it. Requests that were never proposed can be rerouted.
-            foreach (var call in _waiting) call.Answer(call.IsRepeated ? new RequestTimeout(0, 0) : new StaleRing(ring.Epoch));
+            foreach (var call in _waiting) call.Respond(call.IsRepeated ? new RequestTimeout(0, 0) : new StaleRing(ring.Epoch));
             coordinator.End(this);
             return;
         }
@@ -154,7 +154,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
             for (var i = 0; i < replies.Length; i++)
             {
                 coordinator.Leases.Decided(RowKey, batch[i].Request, replies[i], coordinator.Now);
-                batch[i].Answer(replies[i]);
+                batch[i].Respond(replies[i]);
             }
 
             Start();
@@ -182,7 +182,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     private void Reject(RequestFailure failure, bool onlyExpired = false)
     {
         var rejected = _waiting.FindAll(call => !call.IsRepeated && (!onlyExpired || call.Deadline <= _deadline));
-        foreach (var call in rejected) call.Answer(failure);
+        foreach (var call in rejected) call.Respond(failure);
         _waiting.RemoveAll(call => call.IsOver);
     }
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaKv.Node;
 
 /// <summary>The load of a node at one moment.</summary>
-internal readonly record struct LoadPoint(LoadFigures Reads, LoadFigures Writes);
+internal readonly record struct LoadPoint(LoadStatistics Reads, LoadStatistics Writes);
 
 /// <summary>The last few minutes of load, so that a newly opened chart has history. One thread writes; any thread may read.</summary>
 internal sealed class LoadHistory

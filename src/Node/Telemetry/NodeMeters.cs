@@ -61,13 +61,13 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> Rejoins => field ??= _meter.CreateCounter<long>(
         "akkakv.rejoins", "{rejoin}", "Actor system restarts after this node was downed or quarantined");
 
-    public Counter<long> WritesAgain => field ??= _meter.CreateCounter<long>(
+    public Counter<long> WritesReordered => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.reordered", "{write}", "Writes repeated to supersede an older write found on other replicas");
 
-    public Counter<long> HintsNotKept => field ??= _meter.CreateCounter<long>(
+    public Counter<long> HintsNotStored => field ??= _meter.CreateCounter<long>(
         "akkakv.hints.not_kept", "{hint}", "Hints that no node could store; anti-entropy repairs the missed writes");
 
-    public Counter<long> HintsHandedOver => field ??= _meter.CreateCounter<long>(
+    public Counter<long> HintsReplayed => field ??= _meter.CreateCounter<long>(
         "akkakv.hints.handed_over", "{record}", "Records replayed to other nodes by hinted handoff");
 
     public Counter<long> HintRanges => field ??= _meter.CreateCounter<long>(

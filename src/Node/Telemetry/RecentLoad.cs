@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="P50">The median latency.</param>
 /// <param name="P99">The 99th percentile latency.</param>
 /// <param name="P999">The 99.9th percentile latency.</param>
-internal readonly record struct LoadFigures(double PerSecond, TimeSpan P50, TimeSpan P99, TimeSpan P999);
+internal readonly record struct LoadStatistics(double PerSecond, TimeSpan P50, TimeSpan P99, TimeSpan P999);
 
 /// <summary>The rate and latency of the reads and writes that a node coordinated in the last ten seconds, for status output.</summary>
 /// <remarks>
@@ -36,14 +36,14 @@ internal sealed class RecentLoad
     public void Remove(Part part) => ImmutableInterlocked.Update(ref _parts, parts => parts.Remove(part));
 
     /// <summary>The load of the last ten full seconds.</summary>
-    public LoadFigures Figures(bool ofWrites)
+    public LoadStatistics Statistics(bool ofWrites)
     {
         var counts = new long[Part.Buckets];
         var now = Part.SecondOf(_time, _time.GetTimestamp());
         foreach (var part in _parts) part.AddTo(counts, ofWrites, now - LookBackSeconds, now);
         var total = counts.Sum();
         if (total == 0) return default;
-        return new LoadFigures((double)total / LookBackSeconds, Exceeded(total / 2), Exceeded(total / 100), Exceeded(total / 1000));
+        return new LoadStatistics((double)total / LookBackSeconds, Exceeded(total / 2), Exceeded(total / 100), Exceeded(total / 1000));
 
         // The latency that the given number of requests exceed.
         TimeSpan Exceeded(long slower)

@@ -46,7 +46,7 @@ internal sealed record PullProgress(
 /// <param name="range">The partition.</param>
 /// <param name="checkpoint">Checkpoints the progress; durable when it returns.</param>
 internal sealed class PartitionPull(
-    PullProgress progress, AskReplica send, INearSide local, IRegisterSettler settler, IRateLimiter rateLimiter, RepairRange range,
+    PullProgress progress, SendToReplica send, ILocalSide local, IRegisterSettler settler, IRateLimiter rateLimiter, RepairRange range,
     Action<PullProgress> checkpoint)
 {
     /// <summary>Bytes between checkpoints. Data received after the last checkpoint is transferred again after a restart.</summary>
@@ -107,7 +107,7 @@ internal sealed class PartitionPull(
             }
 
             cancellation.ThrowIfCancellationRequested();
-            local.TakeFloor(range, page.Floor);
+            local.AdoptFloor(range, page.Floor);
             next = page.IsEnd || page.Rows.IsEmpty ? null : AskAsync(source, page.Rows[^1].RowKey, cancellation);
             if (page.Rows.IsEmpty) break;
             while (IsStoringEnough) await FinishPageAsync(cancellation).ConfigureAwait(false);

@@ -8,23 +8,23 @@ namespace AkkaKv.Node;
 /// written to in the meantime.
 /// </summary>
 /// <param name="exchange">Compares this node with the owners.</param>
-/// <param name="askStores">Sends a request to every store of this node.</param>
+/// <param name="queryStores">Sends a request to every store of this node.</param>
 /// <param name="rows">The partition's range of row keys.</param>
 /// <param name="partitions">The partition count that the caller expects.</param>
-internal sealed class RangeHandover(IPartitionExchange exchange, AskStores askStores, (byte[] From, byte[] Until) rows, int partitions)
+internal sealed class RangeHandover(IPartitionExchange exchange, QueryStores queryStores, (byte[] From, byte[] Until) rows, int partitions)
 {
     /// <summary>Hands off a partition and drops it.</summary>
     /// <returns>Why the partition is kept for now; null if it was dropped.</returns>
     public async Task<string?> RunAsync(int partition, ImmutableArray<ReplicaId> owners, CancellationToken cancellation)
     {
-        var watched = await askStores(new RangeWatchRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false);
+        var watched = await queryStores(new RangeWatchRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false);
         if (Refused(watched) is { } unwatched) return unwatched;
         var exchanges = owners.Select(owner => exchange.CompareAsync(partition, partitions, owner, ExchangeMode.Give, cancellation));
         var reports = await Task.WhenAll(exchanges).ConfigureAwait(false);
         if (reports.FirstOrDefault(report => report.Outcome == ExchangeOutcome.Failed) is { } failed)
             return $"could not send an owner its missing records: {failed.Detail}";
 
-        return Refused(await askStores(new RangeDropRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false));
+        return Refused(await queryStores(new RangeDropRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false));
     }
 
     private static string? Refused(ImmutableArray<ReplicaReply> replies) => replies.OfType<ReplicaRefusal>().FirstOrDefault()?.Detail;

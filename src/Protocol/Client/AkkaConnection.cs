@@ -35,7 +35,7 @@ internal sealed class AkkaConnection(IActorRef greeter, IActorRef node, ulong se
     public override void Dispose() => greeter.Tell(new ConnectionChange(this, IsOpen: false));
 
     /// <summary>Delivers a message from the node.</summary>
-    public void Take(IProtocolMessage message) => _received!(message);
+    public void OnMessage(IProtocolMessage message) => _received!(message);
 
     /// <summary>Tells the listener that the connection has ended.</summary>
     public void End(string reason) => _ended!(reason);

@@ -36,7 +36,7 @@ internal sealed class AkkaDialer : INodeDialer
 
         // In an application's own actor system, the client has no access to the certificate and cannot open a TLS connection itself.
         var isTrusted = _tls is not null || !_scheme.Contains("ssl", StringComparison.Ordinal);
-        if (response.Welcome.Self.TakesConnections && isTrusted)
+        if (response.Welcome.Self.HasLanePort && isTrusted)
         {
             var host = address[..address.LastIndexOf(':')];
             try

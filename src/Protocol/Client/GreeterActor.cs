@@ -70,7 +70,7 @@ internal sealed class GreeterActor : ReceiveActor
 
     private void Take(ulong session, IProtocolMessage message)
     {
-        if (_connections.TryGetValue(session, out var connection)) connection.Take(message);
+        if (_connections.TryGetValue(session, out var connection)) connection.OnMessage(message);
     }
 
     private void End(AkkaConnection connection, string reason)

@@ -76,12 +76,12 @@ internal sealed class RouterStore : IKeyValueStore
 
     /// <inheritdoc/>
     public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
-        AskAsync(request with { IsOfNode = true }, request.Timeout, cancellationToken);
+        AskAsync(request with { IsFromNode = true }, request.Timeout, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
         ClientStore.RepliesTo(gets, await AskAsync(
-            gets with { Gets = [.. gets.Gets.Select(get => get with { IsOfNode = true })] }, gets.Timeout,
+            gets with { Gets = [.. gets.Gets.Select(get => get with { IsFromNode = true })] }, gets.Timeout,
             cancellationToken).ConfigureAwait(false));
 
     /// <inheritdoc/>

@@ -127,7 +127,7 @@ public sealed class AdminCommandTests
     public async Task Cluster_show_should_add_the_names_of_the_nodes()
     {
         const string Names = """{"node":"n1","members":[{"name":"n1","address":"akka.tcp://akkakv@127.0.0.1:4053"}]}""";
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync(context.Request.Path == "/cluster/akka" ? Akka : Names);
@@ -336,9 +336,9 @@ public sealed class AdminCommandTests
             run.Text);
     }
 
-    private async Task<FakeDoor> ServerAsync(string body, int status = 200)
+    private async Task<FakeServer> ServerAsync(string body, int status = 200)
     {
-        var server = await FakeDoor.OpenAsync();
+        var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             _asked = $"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}";

@@ -41,7 +41,7 @@ public sealed class CommitCommandTests
 
     private static async Task<(CliRun Run, int Requests)> CommitAsync(string[] responses, params string[] options)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync(responses[server.Seen.Count - 1]);

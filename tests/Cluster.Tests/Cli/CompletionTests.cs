@@ -36,7 +36,7 @@ public sealed class CompletionTests
     [InlineData("n4", "replace", "n1")]
     public async Task Nodes_should_be_completed_from_the_cluster(string expected, params string[] words)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync(Plan);

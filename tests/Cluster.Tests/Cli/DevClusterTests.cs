@@ -14,7 +14,7 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_report_each_state_until_the_node_serves()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         Queue<string> answers = new([NotReady, Forming, Forming, Serving]);
         server.Script = (_, context) => AnswerAsync(context, answers.Dequeue());
         await using var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
@@ -27,7 +27,7 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_start_nodes_that_require_an_admin_token()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         Queue<int> statuses = new([401, 503, 401, 200]);
         server.Script = (_, context) =>
         {
@@ -44,7 +44,7 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_stop_waiting_when_a_node_exits_during_startup()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = (_, context) => AnswerAsync(context, Forming);
         await using var cluster = ClusterAt(server, 2, TimeProvider.System, out _, started: node =>
         {
@@ -61,7 +61,7 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_stay_up_when_a_node_exits()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = (_, context) => AnswerAsync(context, Serving);
         using var stop = new StopSignals();
         await using var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
@@ -79,7 +79,7 @@ public sealed class DevClusterTests
     public async Task Dev_should_restart_a_node_after_a_second_if_requested()
     {
         var time = new FakeTimeProvider();
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = (_, context) => AnswerAsync(context, Serving);
         using var stop = new StopSignals();
         await using var cluster = ClusterAt(server, 1, time, out var report, restarts: true);
@@ -103,7 +103,7 @@ public sealed class DevClusterTests
     [Fact]
     public async Task Dev_should_stop_every_node_at_the_end()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = (_, context) => AnswerAsync(context, Serving);
         var cluster = ClusterAt(server, 1, TimeProvider.System, out var report);
         await cluster.StartAsync(CancellationToken.None);
@@ -115,7 +115,7 @@ public sealed class DevClusterTests
     }
 
     private static DevCluster ClusterAt(
-        FakeDoor server, int nodes, TimeProvider time, out RecordedReport report, bool restarts = false, Action<FakeNode>? started = null)
+        FakeServer server, int nodes, TimeProvider time, out RecordedReport report, bool restarts = false, Action<FakeNode>? started = null)
     {
         var port = server.Address.Port;
         var plan = DevPlan.Create("nowhere", nodes, port, port > 30_000 ? port - 10_000 : port + 10_000);

@@ -10,7 +10,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_write_what_get_prints()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         var put = await CliRun.Of("put", "na me/ü", "@john", "--server", door.Address.ToString());
         var get = await CliRun.Of("get", "na me/ü", "--server", door.Address.ToString());
@@ -23,7 +23,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Command_line_with_invalid_unicode_should_be_rejected()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "put", "u\uD800", "v")).ExitCode);
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "put", "k", "v\uDC00")).ExitCode);
@@ -37,7 +37,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_send_quorum_conditions_and_context()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         await RunAsync(door, "put", "k", "v", "--w", "all", "--if-version", "[n1,1]", "--if-match", "\"e1\"", "--context", "token");
         await RunAsync(door, "delete", "k", "-w", "2", "--if-absent");
@@ -54,7 +54,7 @@ public sealed class KeyCommandTests
     [InlineData("*", "*")]
     public async Task Etag_should_be_taken_with_and_without_its_quotes(string typed, string sent)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         await RunAsync(door, "put", "lock", "me", "--if-match", typed);
 
@@ -64,8 +64,8 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_if_absent_should_report_an_existing_key()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Answer(412, "PreconditionFailed"));
+        await using var door = await FakeServer.OpenAsync();
+        door.FailFirst(FakeServer.Answer(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "lock", "me", "--if-absent");
 
@@ -79,7 +79,7 @@ public sealed class KeyCommandTests
     [InlineData("30d", "2592000")]
     public async Task Put_should_send_the_ttl_in_seconds(string typed, string seconds)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         Assert.Equal(ExitCode.Success, (await RunAsync(door, "put", "k", "v", "--ttl", typed)).ExitCode);
 
@@ -91,7 +91,7 @@ public sealed class KeyCommandTests
     public async Task Put_should_take_bytes_from_a_file_or_from_standard_input()
     {
         using var folder = new TemporaryFolder();
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         byte[] bytes = [0, 0xff, (byte)'\n'];
 
         await RunAsync(door, "put", "file", "--file", folder.Write("value", bytes));
@@ -110,7 +110,7 @@ public sealed class KeyCommandTests
     [InlineData("mentioned")]
     public async Task Put_should_take_the_value_from_a_pipe_unless_it_is_empty(string piped)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         var run = await CliRun.In(new() { Input = Encoding.UTF8.GetBytes(piped) }, "put", "k", "--server", door.Address.ToString());
 
@@ -122,7 +122,7 @@ public sealed class KeyCommandTests
     public async Task Put_should_reject_a_directory_and_an_oversized_value()
     {
         using var folder = new TemporaryFolder();
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         Assert.Contains("is a directory", (await RunAsync(door, "put", "k", "--file", folder.Path)).Error, StringComparison.Ordinal);
         Assert.Contains("too large", (await RunAsync(door, "put", "k", "--file", folder.Write("big", new byte[(1024 * 1024) + 1]))).Error, StringComparison.Ordinal);
@@ -132,7 +132,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_should_write_the_bytes_as_they_are_into_a_file()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         byte[][] values = [[0xff, 0], "a\nb\n"u8.ToArray(), "\u001b[1mred"u8.ToArray()];
 
         foreach (var value in values)
@@ -149,7 +149,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_should_show_binary_data_as_base64_on_a_terminal()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Store.Put([0, 1], [0xff, 0]);
 
         var shown = await CliRun.In(new() { OutputIsTerminal = true }, "get", "AAE=", "--key64", "--server", door.Address.ToString());
@@ -161,7 +161,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_and_delete_should_take_several_keys()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         await RunAsync(door, "put", "a", "1");
         await RunAsync(door, "put", "c", "3");
 
@@ -182,7 +182,7 @@ public sealed class KeyCommandTests
     [InlineData("delete", "a", "b", "--if-match", "e1")]
     public async Task Single_key_options_should_be_rejected_for_several_keys(params string[] args)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, args)).ExitCode);
         Assert.Empty(door.Seen);
@@ -191,7 +191,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_should_print_json_with_what_a_dependent_write_needs()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Store.Put("k"u8.ToArray(), "ü"u8.ToArray(), "text/plain");
 
         var run = await RunAsync(door, "get", "k", "--json");
@@ -205,7 +205,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_print_json()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         var run = await RunAsync(door, "put", "k", "v", "--json");
 
@@ -215,7 +215,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_should_show_all_siblings_with_their_versions()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         const string Siblings =
             """{"key":"cart","siblings":[{"value":"a","version":"[n1,2],[n2,1]"},{"deleted":true,"version":"[n1,3]"}]}""";
         door.Script = async (_, context) =>
@@ -246,10 +246,10 @@ public sealed class KeyCommandTests
     [InlineData(400, "BadContext", 2)]
     public async Task Commands_should_map_error_responses_to_exit_codes(int status, string error, int exitCode)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Answer(status, error)(context);
+            await FakeServer.Answer(status, error)(context);
             return true;
         };
 
@@ -263,7 +263,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Not_found_from_another_kind_of_server_should_not_mean_a_missing_key()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Script = async (_, context) =>
         {
             context.Response.StatusCode = 404;
@@ -280,8 +280,8 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Failed_condition_should_warn_if_the_first_attempt_may_have_been_applied()
     {
-        await using var door = await FakeDoor.OpenAsync();
-        door.FailFirst(FakeDoor.Drop, FakeDoor.Answer(412, "PreconditionFailed"));
+        await using var door = await FakeServer.OpenAsync();
+        door.FailFirst(FakeServer.Drop, FakeServer.Answer(412, "PreconditionFailed"));
 
         var run = await RunAsync(door, "put", "k", "v", "--if-absent");
 
@@ -292,7 +292,7 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Commands_should_list_the_servers_tried_when_none_responds()
     {
-        var nobody = await FakeDoor.ClosedAsync();
+        var nobody = await FakeServer.ClosedAsync();
 
         var run = await CliRun.In(WithServers(nobody.ToString()), "get", "k", "--timeout", "1ms");
 
@@ -304,8 +304,8 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Servers_named_on_the_command_line_should_come_before_the_environment()
     {
-        await using var named = await FakeDoor.OpenAsync();
-        await using var other = await FakeDoor.OpenAsync();
+        await using var named = await FakeServer.OpenAsync();
+        await using var other = await FakeServer.OpenAsync();
 
         await CliRun.In(WithServers(other.Address.ToString()), "put", "k", "v", "-s", named.Address.Authority);
         await CliRun.In(WithServers($" ,{other.Address}, "), "put", "k", "v");
@@ -355,7 +355,7 @@ public sealed class KeyCommandTests
     [InlineData("-5", "-5")]
     public async Task Add_should_print_the_sum(string by, params string[] typed)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Script = async (_, context) =>
         {
             await context.Response.WriteAsync("""{"key":"visits","value":"42","version":"7"}""");
@@ -374,17 +374,17 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Add_should_reject_a_non_integer_and_report_server_errors()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         Assert.Equal(ExitCode.Usage, (await RunAsync(door, "add", "visits", "many")).ExitCode);
         Assert.Empty(door.Seen);
 
-        door.FailFirst(FakeDoor.Answer(409, "UnfitValue"));
+        door.FailFirst(FakeServer.Answer(409, "UnfitValue"));
         var refused = await RunAsync(door, "add", "visits");
         Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue says the server.\n"), (refused.ExitCode, refused.Error));
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor door, params string[] args)
+    private static Task<CliRun> RunAsync(FakeServer door, params string[] args)
     {
         string[] server = ["--server", door.Address.ToString()];
         var dashes = Array.IndexOf(args, "--");

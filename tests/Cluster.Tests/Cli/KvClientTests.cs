@@ -16,7 +16,7 @@ public sealed class KvClientTests
     [Fact]
     public async Task Client_should_carry_every_byte_of_a_key()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var everyByte = Enumerable.Range(0, 256).Select(value => (byte)value).ToArray();
 
         await SendAsync(KvRequest.Put(everyByte, "v"u8.ToArray(), null), TimeProvider.System, server.Address);
@@ -27,8 +27,8 @@ public sealed class KvClientTests
     [Fact]
     public async Task Client_should_reuse_the_write_id_and_mark_retries()
     {
-        await using var server = await FakeDoor.OpenAsync();
-        server.FailFirst(FakeDoor.Drop, FakeDoor.Answer(503, "Timeout"));
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Drop, FakeServer.Answer(503, "Timeout"));
 
         var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
@@ -43,8 +43,8 @@ public sealed class KvClientTests
     [InlineData("Timeout", 1)]
     public async Task Stale_write_should_get_a_new_id_only_if_no_attempt_can_have_taken_effect(string firstError, int expectedIds)
     {
-        await using var server = await FakeDoor.OpenAsync();
-        server.FailFirst(FakeDoor.Answer(503, firstError), FakeDoor.Answer(503, "StaleWrite"));
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Answer(503, firstError), FakeServer.Answer(503, "StaleWrite"));
 
         var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
@@ -68,9 +68,9 @@ public sealed class KvClientTests
     [InlineData(429)]
     public async Task Client_should_fail_over_on_retryable_errors(int status)
     {
-        await using var first = await FakeDoor.OpenAsync();
-        await using var second = await FakeDoor.OpenAsync();
-        first.FailFirst(FakeDoor.Answer(status, "Overloaded", retryAfterSeconds: 1));
+        await using var first = await FakeServer.OpenAsync();
+        await using var second = await FakeServer.OpenAsync();
+        first.FailFirst(FakeServer.Answer(status, "Overloaded", retryAfterSeconds: 1));
 
         var response = await SendAsync(PutOfK(), TimeProvider.System, first.Address, second.Address);
 
@@ -86,8 +86,8 @@ public sealed class KvClientTests
     [InlineData(413)]
     public async Task Client_should_not_retry_a_final_error(int status)
     {
-        await using var server = await FakeDoor.OpenAsync();
-        server.FailFirst(FakeDoor.Answer(status, "Refused"));
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Answer(status, "Refused"));
 
         var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
@@ -98,10 +98,10 @@ public sealed class KvClientTests
     [Fact]
     public async Task Client_should_skip_servers_that_refuse_connections()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var response = await SendAsync(
-            PutOfK(), TimeProvider.System, await FakeDoor.ClosedAsync(), await FakeDoor.ClosedAsync(), server.Address);
+            PutOfK(), TimeProvider.System, await FakeServer.ClosedAsync(), await FakeServer.ClosedAsync(), server.Address);
 
         Assert.Equal(server.Address, response.Server);
     }
@@ -110,8 +110,8 @@ public sealed class KvClientTests
     public async Task Client_should_fail_over_when_a_server_times_out()
     {
         var time = new FakeTimeProvider();
-        await using var silent = await FakeDoor.OpenAsync();
-        await using var other = await FakeDoor.OpenAsync();
+        await using var silent = await FakeServer.OpenAsync();
+        await using var other = await FakeServer.OpenAsync();
         silent.Script = async (_, context) =>
         {
             time.Advance(TimeSpan.FromSeconds(7));
@@ -129,11 +129,11 @@ public sealed class KvClientTests
     public async Task Client_should_report_the_last_error_on_timeout()
     {
         var time = new FakeTimeProvider();
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             time.Advance(TimeSpan.FromSeconds(4));
-            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
+            await FakeServer.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
 
@@ -148,12 +148,12 @@ public sealed class KvClientTests
     public async Task Client_should_name_every_server_when_none_responds()
     {
         var time = new FakeTimeProvider();
-        await using var drops = await FakeDoor.OpenAsync();
-        var closed = await FakeDoor.ClosedAsync();
+        await using var drops = await FakeServer.OpenAsync();
+        var closed = await FakeServer.ClosedAsync();
         drops.Script = async (_, context) =>
         {
             time.Advance(TimeSpan.FromSeconds(6));
-            await FakeDoor.Drop(context);
+            await FakeServer.Drop(context);
             return true;
         };
 
@@ -169,7 +169,7 @@ public sealed class KvClientTests
     {
         var time = new FakeTimeProvider();
         var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, _) =>
         {
             time.Advance(TimeSpan.FromSeconds(1));
@@ -187,8 +187,8 @@ public sealed class KvClientTests
     [Fact]
     public async Task Client_should_not_send_a_timeout_to_routes_without_that_parameter()
     {
-        await using var server = await FakeDoor.OpenAsync();
-        server.FailFirst(FakeDoor.Answer(200, "None"));
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Answer(200, "None"));
 
         await SendAsync(KvRequest.Page(10, "a b"), TimeProvider.System, server.Address);
 

@@ -71,13 +71,13 @@ public sealed class ListCommandTests
         Assert.Contains($"--limit is {limit}; it must be a positive integer.", run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task<FakeDoor> OpenAsync()
+    private static async Task<FakeServer> OpenAsync()
     {
-        var server = await FakeDoor.OpenAsync();
+        var server = await FakeServer.OpenAsync();
         server.Store.Put("user:ü 1"u8.ToArray(), "Ann"u8.ToArray());
         server.Store.Put("user:ü 2"u8.ToArray(), "Bob"u8.ToArray());
         return server;
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor server, params string[] args) => CliRun.Of(["list", .. args, "--server", server.Address.ToString()]);
+    private static Task<CliRun> RunAsync(FakeServer server, params string[] args) => CliRun.Of(["list", .. args, "--server", server.Address.ToString()]);
 }

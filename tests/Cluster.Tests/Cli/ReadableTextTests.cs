@@ -23,7 +23,7 @@ public sealed class ReadableTextTests
     [Fact]
     public async Task Table_should_escape_control_characters()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             await context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(

@@ -72,9 +72,9 @@ public sealed class RepairCommandTests
         Assert.Contains("There are no repair jobs.", run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task<FakeDoor> ServerAsync(int status, string body, Action<HttpContext>? see = null)
+    private static async Task<FakeServer> ServerAsync(int status, string body, Action<HttpContext>? see = null)
     {
-        var server = await FakeDoor.OpenAsync();
+        var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             see?.Invoke(context);

@@ -114,7 +114,7 @@ public sealed class StatusCommandTests
         await using var serving = await ServerAsync(200, Serving);
 
         var run = await CliRun.Of(
-            "status", "--server", $"{(await FakeDoor.ClosedAsync()).Authority},{forming.Address.Authority},{serving.Address.Authority}");
+            "status", "--server", $"{(await FakeServer.ClosedAsync()).Authority},{forming.Address.Authority},{serving.Address.Authority}");
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.Single(forming.Seen);
@@ -131,9 +131,9 @@ public sealed class StatusCommandTests
         Assert.Contains("Is it an AkkaKv node", run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task<FakeDoor> ServerAsync(int status, string body)
+    private static async Task<FakeServer> ServerAsync(int status, string body)
     {
-        var server = await FakeDoor.OpenAsync();
+        var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
             context.Response.StatusCode = status;

@@ -7,7 +7,7 @@ public sealed class TopCommandTests
     [Fact]
     public async Task Top_should_show_unhealthy_nodes_first_and_fit_into_80_columns()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var asked = "";
         server.Script = async (_, context) =>
         {

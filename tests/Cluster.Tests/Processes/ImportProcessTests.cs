@@ -16,7 +16,7 @@ public sealed class ImportProcessTests
     public async Task Import_should_load_database_and_csv_libraries_only_when_needed()
     {
         if (!OperatingSystem.IsLinux()) return;
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var loaded = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var start = new ProcessStartInfo("dotnet") { RedirectStandardInput = true, RedirectStandardOutput = true };
         foreach (var word in new[] { Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), "import", "-", "--server", server.Address.ToString() })

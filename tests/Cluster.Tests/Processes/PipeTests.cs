@@ -17,7 +17,7 @@ public sealed class PipeTests
     [InlineData("cluster", "tail")]
     public async Task Command_should_exit_when_the_output_pipe_closes(params string[] command)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         // There is always another page, and never another event.
         server.Script = async (seen, context) =>
         {

@@ -30,9 +30,9 @@ public sealed class MultiRequestTests : TestKit
         Assert.IsType<Put>(put.Request);
         Assert.IsType<Delete>(delete.Request);
 
-        _second.Reply(new Answer(delete.Number, new TooManySiblings(100)));
+        _second.Reply(new WorkResponse(delete.Number, new TooManySiblings(100)));
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
-        _own.Reply(new Answer(put.Number, new Written(default, "e", "v")));
+        _own.Reply(new WorkResponse(put.Number, new Written(default, "e", "v")));
         var replies = ExpectMsg<MultiReply>().Replies;
         Assert.IsType<Written>(replies[0]);
         Assert.IsType<TooManySiblings>(replies[1]);
@@ -43,7 +43,7 @@ public sealed class MultiRequestTests : TestKit
     {
         _router.Tell(new RouterRequest(17, new MultiGet([new Get(Here), new Get(Here)]), null), TestActor);
         AnswerTogether(2);
-        ExpectMsg<Answer>(response => Assert.Equal((17ul, 2), (response.Number, ((MultiReply)response.Message).Replies.Length)));
+        ExpectMsg<WorkResponse>(response => Assert.Equal((17ul, 2), (response.Number, ((MultiReply)response.Message).Replies.Length)));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class MultiRequestTests : TestKit
         _router.Tell(new MultiGet([new Get(Here), new Get(Here)]) { Timeout = TimeSpan.FromMilliseconds(200) }, TestActor);
         var works = _own.ExpectMsg<Batch<CoordinatorWork>>().Items;
         Assert.All(works, work => Assert.Equal(Monotonic.Milliseconds(_node.Time) + 200, work.Deadline));
-        _own.Reply(new Answer(works[0].Number, new NotFound(default)));
+        _own.Reply(new WorkResponse(works[0].Number, new NotFound(default)));
         _node.Time.Advance(TimeSpan.FromMilliseconds(301));
         var replies = ExpectMsg<MultiReply>().Replies;
         Assert.IsType<NotFound>(replies[0]);
@@ -94,7 +94,7 @@ public sealed class MultiRequestTests : TestKit
     public void Single_keys_that_break_a_limit_should_fail_alone()
     {
         _router.Tell(new MultiGet([new Get(new byte[1025]), new Get(Here)]), TestActor);
-        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(default))));
+        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new WorkResponse(work.Number, new NotFound(default))));
         var replies = ExpectMsg<MultiReply>().Replies;
         Assert.IsType<KeyTooLarge>(replies[0]);
         Assert.IsType<NotFound>(replies[1]);
@@ -120,15 +120,15 @@ public sealed class MultiRequestTests : TestKit
     {
         var works = _own.ExpectMsg<Batch<CoordinatorWork>>().Items;
         Assert.Equal(count, works.Count);
-        _own.Reply(new Batch<Answer>([.. works.Select(work => new Answer(work.Number, new NotFound(default)))]));
+        _own.Reply(new Batch<WorkResponse>([.. works.Select(work => new WorkResponse(work.Number, new NotFound(default)))]));
     }
 
     [Fact]
     public void Value_that_does_not_fit_should_be_reported_and_later_smaller_values_sent()
     {
-        var gathering = new MultiGathering(new MultiGet([.. Enumerable.Repeat(new Get("k"), 6)]));
+        var gathering = new MultiResponses(new MultiGet([.. Enumerable.Repeat(new Get("k"), 6)]));
         for (var place = 0; place < 6; place++)
-            gathering.Answered(place, FoundOf(place == 5 ? 10 : 1024 * 1024));
+            gathering.Add(place, FoundOf(place == 5 ? 10 : 1024 * 1024));
         var reply = gathering.Reply();
         Assert.Equal([false, false, false, true, true, false], reply.Replies.Select(one => one is AnswerTooLarge));
         Assert.True(ProtocolCodec.Encode(reply).Length < LaneInbox.MaximumMessageBytes);

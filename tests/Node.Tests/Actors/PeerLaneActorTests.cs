@@ -116,7 +116,7 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(new LaneWelcome(hello.Session, Hello() with { Replica = LoneNode.Third }));
         _lane.Tell(new LaneWelcome(hello.Session + 1, Hello()));
         Work(1);
-        _coordinator.ExpectMsg<Answer>(response => response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
+        _coordinator.ExpectMsg<WorkResponse>(response => response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
         Assert.False(Peer.IsOpen);
     }
 
@@ -130,10 +130,10 @@ public sealed class PeerLaneActorTests : TestKit
         var item = Assert.Single(ExpectItems());
         Assert.Equal((number, MessageKind.ReplicaRead, 500.0), (item.Number, item.Kind, item.Remaining.TotalMilliseconds));
         _lane.Tell(FrameOf(ItemOf(number, new ReplicaStored())));
-        _coordinator.ExpectMsg<Answer>(response => response.Number == number && response.Message is ReplicaStored);
+        _coordinator.ExpectMsg<WorkResponse>(response => response.Number == number && response.Message is ReplicaStored);
 
         _lane.Tell(FrameOf(ItemOf(SenderMark.Of(0, 5) | 43, new NotReady("no"))));
-        _router.ExpectMsg<Answer>(response => response.Message is NotReady);
+        _router.ExpectMsg<WorkResponse>(response => response.Message is NotReady);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class PeerLaneActorTests : TestKit
         Assert.Equal(1ul, Expect<LaneAck>().Through);
         var work = _store.ExpectMsg<ReplicaWork>();
         Assert.Equal((9ul, Clock + 300), (work.Number, work.Deadline));
-        _store.Reply(new Answer(9, new ReplicaRecord(0, ReadOnlyMemory<byte>.Empty)));
+        _store.Reply(new WorkResponse(9, new ReplicaRecord(0, ReadOnlyMemory<byte>.Empty)));
         Assert.Equal((9ul, MessageKind.ReplicaRecord), Assert.Single(ExpectItems()) is var item ? (item.Number, item.Kind) : default);
     }
 
@@ -191,7 +191,7 @@ public sealed class PeerLaneActorTests : TestKit
     public void Work_on_a_closed_lane_should_be_rejected_immediately()
     {
         Work(7);
-        _coordinator.ExpectMsg<Answer>(
+        _coordinator.ExpectMsg<WorkResponse>(
             response => response.Number == 7 && response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
     }
 
@@ -203,7 +203,7 @@ public sealed class PeerLaneActorTests : TestKit
         for (ulong number = 1; number <= 12; number++)
             _lane.Tell(new LaneWork(number, new ReplicaStore("a"u8.ToArray(), value), long.MaxValue), _coordinator);
 
-        var refused = _coordinator.ExpectMsg<Answer>();
+        var refused = _coordinator.ExpectMsg<WorkResponse>();
         Assert.Equal(RefusalReason.Overloaded, Assert.IsType<ReplicaRefusal>(refused.Message).Reason);
     }
 
@@ -217,7 +217,7 @@ public sealed class PeerLaneActorTests : TestKit
         LostByAll();
         Assert.Contains("silent", Peer.Detail, StringComparison.Ordinal);
         Work(2);
-        _coordinator.ExpectMsg<Answer>(
+        _coordinator.ExpectMsg<WorkResponse>(
             response => response.Number == 2 && response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
     }
 

@@ -48,12 +48,12 @@ public sealed class RequestRouterActorTests : TestKit
     public void Response_should_go_to_the_caller()
     {
         Tell(new Get(_node.KeyOf(Self)));
-        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
+        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new WorkResponse(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
         ExpectMsg<NotFound>();
 
         _router.Tell(new RouterRequest(17, new Get(_node.KeyOf(Self)), null), TestActor);
-        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
-        ExpectMsg<Answer>(response => Assert.Equal((17ul, true), (response.Number, response.Message is NotFound)));
+        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new WorkResponse(work.Number, new NotFound(ReadOnlyMemory<byte>.Empty))));
+        ExpectMsg<WorkResponse>(response => Assert.Equal((17ul, true), (response.Number, response.Message is NotFound)));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class RequestRouterActorTests : TestKit
         var again = _third.ExpectMsg<LaneWork>();
         Assert.Equal(IdOf(first.Request).AsRetry(), IdOf(again.Request));
         Assert.Equal(first.Deadline, again.Deadline);
-        _third.Reply(new Answer(again.Number, new Written(ReadOnlyMemory<byte>.Empty, "", "")));
+        _third.Reply(new WorkResponse(again.Number, new Written(ReadOnlyMemory<byte>.Empty, "", "")));
         ExpectMsg<Written>();
     }
 
@@ -90,7 +90,7 @@ public sealed class RequestRouterActorTests : TestKit
         Lose(LoneNode.Third);
         var last = _own.ExpectMsg<CoordinatorWork>();
         Assert.True(IdOf(last.Request).IsRetry);
-        _own.Reply(new Answer(last.Number, new NotEnoughReplicas(2, 1)));
+        _own.Reply(new WorkResponse(last.Number, new NotEnoughReplicas(2, 1)));
 
         // The first two owners may have applied the write, so the outcome is unknown.
         ExpectMsg<RequestTimeout>();
@@ -100,13 +100,13 @@ public sealed class RequestRouterActorTests : TestKit
     public void Owner_that_cannot_serve_should_be_skipped_and_the_last_failure_reported()
     {
         Tell(new Put(_node.KeyOf(LoneNode.Second, LoneNode.Third), "x"u8.ToArray()));
-        _second.ExpectMsg<LaneWork>(work => _second.Reply(new Answer(work.Number, new Overloaded(TimeSpan.FromMilliseconds(5)))));
+        _second.ExpectMsg<LaneWork>(work => _second.Reply(new WorkResponse(work.Number, new Overloaded(TimeSpan.FromMilliseconds(5)))));
         _third.ExpectMsg<LaneWork>(work =>
         {
             Assert.False(IdOf(work.Request).IsRetry);
-            _third.Reply(new Answer(work.Number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane is closed")));
+            _third.Reply(new WorkResponse(work.Number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane is closed")));
         });
-        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new Answer(work.Number, new NotEnoughReplicas(2, 1))));
+        _own.ExpectMsg<CoordinatorWork>(work => _own.Reply(new WorkResponse(work.Number, new NotEnoughReplicas(2, 1))));
         ExpectMsg<NotEnoughReplicas>(failure => Assert.Equal((2, 1), (failure.Required, failure.Reachable)));
     }
 
@@ -118,7 +118,7 @@ public sealed class RequestRouterActorTests : TestKit
         foreach (var failure in definite)
         {
             Tell(new Put(_node.KeyOf(LoneNode.Second), "x"u8.ToArray()));
-            _second.ExpectMsg<LaneWork>(work => _second.Reply(new Answer(work.Number, failure)));
+            _second.ExpectMsg<LaneWork>(work => _second.Reply(new WorkResponse(work.Number, failure)));
             Assert.Equal(failure, ExpectMsg<RequestFailure>());
         }
     }
@@ -142,7 +142,7 @@ public sealed class RequestRouterActorTests : TestKit
         Tell(new Get(_node.KeyOf(Self)));
         ExpectMsg<Overloaded>();
 
-        _own.Send(_router, new Answer(first.Number, new NotFound(ReadOnlyMemory<byte>.Empty)));
+        _own.Send(_router, new WorkResponse(first.Number, new NotFound(ReadOnlyMemory<byte>.Empty)));
         ExpectMsg<NotFound>();
         Tell(new Get(_node.KeyOf(Self)));
         _own.ExpectMsg<CoordinatorWork>();
@@ -181,8 +181,8 @@ public sealed class RequestRouterActorTests : TestKit
         Tell(new Get(_node.KeyOf(Self)));
         var work = _own.ExpectMsg<CoordinatorWork>();
         var predecessor = work.Number - (1ul << 48);
-        _own.Send(_router, new Answer(predecessor, new NotFound(ReadOnlyMemory<byte>.Empty)));
-        _own.Send(_router, new Answer(work.Number, new RequestTimeout(1, 2)));
+        _own.Send(_router, new WorkResponse(predecessor, new NotFound(ReadOnlyMemory<byte>.Empty)));
+        _own.Send(_router, new WorkResponse(work.Number, new RequestTimeout(1, 2)));
         ExpectMsg<RequestTimeout>();
     }
 

@@ -16,7 +16,7 @@ public sealed class StorageActorTests : TestKit
     private readonly GatedEngine _engine = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(56));
     private readonly WriteIdSource _writeIds = new();
-    private readonly Queue<Answer> _responses = new();
+    private readonly Queue<WorkResponse> _responses = new();
     private readonly IActorRef _store;
     private uint _epoch = 1;
 
@@ -29,9 +29,9 @@ public sealed class StorageActorTests : TestKit
     public void Write_should_have_its_dot_immediately_and_be_acknowledged_only_when_it_is_synced()
     {
         var sync = Hold();
-        Mint(1, "a", "x");
+        AssignDot(1, "a", "x");
 
-        Assert.Equal(1ul, DotOf(ExpectAnswer<Minted>(1)));
+        Assert.Equal(1ul, DotOf(ExpectAnswer<DotAssigned>(1)));
         Read(2, "a");
         Assert.Equal(0ul, ExpectAnswer<ReplicaRecord>(2).Hash);
         sync.SetResult();
@@ -44,11 +44,11 @@ public sealed class StorageActorTests : TestKit
     public void Writes_that_come_during_a_sync_should_make_one_batch_together()
     {
         var sync = Hold();
-        Mint(0, "first", "x");
-        ExpectAnswer<Minted>(0);
-        for (ulong number = 1; number <= 50; number++) Mint(number, $"key-{number}", "x");
+        AssignDot(0, "first", "x");
+        ExpectAnswer<DotAssigned>(0);
+        for (ulong number = 1; number <= 50; number++) AssignDot(number, $"key-{number}", "x");
 
-        for (ulong number = 1; number <= 50; number++) ExpectAnswer<Minted>(number);
+        for (ulong number = 1; number <= 50; number++) ExpectAnswer<DotAssigned>(number);
         sync.SetResult();
         ExpectAnswer<ReplicaStored>(0);
         for (ulong number = 1; number <= 50; number++) ExpectAnswer<ReplicaStored>(number);
@@ -59,7 +59,7 @@ public sealed class StorageActorTests : TestKit
     [Fact]
     public void Writer_should_never_fill_the_queue_of_its_store()
     {
-        for (ulong number = 1; number <= 300; number++) Mint(number, $"key-{number}", new string('x', 1_000));
+        for (ulong number = 1; number <= 300; number++) AssignDot(number, $"key-{number}", new string('x', 1_000));
 
         for (var responses = 0; responses < 600; responses++) Assert.False(NextAnswer().Message is ReplicaRefusal);
         Assert.Equal(300, _engine.Commits.Sum());
@@ -70,8 +70,8 @@ public sealed class StorageActorTests : TestKit
     public void Write_that_changes_nothing_should_be_acknowledged_only_when_what_it_met_is_synced()
     {
         var sync = Hold();
-        Mint(1, "a", "x");
-        var record = ExpectAnswer<Minted>(1).Encoded;
+        AssignDot(1, "a", "x");
+        var record = ExpectAnswer<DotAssigned>(1).Encoded;
         _store.Tell(new ReplicaWork(2, new ReplicaStore("a"u8.ToArray(), record), Never), TestActor);
         Read(3, "a");
         Assert.Equal(0ul, ExpectAnswer<ReplicaRecord>(3).Hash);
@@ -85,10 +85,10 @@ public sealed class StorageActorTests : TestKit
     public void Orderly_stop_should_leave_what_was_applied_behind_the_sync_on_disk()
     {
         var sync = Hold();
-        Mint(1, "a", "x");
-        ExpectAnswer<Minted>(1);
-        Mint(2, "b", "y");
-        ExpectAnswer<Minted>(2);
+        AssignDot(1, "a", "x");
+        ExpectAnswer<DotAssigned>(1);
+        AssignDot(2, "b", "y");
+        ExpectAnswer<DotAssigned>(2);
         Watch(_store);
         Sys.Stop(_store);
         ExpectTerminated(_store, Eventually.Limit);
@@ -100,11 +100,11 @@ public sealed class StorageActorTests : TestKit
     public void Writes_of_one_key_in_one_batch_should_see_each_other()
     {
         var sync = Hold();
-        Mint(0, "other", "x");
-        ExpectAnswer<Minted>(0);
-        for (ulong number = 1; number <= 3; number++) Mint(number, "a", $"{number}");
+        AssignDot(0, "other", "x");
+        ExpectAnswer<DotAssigned>(0);
+        for (ulong number = 1; number <= 3; number++) AssignDot(number, "a", $"{number}");
 
-        for (ulong number = 1; number <= 3; number++) Assert.Equal(number, DotOf(ExpectAnswer<Minted>(number)));
+        for (ulong number = 1; number <= 3; number++) Assert.Equal(number, DotOf(ExpectAnswer<DotAssigned>(number)));
         sync.SetResult();
         ExpectAnswer<ReplicaStored>(0);
         for (ulong number = 1; number <= 3; number++) ExpectAnswer<ReplicaStored>(number);
@@ -119,11 +119,11 @@ public sealed class StorageActorTests : TestKit
         using var disk = new ManualResetEventSlim();
         OnDisk("slow", disk);
 
-        Mint(1, "slow", "new");
+        AssignDot(1, "slow", "new");
         for (ulong number = 2; number <= 20; number++) Put($"fast-{number}", "x");
         disk.Set();
 
-        Assert.Equal(2ul, DotOf(ExpectAnswer<Minted>(1)));
+        Assert.Equal(2ul, DotOf(ExpectAnswer<DotAssigned>(1)));
         ExpectAnswer<ReplicaStored>(1);
     }
 
@@ -134,13 +134,13 @@ public sealed class StorageActorTests : TestKit
         using var disk = new ManualResetEventSlim();
         OnDisk("slow", disk);
 
-        for (ulong number = 1; number <= 5; number++) Mint(number, "slow", $"{number}");
+        for (ulong number = 1; number <= 5; number++) AssignDot(number, "slow", $"{number}");
         Put("fast", "x");
         disk.Set();
 
         for (ulong number = 1; number <= 5; number++)
         {
-            Assert.Equal(number + 1, DotOf(ExpectAnswer<Minted>(number)));
+            Assert.Equal(number + 1, DotOf(ExpectAnswer<DotAssigned>(number)));
         }
 
         for (ulong number = 1; number <= 5; number++) ExpectAnswer<ReplicaStored>(number);
@@ -165,14 +165,14 @@ public sealed class StorageActorTests : TestKit
             _engine.BeforeGet = row => Thread.SpinWait(row[^1] % 7 * 300);
             _engine.BeforeCommit = async () => await Task.Yield();
             var keyOf = Enumerable.Range(0, Writes).Select(_ => $"seed-{seed}-key-{random.Next(Keys)}").ToList();
-            for (var number = 0; number < Writes; number++) Mint((ulong)number, keyOf[number], $"{number}");
+            for (var number = 0; number < Writes; number++) AssignDot((ulong)number, keyOf[number], $"{number}");
 
             var dots = new Dictionary<ulong, ulong>();
             var acknowledged = 0;
             while (acknowledged < Writes)
             {
                 var response = NextAnswer();
-                if (response.Message is Minted minted) dots.Add(response.Number, DotOf(minted));
+                if (response.Message is DotAssigned assigned) dots.Add(response.Number, DotOf(assigned));
                 else if (response.Message is ReplicaStored) acknowledged++;
                 else Assert.Fail($"seed {seed}: {response.Message}");
             }
@@ -194,7 +194,7 @@ public sealed class StorageActorTests : TestKit
         Put("slow", "old");
         using var disk = new ManualResetEventSlim();
         OnDisk("slow", disk);
-        for (ulong number = 1; number <= 20_000; number++) Mint(number, "slow", "x");
+        for (ulong number = 1; number <= 20_000; number++) AssignDot(number, "slow", "x");
         Put("pace", "x", isRefused: true);
         disk.Set();
 
@@ -207,16 +207,16 @@ public sealed class StorageActorTests : TestKit
     public void Failed_commit_should_reject_its_writes_and_those_behind_them_and_give_no_more_dots()
     {
         var sync = Hold();
-        Mint(1, "a", "first");
-        ExpectAnswer<Minted>(1);
-        Mint(2, "a", "second");
-        Assert.Equal(2ul, DotOf(ExpectAnswer<Minted>(2)));
+        AssignDot(1, "a", "first");
+        ExpectAnswer<DotAssigned>(1);
+        AssignDot(2, "a", "second");
+        Assert.Equal(2ul, DotOf(ExpectAnswer<DotAssigned>(2)));
         sync.SetException(new IOException("the disk is gone"));
 
         Assert.Equal(RefusalReason.ReadOnly, ExpectAnswer<ReplicaRefusal>(1).Reason);
         // It depends on the first write, which may not be on disk.
         Assert.Equal(RefusalReason.ReadOnly, ExpectAnswer<ReplicaRefusal>(2).Reason);
-        Mint(3, "b", "third");
+        AssignDot(3, "b", "third");
         Assert.Contains("the disk is gone", ExpectAnswer<ReplicaRefusal>(3).Detail, StringComparison.Ordinal);
         Read(4, "b");
         Assert.Equal(0ul, ExpectAnswer<ReplicaRecord>(4).Hash);
@@ -228,7 +228,7 @@ public sealed class StorageActorTests : TestKit
         Put("a", "x");
         await _engine.DisposeAsync();
 
-        Mint(1, "a", "y");
+        AssignDot(1, "a", "y");
         Assert.Equal(RefusalReason.ReadOnly, ExpectAnswer<ReplicaRefusal>(1).Reason);
         Read(2, "a");
         Assert.Equal(RefusalReason.Unreadable, ExpectAnswer<ReplicaRefusal>(2).Reason);
@@ -243,7 +243,7 @@ public sealed class StorageActorTests : TestKit
 
         Read(1, "bad");
         Assert.Equal(RefusalReason.Unreadable, ExpectAnswer<ReplicaRefusal>(1).Reason);
-        Mint(2, "bad", "y");
+        AssignDot(2, "bad", "y");
         Assert.Contains("a block is damaged", ExpectAnswer<ReplicaRefusal>(2).Detail, StringComparison.Ordinal);
         Store(3, "bad", RecordOf(new ReplicaId(0xB), "z"));
         Assert.Equal(RefusalReason.Unreadable, ExpectAnswer<ReplicaRefusal>(3).Reason);
@@ -262,7 +262,7 @@ public sealed class StorageActorTests : TestKit
     public void Expired_request_should_be_rejected_without_effect()
     {
         var now = Monotonic.Milliseconds(_time);
-        _store.Tell(new ReplicaWork(1, MintOf("late", "x"), now), TestActor);
+        _store.Tell(new ReplicaWork(1, DotRequestOf("late", "x"), now), TestActor);
         Assert.Equal(RefusalReason.Expired, ExpectAnswer<ReplicaRefusal>(1).Reason);
         Read(2, "late");
         Assert.Equal(0ul, ExpectAnswer<ReplicaRecord>(2).Hash);
@@ -297,11 +297,11 @@ public sealed class StorageActorTests : TestKit
     {
         Store(1, "a", RecordOf(Self, "lost here"));
         ExpectAnswer<ReplicaStored>(1);
-        Mint(2, "a", "x");
+        AssignDot(2, "a", "x");
 
-        var minted = ExpectAnswer<Minted>(2);
+        var assigned = ExpectAnswer<DotAssigned>(2);
         Assert.Equal(2u, _epoch);
-        Assert.Equal(new Dot(new VersionActor(Self, 2), 1), Assert.Single(minted.Record.Siblings).Dot);
+        Assert.Equal(new Dot(new VersionActor(Self, 2), 1), Assert.Single(assigned.Record.Siblings).Dot);
         ExpectAnswer<ReplicaStored>(2);
     }
 
@@ -324,7 +324,7 @@ public sealed class StorageActorTests : TestKit
 
     private static string Key(byte[] row) => Encoding.UTF8.GetString(row.AsSpan(RowKey.TokenBytes));
 
-    private static ulong DotOf(Minted minted) => Assert.Single(minted.Record.Siblings).Dot.Counter;
+    private static ulong DotOf(DotAssigned assigned) => Assert.Single(assigned.Record.Siblings).Dot.Counter;
 
     private static string ValueOf(ReplicaRecord response) =>
         Encoding.UTF8.GetString(Assert.Single(RecordCodec.Decode(response.Record).Siblings).Value.Span);
@@ -337,10 +337,10 @@ public sealed class StorageActorTests : TestKit
         Value = Utf8(value),
     });
 
-    private MintRequest MintOf(string key, string value) =>
-        new() { Key = Utf8(key), WriteId = _writeIds.Next(), Past = VersionVector.Empty, IsBlind = true, Value = Utf8(value) };
+    private AssignDotRequest DotRequestOf(string key, string value) =>
+        new() { Key = Utf8(key), WriteId = _writeIds.Next(), Supersedes = VersionVector.Empty, IsBlind = true, Value = Utf8(value) };
 
-    private void Mint(ulong number, string key, string value) => _store.Tell(new ReplicaWork(number, MintOf(key, value), Never), TestActor);
+    private void AssignDot(ulong number, string key, string value) => _store.Tell(new ReplicaWork(number, DotRequestOf(key, value), Never), TestActor);
 
     private void Store(ulong number, string key, Record record) =>
         _store.Tell(new ReplicaWork(number, new ReplicaStore(Utf8(key), RecordCodec.Encode(record)), Never), TestActor);
@@ -352,14 +352,14 @@ public sealed class StorageActorTests : TestKit
 
     private void Put(string key, string value, bool isRefused = false)
     {
-        Mint(77_777, key, value);
+        AssignDot(77_777, key, value);
         if (isRefused)
         {
             Assert.Equal(RefusalReason.Overloaded, ExpectAnswer<ReplicaRefusal>(77_777).Reason);
             return;
         }
 
-        ExpectAnswer<Minted>(77_777);
+        ExpectAnswer<DotAssigned>(77_777);
         ExpectAnswer<ReplicaStored>(77_777);
     }
 
@@ -377,12 +377,12 @@ public sealed class StorageActorTests : TestKit
     }
 
     /// <summary>The next response, whether it arrived alone or in a batch.</summary>
-    private Answer NextAnswer()
+    private WorkResponse NextAnswer()
     {
         if (_responses.TryDequeue(out var next)) return next;
         var message = ExpectMsg<object>(Eventually.Limit);
-        if (message is Answer alone) return alone;
-        foreach (var response in Assert.IsType<Batch<Answer>>(message).Items) _responses.Enqueue(response);
+        if (message is WorkResponse alone) return alone;
+        foreach (var response in Assert.IsType<Batch<WorkResponse>>(message).Items) _responses.Enqueue(response);
         return _responses.Dequeue();
     }
 

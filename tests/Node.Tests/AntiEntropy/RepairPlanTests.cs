@@ -96,12 +96,12 @@ public sealed class RepairPlanTests
         _log.Add(0, Member(1), Equal, ringEpoch: 1);
         Assert.Equal((0, Member(1)), Next(becoming));
         _log.Add(0, Member(1), Equal, ringEpoch: 2);
-        Assert.False(_log.IsWholeSince(2));
+        Assert.False(_log.IsComparedSince(2));
         Assert.Equal((0, Member(2)), Next(becoming));
         _log.Add(0, Member(2), Equal, ringEpoch: 2);
         Assert.Null(Next(becoming));
-        Assert.True(_log.IsWholeSince(2));
-        Assert.False(_log.IsWholeSince(3));
+        Assert.True(_log.IsComparedSince(2));
+        Assert.False(_log.IsComparedSince(3));
     }
 
     private (int Partition, ReplicaId Peer)? Next(Ring ring, Func<ReplicaId, bool>? isReachable = null) =>

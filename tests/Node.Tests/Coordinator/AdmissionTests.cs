@@ -46,7 +46,7 @@ public sealed class AdmissionTests
             _admission.Leave(Math.Max(0, _admission.Count - _admission.Limit));
         }
 
-        Assert.Equal(Admission.Least, _admission.Limit);
+        Assert.Equal(Admission.MinimumRequests, _admission.Limit);
     }
 
     [Fact]
@@ -92,6 +92,6 @@ public sealed class AdmissionTests
     private void Pass(params int[] milliseconds)
     {
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        foreach (var took in milliseconds) _admission.Note(took);
+        foreach (var took in milliseconds) _admission.RecordLatency(took);
     }
 }

@@ -31,10 +31,10 @@ public sealed class IdentityCheckTests
     {
         _check.Use(Others);
         _time.Advance(Patience - TimeSpan.FromMilliseconds(1));
-        _check.Look();
+        _check.Evaluate();
         Assert.False(_check.IsConfirmed);
         _time.Advance(TimeSpan.FromMilliseconds(1));
-        _check.Look();
+        _check.Evaluate();
         Assert.True(_check.IsConfirmed);
     }
 
@@ -47,7 +47,7 @@ public sealed class IdentityCheckTests
         _check.Confirmed(Others[2]);
         _check.Confirmed(Others[3]);
         _time.Advance(10 * Patience);
-        _check.Look();
+        _check.Evaluate();
         Assert.False(_check.IsConfirmed);
         Assert.Contains("n2 says: it is old", _check.WaitingFor, StringComparison.Ordinal);
         _check.Confirmed(Others[0]);
@@ -75,7 +75,7 @@ public sealed class IdentityCheckTests
         var check = new IdentityCheck(_time, isNeeded: false, Patience) { LacksPurgeNumbers = true };
         check.Use(Others);
         _time.Advance(10 * Patience);
-        check.Look();
+        check.Evaluate();
         Assert.False(check.IsConfirmed);
         Assert.Contains("purges that ran before it joined", check.WaitingFor, StringComparison.Ordinal);
         check.LacksPurgeNumbers = false;
@@ -94,7 +94,7 @@ public sealed class IdentityCheckTests
     public void Timeout_should_not_start_before_there_is_a_ring()
     {
         _time.Advance(10 * Patience);
-        _check.Look();
+        _check.Evaluate();
         Assert.False(_check.IsConfirmed);
         _check.Use(Others);
         Assert.False(_check.IsConfirmed);

@@ -46,7 +46,7 @@ public sealed class ServerErrorsTests(SharedCluster shared)
         using var body = new MemoryStream();
         http.Response.Body = body;
 
-        await ServerErrors.AnswerAsync(http, _ => throw new InvalidOperationException("secret"));
+        await ServerErrors.InvokeAsync(http, _ => throw new InvalidOperationException("secret"));
 
         using var json = JsonDocument.Parse(body.ToArray());
         Assert.Equal((500, "InternalError"), (http.Response.StatusCode, json.RootElement.GetProperty("error").GetString()));

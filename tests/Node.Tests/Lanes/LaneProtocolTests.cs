@@ -16,24 +16,24 @@ public sealed class LaneProtocolTests : ILanePort
     {
         _lane = new LaneProtocol(this, new LaneSettings { QueueBytes = 100_000 }, new FakeTimeProvider(), () => _ring) { PeerName = "n2" };
         _lane.Outbox.Open(1);
-        _lane.OpenFromThere(1);
+        _lane.OpenInbound(1);
     }
 
     [Fact]
     public void Response_that_does_not_fit_should_be_replaced_by_a_rejection()
     {
-        _lane.Answer(new Answer(1, new ReplicaRecord(1, new byte[60_000])));
-        _lane.Answer(new Answer(2, new ReplicaRecord(1, new byte[60_000])));
-        _lane.Answer(
-            new Answer(3, new Found([new VersionedValue(new byte[60_000], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false)));
+        _lane.SendResponse(new WorkResponse(1, new ReplicaRecord(1, new byte[60_000])));
+        _lane.SendResponse(new WorkResponse(2, new ReplicaRecord(1, new byte[60_000])));
+        _lane.SendResponse(
+            new WorkResponse(3, new Found([new VersionedValue(new byte[60_000], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false)));
         // The write was applied, so it must not be reported as rejected.
-        _lane.Answer(new Answer(4, new Written(new byte[60_000], "", "")));
+        _lane.SendResponse(new WorkResponse(4, new Written(new byte[60_000], "", "")));
         // Leave capacity for a rejection but not for this response, whose write may have been applied.
         var unknown = new RequestTimeout(1, 2) { DataCenter = "a name that takes some room" };
         var room = 48 + ProtocolCodec.Encode(unknown).Length - 1;
         Assert.True(_lane.Outbox.TryEnqueue(
             5, MessageKind.ReplicaRecord, new byte[100_000 - _lane.Outbox.QueuedBytes - 48 - room], long.MaxValue));
-        _lane.Answer(new Answer(6, unknown));
+        _lane.SendResponse(new WorkResponse(6, unknown));
         Assert.Equal(RefusalReason.Overloaded, Assert.IsType<ReplicaRefusal>(Sent(2)).Reason);
         Assert.IsType<Overloaded>(Sent(3));
         Assert.Null(Sent(4));
@@ -60,7 +60,7 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) => Assert.Fail("Nobody has asked that.");
 
-    bool ILanePort.TryAnswer(Answer response) => false;
+    bool ILanePort.TryDeliverResponse(WorkResponse response) => false;
 
     void ILanePort.Reported(HintReport report) => Assert.Fail("Nobody has told that.");
 

@@ -14,8 +14,8 @@ public sealed class EventLoopTests
         loop.Post(
             _ =>
             {
-                loop.Post(TurnEnd.Send, _ => Step("send"), this);
-                loop.Post(TurnEnd.Commit, _ => Step("commit"), this);
+                loop.Post(LoopStage.Send, _ => Step("send"), this);
+                loop.Post(LoopStage.Commit, _ => Step("commit"), this);
                 loop.Post(_ => loop.Post(_ => Step("what follows"), this), this);
                 Step("first");
             },

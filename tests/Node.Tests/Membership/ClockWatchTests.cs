@@ -24,7 +24,7 @@ public sealed class ClockWatchTests
     public void Clock_without_peer_readings_should_be_trusted_but_drop_nothing()
     {
         Assert.Equal(0, _watch.LeadMilliseconds);
-        Assert.True(_watch.MayStamp && _watch.MayJudge);
+        Assert.True(_watch.CanTimestamp && _watch.CanCheckExpiry);
         Assert.Null(_watch.DropsBefore);
     }
 
@@ -37,7 +37,7 @@ public sealed class ClockWatchTests
 
         _time.Physical += 86_400_000;
         Assert.Equal(86_400_000, _watch.LeadMilliseconds);
-        Assert.False(_watch.MayStamp || _watch.MayJudge);
+        Assert.False(_watch.CanTimestamp || _watch.CanCheckExpiry);
         Assert.Null(_watch.DropsBefore);
         Assert.Equal(new ClockOff("n1", 86_400_000), _watch.Off("n1"));
     }
@@ -51,7 +51,7 @@ public sealed class ClockWatchTests
     {
         _watch.Observe(B, Start - lead);
         _watch.Observe(C, Start - lead);
-        Assert.Equal((lead, mayStamp, mayJudge), (_watch.LeadMilliseconds, _watch.MayStamp, _watch.MayJudge));
+        Assert.Equal((lead, mayStamp, mayJudge), (_watch.LeadMilliseconds, _watch.CanTimestamp, _watch.CanCheckExpiry));
     }
 
     [Theory]
@@ -62,8 +62,8 @@ public sealed class ClockWatchTests
         _watch.Observe(B, Start);
         _watch.Observe(C, Start + wrong);
         Assert.Equal(0, _watch.LeadMilliseconds);
-        Assert.True(_watch.MayStamp && _watch.MayJudge && _watch.DropsBefore is not null);
-        Assert.Equal([(C, wrong)], _watch.PeersOff());
+        Assert.True(_watch.CanTimestamp && _watch.CanCheckExpiry && _watch.DropsBefore is not null);
+        Assert.Equal([(C, wrong)], _watch.SkewedPeers());
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ClockWatchTests
         _time.Physical += 365L * 86_400_000;
         Assert.InRange(_watch.Hybrid.Next().UnixMilliseconds, Start, Start + 1000);
         _time.Physical = Start;
-        Assert.True(_watch.MayStamp);
+        Assert.True(_watch.CanTimestamp);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class ClockWatchTests
         _time.Physical += 60_000;
         _watch.Hybrid.Next();
         _time.Physical -= 60_000;
-        Assert.False(_watch.MayStamp);
+        Assert.False(_watch.CanTimestamp);
         Assert.InRange(_watch.Off("n1").LeadMilliseconds, 59_999, 60_001);
     }
 

@@ -37,11 +37,11 @@ public sealed class LivenessTests : IDisposable
         var liveness = _node.Parts.Peers.Liveness;
         _node.Reaches(LoneNode.Second);
         var first = Sign(LoneNode.Second, new Incarnation(1, 0));
-        liveness.Take(first, Now);
+        liveness.OnHeartbeat(first, Now);
         for (var tick = 0; tick < 20; tick++)
         {
-            liveness.Answered(LoneNode.Second, Now);
-            if (arrive) liveness.Take(areEchoed ? first with { Echo = Now } : first, Now);
+            liveness.Responded(LoneNode.Second, Now);
+            if (arrive) liveness.OnHeartbeat(areEchoed ? first with { Echo = Now } : first, Now);
             Tick(TimeSpan.FromMilliseconds(250));
         }
 
@@ -101,9 +101,9 @@ public sealed class LivenessTests : IDisposable
     {
         var liveness = _node.Parts.Peers.Liveness;
         Hear(LoneNode.Second, new Incarnation(5, 0));
-        Assert.Null(liveness.Take(Sign(LoneNode.Second, new Incarnation(4, 9)), Now));
-        Assert.Null(liveness.Take(Sign(LoneNode.Second, new Incarnation(6, 0)) with { ClusterId = Guid.NewGuid() }, Now));
-        Assert.Null(liveness.Take(Sign(new ReplicaId(0x9999), new Incarnation(1, 0)), Now));
+        Assert.Null(liveness.OnHeartbeat(Sign(LoneNode.Second, new Incarnation(4, 9)), Now));
+        Assert.Null(liveness.OnHeartbeat(Sign(LoneNode.Second, new Incarnation(6, 0)) with { ClusterId = Guid.NewGuid() }, Now));
+        Assert.Null(liveness.OnHeartbeat(Sign(new ReplicaId(0x9999), new Incarnation(1, 0)), Now));
         Assert.Equal(new Incarnation(5, 0), liveness.LatestOf(LoneNode.Second)!.Incarnation);
     }
 
@@ -111,16 +111,16 @@ public sealed class LivenessTests : IDisposable
     public void Actor_system_should_be_proved_dead_only_by_a_later_incarnation_of_its_replica()
     {
         var liveness = _node.Parts.Peers.Liveness;
-        liveness.Take(Sign(LoneNode.Second, new Incarnation(5, 0)) with { AkkaUid = 1 }, Now);
-        Assert.False(liveness.IsSucceeded(LoneNode.Second, 1));
-        liveness.Take(Sign(LoneNode.Second, new Incarnation(5, 1)) with { AkkaUid = 2 }, Now);
-        Assert.True(liveness.IsSucceeded(LoneNode.Second, 1));
-        Assert.False(liveness.IsSucceeded(LoneNode.Second, 2));
-        Assert.False(liveness.IsSucceeded(LoneNode.Second, 3));
-        Assert.False(liveness.IsSucceeded(LoneNode.Third, 1));
+        liveness.OnHeartbeat(Sign(LoneNode.Second, new Incarnation(5, 0)) with { AkkaUid = 1 }, Now);
+        Assert.False(liveness.IsSuperseded(LoneNode.Second, 1));
+        liveness.OnHeartbeat(Sign(LoneNode.Second, new Incarnation(5, 1)) with { AkkaUid = 2 }, Now);
+        Assert.True(liveness.IsSuperseded(LoneNode.Second, 1));
+        Assert.False(liveness.IsSuperseded(LoneNode.Second, 2));
+        Assert.False(liveness.IsSuperseded(LoneNode.Second, 3));
+        Assert.False(liveness.IsSuperseded(LoneNode.Third, 1));
         // With the same incarnation, the order of the two actor systems is unknown.
-        liveness.Take(Sign(LoneNode.Second, new Incarnation(5, 1)) with { AkkaUid = 4 }, Now);
-        Assert.False(liveness.IsSucceeded(LoneNode.Second, 2));
+        liveness.OnHeartbeat(Sign(LoneNode.Second, new Incarnation(5, 1)) with { AkkaUid = 4 }, Now);
+        Assert.False(liveness.IsSuperseded(LoneNode.Second, 2));
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class LivenessTests : IDisposable
             var heartbeat = speaker.HeartbeatFor(members[1], now);
             Assert.InRange(heartbeat.Suspicions.Length, 1, SignOfLife.SuspicionLimit);
             Assert.True(heartbeat.IsPartial);
-            hearer.Take(heartbeat, now);
+            hearer.OnHeartbeat(heartbeat, now);
         }
 
         hearer.Tick(now);
@@ -158,9 +158,9 @@ public sealed class LivenessTests : IDisposable
     }
 
     private void Hear(ReplicaId from, params ImmutableArray<Suspicion> suspicions) =>
-        _node.Parts.Peers.Liveness.Take(Sign(from, new Incarnation(1, 0)) with { Suspicions = suspicions }, Now);
+        _node.Parts.Peers.Liveness.OnHeartbeat(Sign(from, new Incarnation(1, 0)) with { Suspicions = suspicions }, Now);
 
-    private void Hear(ReplicaId from, Incarnation incarnation) => _node.Parts.Peers.Liveness.Take(Sign(from, incarnation), Now);
+    private void Hear(ReplicaId from, Incarnation incarnation) => _node.Parts.Peers.Liveness.OnHeartbeat(Sign(from, incarnation), Now);
 
     private SignOfLife Sign(ReplicaId from, Incarnation incarnation) => new(_node.Document.ClusterId, from, incarnation, 1, Now);
 

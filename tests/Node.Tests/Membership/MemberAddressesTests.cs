@@ -21,10 +21,10 @@ public sealed class MemberAddressesTests
         Assert.Equal(new NodeAddress("elsewhere", 1), _addresses.Of(second));
         Assert.NotEqual(version, _addresses.Version);
 
-        _addresses.Take(_ring, _ring);
+        _addresses.OnRing(_ring, _ring);
         Assert.Equal(new NodeAddress("elsewhere", 1), _addresses.Of(second));
         var next = new Ring(RingChange.Apply(_ring.Document, [new AddressEdit(Second, "decided", 2)]));
-        _addresses.Take(_ring, next);
+        _addresses.OnRing(_ring, next);
         Assert.Equal(new NodeAddress("decided", 2), _addresses.Of(next.MemberOf(Second)!));
         Assert.Equal(Second, _addresses.Owners(next)[new NodeAddress("elsewhere", 1)]);
     }

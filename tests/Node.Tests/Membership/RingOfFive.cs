@@ -67,7 +67,7 @@ internal sealed class RingOfFive
                 Liveness.Lane(Id(peer), Heard.Contains(peer), Now);
                 if (!Heard.Contains(peer)) continue;
                 var (members, lowest) = TheirAkka.GetValueOrDefault(peer, (InAkka.Count, InAkka.Min()));
-                Liveness.Take(
+                Liveness.OnHeartbeat(
                     new SignOfLife(Ring.Document.ClusterId, Id(peer), new Incarnation((ulong)(1 + (_uids[peer] % 100)), 0), Now, Now)
                     {
                         Suspicions = [.. Enumerable.Range(1, 5).Where(number => !Heard.Contains(number))

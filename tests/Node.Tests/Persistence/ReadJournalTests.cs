@@ -227,8 +227,8 @@ public sealed class ReadJournalTests : TestKit, IClassFixture<PersistenceClient>
     public async Task Null_offset_should_select_all_events_and_the_largest_offset_none()
     {
         await WriteAsync("a", 1, 2, Tag);
-        await ExpectAsync(Follow(_reader.EventsByTag(Tag, null)), 2, "a-1", "a-2");
-        Assert.Equal(2, (await AllAsync(_reader.CurrentEventsByTag(Tag, null))).Length);
+        await ExpectAsync(Follow(_reader.EventsByTag(Tag, null!)), 2, "a-1", "a-2");
+        Assert.Equal(2, (await AllAsync(_reader.CurrentEventsByTag(Tag, null!))).Length);
         Assert.Empty(await AllAsync(_reader.CurrentEventsByTag(Tag, Offset.Sequence(long.MaxValue))));
     }
 

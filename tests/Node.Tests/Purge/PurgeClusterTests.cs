@@ -104,7 +104,7 @@ public sealed class PurgeClusterTests
         var system = cluster[3].Running.ActorSystem;
         var store = new ReplicaWork(1, new ReplicaStore("gone"u8.ToArray(), RecordCodec.Encode(record)), long.MaxValue);
         var index = RowKey.TokenOf(rowKey).Value & (ulong)(joiner.Disk.Stores.Length - 1);
-        var answer = await system.ActorSelection($"/user/akkakv/store-{index}").Ask<Answer>(store, Eventually.Limit);
+        var answer = await system.ActorSelection($"/user/akkakv/store-{index}").Ask<WorkResponse>(store, Eventually.Limit);
         Assert.Equal(RefusalReason.StalePurge, Assert.IsType<ReplicaRefusal>(answer.Message).Reason);
     }
 

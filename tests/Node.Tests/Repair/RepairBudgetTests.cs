@@ -58,13 +58,13 @@ public class RepairBudgetTests
     public void Restarted_budget_should_grant_no_new_slots_until_earlier_leases_expire()
     {
         var restarted = new RepairBudget(slots: 2, Lease, begunAt: 1000);
-        Assert.False(restarted.Ask(3, 0, isHolder: false, 1010));
-        Assert.True(restarted.Ask(1, 0, isHolder: true, 1100));
-        Assert.False(restarted.Ask(3, 0, isHolder: false, 1299));
-        Assert.True(restarted.Ask(3, 0, isHolder: false, 1300));
-        Assert.False(restarted.Ask(2, 0, isHolder: true, 1310));
+        Assert.False(restarted.Request(3, 0, isHolder: false, 1010));
+        Assert.True(restarted.Request(1, 0, isHolder: true, 1100));
+        Assert.False(restarted.Request(3, 0, isHolder: false, 1299));
+        Assert.True(restarted.Request(3, 0, isHolder: false, 1300));
+        Assert.False(restarted.Request(2, 0, isHolder: true, 1310));
         Assert.Equal(2, restarted.Taken);
     }
 
-    private bool Ask(int partition, long now, long urgency = 0) => _budget.Ask(partition, urgency, isHolder: false, now);
+    private bool Ask(int partition, long now, long urgency = 0) => _budget.Request(partition, urgency, isHolder: false, now);
 }

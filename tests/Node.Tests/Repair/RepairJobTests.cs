@@ -91,7 +91,7 @@ public class RepairJobTests
     [Fact]
     public void Hint_range_of_a_departed_node_should_be_replaced_by_a_full_round()
     {
-        var job = new RepairJob(7).Hinted(new(A, new ReplicaId(99))).Begun(Owners, 10).GaveUpRange(11);
+        var job = new RepairJob(7).Hinted(new(A, new ReplicaId(99))).Begun(Owners, 10).AbandonRange(11);
         Assert.Empty(job.HintedRanges);
         Assert.True(job.IsRequested);
         Assert.Equal(ExchangeOutcome.Failed, job.History[0].Outcome);

@@ -62,9 +62,9 @@ public sealed class RepairSerializerTests : IDisposable
             new RepairOrder(7, RepairVerb.HintedRange) { HintedRange = new(new ReplicaId(3), new ReplicaId(1)) },
             new ExchangeOrder(8, 7, new ReplicaId(9)),
             new ExchangeDone(8, new ExchangeReport { Outcome = ExchangeOutcome.Mended, Detail = "x", Differences = 5, BytesSent = 6 }),
-            new PlaceWanted(7, -2, true),
-            new PlaceGranted(7),
-            new PlaceReturned(7),
+            new SlotWanted(7, -2, true),
+            new SlotGranted(7),
+            new SlotReturned(7),
             new PurgeOrder(9, 7, Purge),
             new PurgeDone(9, new PurgeReport(PurgeOutcome.Overtaken, "x") { Number = 6, RingDigest = 7, Removed = 8 }),
         ];

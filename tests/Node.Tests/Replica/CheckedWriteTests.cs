@@ -14,39 +14,39 @@ public class CheckedWriteTests
     [Fact]
     public void Write_checked_against_an_older_record_should_be_rejected()
     {
-        var first = _merge.Mint(null, Mint(null)).Record!;
-        Assert.Equal(RefusalReason.Changed, _merge.Mint(first, Mint(null)).Refusal!.Reason);
-        var second = _merge.Mint(first, Mint(first)).Record!;
-        Assert.Equal(RefusalReason.Changed, _merge.Mint(second, Mint(first)).Refusal!.Reason);
-        Assert.Single(_merge.Mint(second, Mint(second)).Record!.Siblings);
+        var first = _merge.AssignDot(null, AssignDot(null)).Record!;
+        Assert.Equal(RefusalReason.Changed, _merge.AssignDot(first, AssignDot(null)).Refusal!.Reason);
+        var second = _merge.AssignDot(first, AssignDot(first)).Record!;
+        Assert.Equal(RefusalReason.Changed, _merge.AssignDot(second, AssignDot(first)).Refusal!.Reason);
+        Assert.Single(_merge.AssignDot(second, AssignDot(second)).Record!.Siblings);
     }
 
     [Fact]
     public void Write_checked_against_a_newer_record_should_be_applied()
     {
-        var held = _merge.Mint(null, Mint(null)).Record!;
+        var held = _merge.AssignDot(null, AssignDot(null)).Record!;
         var elsewhere = new RecordMerge(new ReplicaId(2), new WholeEpoch(1, () => 2), new HybridLogicalClock(new FakeTimeProvider()));
-        var seen = elsewhere.Mint(held, Mint(held)).Record!;
-        Assert.Single(_merge.Mint(held, Mint(seen)).Record!.Siblings);
+        var seen = elsewhere.AssignDot(held, AssignDot(held)).Record!;
+        Assert.Single(_merge.AssignDot(held, AssignDot(seen)).Record!.Siblings);
     }
 
     [Fact]
     public void Retry_of_a_checked_write_should_be_recognized_and_not_rejected()
     {
-        var mint = Mint(null);
-        var held = _merge.Mint(null, mint).Record!;
-        var again = _merge.Mint(held, mint with { WriteId = mint.WriteId.AsRetry() });
+        var dotRequest = AssignDot(null);
+        var held = _merge.AssignDot(null, dotRequest).Record!;
+        var again = _merge.AssignDot(held, dotRequest with { WriteId = dotRequest.WriteId.AsRetry() });
         Assert.Null(again.Refusal);
         Assert.Equal(held, again.Record);
     }
 
-    private MintRequest Mint(Protocol.Record? seen) => new()
+    private AssignDotRequest AssignDot(Protocol.Record? seen) => new()
     {
         Key = "k"u8.ToArray(),
         WriteId = new WriteId(Guid.Empty, ++_writes),
-        Past = seen?.Vector ?? VersionVector.Empty,
+        Supersedes = seen?.Vector ?? VersionVector.Empty,
         Seen = seen,
-        IsChecked = true,
+        IsConditional = true,
         Value = "v"u8.ToArray(),
     };
 }

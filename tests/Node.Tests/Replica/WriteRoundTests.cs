@@ -35,16 +35,16 @@ public sealed class WriteRoundTests : TestKit
         var other = CreateTestProbe();
         Together(() =>
         {
-            for (ulong number = 1; number <= 40; number++) Mint(number % 2 == 0 ? _asker : other, number, $"key-{number}", "x");
+            for (ulong number = 1; number <= 40; number++) AssignDot(number % 2 == 0 ? _asker : other, number, $"key-{number}", "x");
         });
 
         foreach (var (caller, first) in new[] { (other, 1), (_asker, 2) })
         {
             var numbers = Enumerable.Range(0, 20).Select(i => (ulong)(first + 2 * i));
-            var minted = caller.ExpectMsg<Batch<Answer>>(Eventually.Limit);
-            Assert.All(minted.Items, reply => Assert.IsType<Minted>(reply.Message));
-            Assert.Equal(numbers, minted.Items.Select(reply => reply.Number));
-            var stored = caller.ExpectMsg<Batch<Answer>>(Eventually.Limit);
+            var assigned = caller.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit);
+            Assert.All(assigned.Items, reply => Assert.IsType<DotAssigned>(reply.Message));
+            Assert.Equal(numbers, assigned.Items.Select(reply => reply.Number));
+            var stored = caller.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit);
             Assert.All(stored.Items, reply => Assert.IsType<ReplicaStored>(reply.Message));
             Assert.Equal(numbers, stored.Items.Select(reply => reply.Number));
         }
@@ -57,7 +57,7 @@ public sealed class WriteRoundTests : TestKit
         Together(() =>
         {
             before = _engine.LookUps.Count;
-            for (ulong number = 0; number < 80; number++) Mint(_asker, number, $"key-{number % 40}", "x");
+            for (ulong number = 0; number < 80; number++) AssignDot(_asker, number, $"key-{number % 40}", "x");
         });
         Stored(80);
 
@@ -74,12 +74,12 @@ public sealed class WriteRoundTests : TestKit
             var first = (ulong)batch * 10;
             Together(() =>
             {
-                for (var number = first; number < first + 10; number++) Mint(_asker, number, "a", $"{number}");
+                for (var number = first; number < first + 10; number++) AssignDot(_asker, number, "a", $"{number}");
             });
-            var minted = _asker.ExpectMsg<Batch<Answer>>(Eventually.Limit).Items;
+            var assigned = _asker.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit).Items;
             Assert.Equal(
                 Enumerable.Range(1, 10).Select(count => first + (ulong)count),
-                minted.Select(reply => Assert.Single(((Minted)reply.Message).Record.Siblings).Dot.Counter));
+                assigned.Select(reply => Assert.Single(((DotAssigned)reply.Message).Record.Siblings).Dot.Counter));
             Stored(10);
         }
     }
@@ -92,26 +92,26 @@ public sealed class WriteRoundTests : TestKit
             : false;
         Together(() =>
         {
-            Mint(_asker, 1, "a", "x");
+            AssignDot(_asker, 1, "a", "x");
             Store(2, "b", [1, 2, 3]);
-            Mint(_asker, 3, "unknown", "x");
-            Mint(_asker, 4, "a", "y");
-            Mint(_asker, 5, "c", "x");
+            AssignDot(_asker, 3, "unknown", "x");
+            AssignDot(_asker, 4, "a", "y");
+            AssignDot(_asker, 5, "c", "x");
         });
 
-        var now = _asker.ExpectMsg<Batch<Answer>>(Eventually.Limit).Items.ToDictionary(reply => reply.Number, reply => reply.Message);
+        var now = _asker.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit).Items.ToDictionary(reply => reply.Number, reply => reply.Message);
         Assert.Equal([2ul, 3ul], now.Where(answer => answer.Value is ReplicaRefusal { Reason: RefusalReason.Unreadable }).Select(answer => answer.Key));
-        Assert.Equal([1ul, 4ul, 5ul], now.Where(answer => answer.Value is Minted).Select(answer => answer.Key));
-        Assert.Equal([1ul, 4ul, 5ul], _asker.ExpectMsg<Batch<Answer>>(Eventually.Limit).Items.Select(reply => reply.Number));
+        Assert.Equal([1ul, 4ul, 5ul], now.Where(answer => answer.Value is DotAssigned).Select(answer => answer.Key));
+        Assert.Equal([1ul, 4ul, 5ul], _asker.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit).Items.Select(reply => reply.Number));
         Assert.Equal(3, _engine.Commits[^1]);
     }
 
     [Fact]
     public void Hints_should_be_stored_with_their_record_even_if_the_copy_was_removed()
     {
-        var record = RecordCodec.Encode(MergeOf(0xB).Mint(null, MintOf("a", "x")).Record!);
-        _store.Tell(new ReplicaWork(1, new KeepHints(new ReplicaStore("a"u8.ToArray(), record), [new ReplicaId(0xC)]), Never), _asker);
-        _asker.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
+        var record = RecordCodec.Encode(MergeOf(0xB).AssignDot(null, DotRequestOf("a", "x")).Record!);
+        _store.Tell(new ReplicaWork(1, new StoreHintsRequest(new ReplicaStore("a"u8.ToArray(), record), [new ReplicaId(0xC)]), Never), _asker);
+        _asker.ExpectMsg<WorkResponse>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
         Assert.Equal(record, _engine.Get(RowKey.Of("a"u8))!.Value.ToArray());
     }
 
@@ -119,12 +119,12 @@ public sealed class WriteRoundTests : TestKit
     public void Superseding_record_should_be_stored_byte_for_byte()
     {
         var elsewhere = MergeOf(0xB);
-        var first = elsewhere.Mint(null, MintOf("a", "first")).Record!;
-        var second = RecordCodec.Encode(elsewhere.Mint(first, MintOf("a", "second")).Record!);
+        var first = elsewhere.AssignDot(null, DotRequestOf("a", "first")).Record!;
+        var second = RecordCodec.Encode(elsewhere.AssignDot(first, DotRequestOf("a", "second")).Record!);
         Store(1, "a", RecordCodec.Encode(first));
-        _asker.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
+        _asker.ExpectMsg<WorkResponse>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
         Store(2, "a", second);
-        _asker.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
+        _asker.ExpectMsg<WorkResponse>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
         Assert.Equal(second, _engine.Get(RowKey.Of("a"u8))!.Value.ToArray());
     }
 
@@ -142,11 +142,11 @@ public sealed class WriteRoundTests : TestKit
             for (var step = 0; step < 12; step++)
             {
                 var (at, from) = (random.Next(3), random.Next(3));
-                var mint = MintOf("a", "x");
-                if (random.Next(3) == 0) mint = mint with { WriteId = mint.WriteId.AsRetry() };
+                var dotRequest = DotRequestOf("a", "x");
+                if (random.Next(3) == 0) dotRequest = dotRequest with { WriteId = dotRequest.WriteId.AsRetry() };
                 if (held[from] is not { } incoming || at == from)
                 {
-                    held[at] = replicas[at].Mint(held[at], mint with { IsBlind = random.Next(2) == 0, Past = held[from]?.Vector ?? VersionVector.Empty }).Record;
+                    held[at] = replicas[at].AssignDot(held[at], dotRequest with { IsBlind = random.Next(2) == 0, Supersedes = held[from]?.Vector ?? VersionVector.Empty }).Record;
                     continue;
                 }
 
@@ -161,17 +161,17 @@ public sealed class WriteRoundTests : TestKit
 
     private RecordMerge MergeOf(ulong replica) => new(new ReplicaId(replica), new WholeEpoch(1, () => 2), new HybridLogicalClock(_time));
 
-    private MintRequest MintOf(string key, string value) => new()
+    private AssignDotRequest DotRequestOf(string key, string value) => new()
     {
         Key = Encoding.UTF8.GetBytes(key),
         WriteId = _writeIds.Next(),
-        Past = VersionVector.Empty,
+        Supersedes = VersionVector.Empty,
         IsBlind = true,
         Value = Encoding.UTF8.GetBytes(value),
     };
 
-    private void Mint(TestProbe caller, ulong number, string key, string value) =>
-        _store.Tell(new ReplicaWork(number, MintOf(key, value), Never), caller);
+    private void AssignDot(TestProbe caller, ulong number, string key, string value) =>
+        _store.Tell(new ReplicaWork(number, DotRequestOf(key, value), Never), caller);
 
     private void Store(ulong number, string key, byte[] record) =>
         _store.Tell(new ReplicaWork(number, new ReplicaStore(Encoding.UTF8.GetBytes(key), record), Never), _asker);
@@ -188,18 +188,18 @@ public sealed class WriteRoundTests : TestKit
             Assert.True(asked.Wait(Eventually.Limit), "the test has asked");
             return Task.CompletedTask;
         };
-        Mint(_rateLimiter, 0, "pace", "x");
-        _rateLimiter.ExpectMsg<Answer>(answer => Assert.IsType<Minted>(answer.Message), Eventually.Limit);
+        AssignDot(_rateLimiter, 0, "pace", "x");
+        _rateLimiter.ExpectMsg<WorkResponse>(answer => Assert.IsType<DotAssigned>(answer.Message), Eventually.Limit);
         Assert.True(committing.Wait(Eventually.Limit), "the store commits");
         ask();
         _engine.BeforeCommit = () => Task.CompletedTask;
         asked.Set();
-        _rateLimiter.ExpectMsg<Answer>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
+        _rateLimiter.ExpectMsg<WorkResponse>(answer => Assert.IsType<ReplicaStored>(answer.Message), Eventually.Limit);
     }
 
     private void Stored(int count)
     {
         var stored = 0;
-        while (stored < count) stored += _asker.ExpectMsg<Batch<Answer>>(Eventually.Limit).Items.Count(reply => reply.Message is ReplicaStored);
+        while (stored < count) stored += _asker.ExpectMsg<Batch<WorkResponse>>(Eventually.Limit).Items.Count(reply => reply.Message is ReplicaStored);
     }
 }

@@ -7,7 +7,7 @@ public sealed class ReadinessTests : IDisposable
 {
     private readonly LoneNode _node = new();
 
-    private string? Missing => _node.Parts.Life.MissingToBeReady();
+    private string? Missing => _node.Parts.Life.NotReadyReason();
 
     private Liveness Liveness => _node.Parts.Peers.Liveness;
 
@@ -102,7 +102,7 @@ public sealed class ReadinessTests : IDisposable
         Liveness.Lane(peer, true, Now);
     }
 
-    private void Hear(ReplicaId peer, params Suspicion[] suspicions) => Liveness.Take(
+    private void Hear(ReplicaId peer, params Suspicion[] suspicions) => Liveness.OnHeartbeat(
         new SignOfLife(_node.Document.ClusterId, peer, new Incarnation(1, 0), Now, Now) { Suspicions = [.. suspicions] }, Now);
 
     private void Tick() => Liveness.Tick(Now);

@@ -11,7 +11,7 @@ public sealed class RecentLoadTests
     {
         var load = new RecentLoad(_time);
         var (first, second) = (load.NewPart(), load.NewPart());
-        Assert.Equal(default, load.Figures(ofWrites: false));
+        Assert.Equal(default, load.Statistics(ofWrites: false));
         for (var each = 0; each < 100; each++)
         {
             Took(first, isWrite: false, milliseconds: 1);
@@ -19,17 +19,17 @@ public sealed class RecentLoadTests
         }
 
         // The current second is not complete yet.
-        Assert.Equal(0, load.Figures(ofWrites: true).PerSecond);
+        Assert.Equal(0, load.Statistics(ofWrites: true).PerSecond);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(10, load.Figures(ofWrites: false).PerSecond);
-        Assert.InRange(load.Figures(ofWrites: false).P99.TotalMilliseconds, 1, 1.25);
-        Assert.InRange(load.Figures(ofWrites: true).P99.TotalMilliseconds, 10, 12.5);
-        Assert.InRange(load.Figures(ofWrites: true).P999.TotalMilliseconds, 1000, 1250);
+        Assert.Equal(10, load.Statistics(ofWrites: false).PerSecond);
+        Assert.InRange(load.Statistics(ofWrites: false).P99.TotalMilliseconds, 1, 1.25);
+        Assert.InRange(load.Statistics(ofWrites: true).P99.TotalMilliseconds, 10, 12.5);
+        Assert.InRange(load.Statistics(ofWrites: true).P999.TotalMilliseconds, 1000, 1250);
         Took(first, isWrite: true, milliseconds: 1000);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.InRange(load.Figures(ofWrites: true).P99.TotalMilliseconds, 1000, 1250);
+        Assert.InRange(load.Statistics(ofWrites: true).P99.TotalMilliseconds, 1000, 1250);
         _time.Advance(TimeSpan.FromSeconds(20));
-        Assert.Equal(default, load.Figures(ofWrites: true));
+        Assert.Equal(default, load.Statistics(ofWrites: true));
     }
 
     [Fact]
@@ -43,9 +43,9 @@ public sealed class RecentLoadTests
             _time.Advance(TimeSpan.FromSeconds(1));
         }
 
-        Assert.Equal(1, load.Figures(ofWrites: false).PerSecond);
+        Assert.Equal(1, load.Statistics(ofWrites: false).PerSecond);
         load.Remove(part);
-        Assert.Equal(default, load.Figures(ofWrites: false));
+        Assert.Equal(default, load.Statistics(ofWrites: false));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed class RecentLoadTests
         Took(part, isWrite: false, milliseconds);
         _time.Advance(TimeSpan.FromSeconds(1));
         var longest = Math.Min(milliseconds, (1 << 28) / 1000.0);
-        Assert.InRange(load.Figures(ofWrites: false).P99.TotalMilliseconds, longest, longest * 1.2501);
+        Assert.InRange(load.Statistics(ofWrites: false).P99.TotalMilliseconds, longest, longest * 1.2501);
     }
 
     private void Took(RecentLoad.Part part, bool isWrite, double milliseconds)

@@ -95,7 +95,7 @@ public sealed class PartitionPullTests
     private static SortedDictionary<string, string> Rows(string prefix, int count) =>
         new(Enumerable.Range(0, count).ToDictionary(number => $"{prefix}{number}", number => $"value{number}"), StringComparer.Ordinal);
 
-    private sealed class Here : INearSide, IRegisterSettler
+    private sealed class Here : ILocalSide, IRegisterSettler
     {
         public RegisterFloor Floor { get; private set; }
 
@@ -124,7 +124,7 @@ public sealed class PartitionPullTests
 
         public PurgeView PurgeOf(RepairRange range) => default;
 
-        public void TakeFloor(RepairRange range, RegisterFloor floor) => Floor = floor;
+        public void AdoptFloor(RepairRange range, RegisterFloor floor) => Floor = floor;
 
         public Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation)
         {

@@ -147,7 +147,7 @@ public sealed class ClusterLinksTests
         _nodes.RefusesProbes = true;
         var check = new PendingRequest<ClientReply>(
             MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false) { FailsFast = true };
-        _nodes.Dispatcher.Take(check);
+        _nodes.Dispatcher.Accept(check);
         _nodes.Advance(2 * Moment);
         Assert.IsType<NotReady>(FakeNodes.ReplyOf(check.Task));
     }

@@ -58,7 +58,7 @@ public sealed class WriteRetryTests
         {
             Writer = (_pool, id),
         };
-        _nodes.Dispatcher.Take(request);
+        _nodes.Dispatcher.Accept(request);
         _nodes.Dispatcher.Pump();
         return request.Task;
     }

@@ -26,7 +26,7 @@ public sealed class ChangedRuleTests
     public void Write_that_has_a_dot_should_be_told_that_its_fate_is_unknown()
     {
         Start(Put());
-        Mint();
+        AssignDot();
         Become(ConflictPolicy.Strong);
         Assert.IsType<RequestTimeout>(_port.ReplyTo(1));
         AssertNothingMoreIsAsked();
@@ -80,10 +80,10 @@ public sealed class ChangedRuleTests
     {
         Start(Put() with { W = Consistency.One });
         Become(ConflictPolicy.BecomingStrong);
-        var mint = Mint();
-        _coordinator.Answer(mint, new ReplicaStored());
+        var dotRequest = AssignDot();
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
         Assert.Null(_port.ReplyTo(1));
-        _coordinator.Answer(_port.Take<ReplicaStore>(C).Number, new ReplicaStored());
+        _coordinator.OnResponse(_port.Take<ReplicaStore>(C).Number, new ReplicaStored());
         Assert.IsType<Written>(_port.ReplyTo(1));
     }
 
@@ -92,18 +92,18 @@ public sealed class ChangedRuleTests
     private void Start(ClientRequest request) => _coordinator.Start(1, request, deadline: 10_000);
 
     /// <summary>A's store gives the write its dot.</summary>
-    private ulong Mint()
+    private ulong AssignDot()
     {
-        var number = _port.Take<MintRequest>(A).Number;
+        var number = _port.Take<AssignDotRequest>(A).Number;
         var dot = new Dot(new VersionActor(A, 1), 1);
         var record = new Record(VersionVector.Empty.With(dot), [new Sibling { Dot = dot, WriteId = new WriteId(Guid.Empty, 1), Timestamp = default, Value = "v"u8.ToArray() }]);
-        _coordinator.Answer(number, new Minted(record, RecordCodec.Encode(record)));
+        _coordinator.OnResponse(number, new DotAssigned(record, RecordCodec.Encode(record)));
         return number;
     }
 
     private void Become(ConflictPolicy policy)
     {
-        _port.Asks.RemoveAll(ask => ask.Request is not MintRequest);
+        _port.Asks.RemoveAll(ask => ask.Request is not AssignDotRequest);
         var epoch = _coordinator.Ring!.Epoch + 1;
         _coordinator.Ring = new Ring(_ring with
         {
@@ -113,5 +113,5 @@ public sealed class ChangedRuleTests
         });
     }
 
-    private void AssertNothingMoreIsAsked() => Assert.DoesNotContain(_port.Asks, ask => ask.Request is not MintRequest);
+    private void AssertNothingMoreIsAsked() => Assert.DoesNotContain(_port.Asks, ask => ask.Request is not AssignDotRequest);
 }

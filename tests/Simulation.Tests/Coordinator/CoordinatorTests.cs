@@ -9,14 +9,14 @@ namespace AkkaKv.Simulation.Tests;
 public sealed class CoordinatorTests
 {
     /// <summary>A put is told that its time is up while its replica gives it the dot.</summary>
-    private ulong MintWhoseTimeIsUp()
+    private ulong ExpiredDotRequest()
     {
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 20);
-        var mint = _port.Take<MintRequest>(A).Number;
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
         _port.Wait(20);
         _coordinator.Sweep();
         Assert.IsType<RequestTimeout>(_port.ReplyTo(1));
-        return mint;
+        return dotRequest;
     }
 
     private static readonly ReplicaId A = new(1);
@@ -50,10 +50,10 @@ public sealed class CoordinatorTests
 
         // The digest read asks B by the hash, not by the vector, so B sends what it has; both are shown, and both replicas get both.
         _coordinator.Start(1, new Get(_key), deadline: 1000);
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(one));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(one));
         var (number, asked) = _port.Take<ReplicaRead>(B);
         Assert.Equal(one.Hash(KeyBytes.Span), asked.KnownHash);
-        _coordinator.Answer(number, Answer(other));
+        _coordinator.OnResponse(number, Answer(other));
         Assert.Equal(["v1", "v2"], ScriptedCluster.ValuesOf(Assert.IsType<Found>(_port.ReplyTo(1))));
         Assert.Equal(
             RecordCodec.Decode(_port.Take<ReplicaStore>(A).Request.Record),
@@ -67,35 +67,35 @@ public sealed class CoordinatorTests
         var own = _port.Take<ReplicaRead>(A).Number;
         _port.Wait(30);
         _coordinator.Sweep();
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B)));
-        _coordinator.Answer(_port.Take<ReplicaRead>(C).Number, Answer(Record("v1", B)));
-        var mint = _port.Take<MintRequest>(A).Number;
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B)));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(C).Number, Answer(Record("v1", B)));
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
 
-        _coordinator.Answer(own, new ReplicaRefusal(RefusalReason.Unreadable, "a bad block"));
+        _coordinator.OnResponse(own, new ReplicaRefusal(RefusalReason.Unreadable, "a bad block"));
         Assert.Null(_port.ReplyTo(1));
-        var minted = Record("v2", A);
-        _coordinator.Answer(mint, new Minted(minted, RecordCodec.Encode(minted)));
-        _coordinator.Answer(mint, new ReplicaStored());
-        _coordinator.Answer(_port.Take<ReplicaStore>(B).Number, new ReplicaStored());
+        var assigned = Record("v2", A);
+        _coordinator.OnResponse(dotRequest, new DotAssigned(assigned, RecordCodec.Encode(assigned)));
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
+        _coordinator.OnResponse(_port.Take<ReplicaStore>(B).Number, new ReplicaStored());
         Assert.IsType<Deleted>(_port.ReplyTo(1));
     }
 
     [Fact]
     public void Write_whose_time_is_up_while_it_gets_its_dot_should_go_to_all_owners()
     {
-        var mint = MintWhoseTimeIsUp();
-        var minted = Record("v1", A);
-        _coordinator.Answer(mint, new Minted(minted, RecordCodec.Encode(minted)));
-        _coordinator.Answer(mint, new ReplicaStored());
-        foreach (var owner in (ReplicaId[])[B, C]) _coordinator.Answer(_port.Take<ReplicaStore>(owner).Number, new ReplicaStored());
-        Assert.Equal(0, _coordinator.CountBehind);
+        var dotRequest = ExpiredDotRequest();
+        var assigned = Record("v1", A);
+        _coordinator.OnResponse(dotRequest, new DotAssigned(assigned, RecordCodec.Encode(assigned)));
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
+        foreach (var owner in (ReplicaId[])[B, C]) _coordinator.OnResponse(_port.Take<ReplicaStore>(owner).Number, new ReplicaStored());
+        Assert.Equal(0, _coordinator.BackgroundCount);
     }
 
     [Fact]
     public void Write_whose_time_is_up_and_that_gets_no_dot_should_end()
     {
-        _coordinator.Answer(MintWhoseTimeIsUp(), new ReplicaRefusal(RefusalReason.Expired, "nobody waits for it any more"));
-        Assert.Equal((0, 0), (_coordinator.Count, _coordinator.CountBehind));
+        _coordinator.OnResponse(ExpiredDotRequest(), new ReplicaRefusal(RefusalReason.Expired, "nobody waits for it any more"));
+        Assert.Equal((0, 0), (_coordinator.Count, _coordinator.BackgroundCount));
         Assert.Empty(_port.Asks);
     }
 
@@ -108,14 +108,14 @@ public sealed class CoordinatorTests
         var (d, e) = (cluster["D"].Id, cluster["E"].Id);
         var coordinator = _port.Coordinator(d, cluster.Simulation.Ring);
         coordinator.Start(1, new Put(key, "v1") { WriteId = new WriteId(Guid.Empty, 1), WantsReplicas = true }, deadline: 1000);
-        foreach (var owner in (ReplicaId[])[A, B]) coordinator.Answer(_port.Take<ReplicaRead>(owner).Number, Answer(null));
-        var mint = _port.Take<MintRequest>(d).Number;
-        var minted = Record("v1", d);
-        coordinator.Answer(mint, new Minted(minted, RecordCodec.Encode(minted)));
-        coordinator.Answer(mint, new ReplicaStored());
+        foreach (var owner in (ReplicaId[])[A, B]) coordinator.OnResponse(_port.Take<ReplicaRead>(owner).Number, Answer(null));
+        var dotRequest = _port.Take<AssignDotRequest>(d).Number;
+        var assigned = Record("v1", d);
+        coordinator.OnResponse(dotRequest, new DotAssigned(assigned, RecordCodec.Encode(assigned)));
+        coordinator.OnResponse(dotRequest, new ReplicaStored());
 
-        foreach (var owner in (ReplicaId[])[A, B, C]) coordinator.PeerLost(owner);
-        coordinator.Answer(_port.Take<ReplicaStore>(e).Number, new ReplicaStored());
+        foreach (var owner in (ReplicaId[])[A, B, C]) coordinator.OnPeerLost(owner);
+        coordinator.OnResponse(_port.Take<ReplicaStore>(e).Number, new ReplicaStored());
         Assert.Equal(["D", "E"], Assert.IsType<Written>(_port.ReplyTo(1)).Replicas.Order());
     }
 
@@ -127,8 +127,8 @@ public sealed class CoordinatorTests
         _port.Wait(30);
         _coordinator.Sweep();
         Assert.Equal([A, B, C], _port.Asks.Select(ask => ask.Replica));
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B)));
-        _coordinator.Answer(_port.Take<ReplicaRead>(C).Number, Answer(null));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B)));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(C).Number, Answer(null));
         Assert.IsType<Found>(_port.ReplyTo(1));
     }
 
@@ -140,7 +140,7 @@ public sealed class CoordinatorTests
             _coordinator.Start(ticket, new Get(_key) { R = Consistency.One }, deadline: long.MaxValue);
             var number = _port.Take<ReplicaRead>(A).Number;
             _port.Wait(15);
-            _coordinator.Answer(number, Answer(Record("v1", A)));
+            _coordinator.OnResponse(number, Answer(Record("v1", A)));
             Assert.IsType<Found>(_port.ReplyTo(ticket));
         }
 
@@ -150,7 +150,7 @@ public sealed class CoordinatorTests
             _coordinator.Start(ticket, new Get(_key) { R = Consistency.One }, deadline: long.MaxValue);
             var number = _port.Take<ReplicaRead>(A).Number;
             _port.Wait(300);
-            _coordinator.Answer(number, Answer(Record("v1", A)));
+            _coordinator.OnResponse(number, Answer(Record("v1", A)));
         }
 
         _coordinator.Start(200, new Get(_key) { R = Consistency.One }, deadline: long.MaxValue);
@@ -171,7 +171,7 @@ public sealed class CoordinatorTests
         _coordinator.Sweep();
         Assert.Equal([A, A, A, A, A, A], _port.Asks.Select(ask => ask.Replica));
 
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(Record("v1", A)));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(Record("v1", A)));
         _port.Wait(10);
         _coordinator.Sweep();
         Assert.Equal(5, _port.Asks.Count(ask => ask.Replica == B));
@@ -181,15 +181,15 @@ public sealed class CoordinatorTests
     public void Answer_that_comes_twice_should_count_once()
     {
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1), W = Consistency.All }, deadline: 1000);
-        var mint = _port.Take<MintRequest>(A).Number;
-        var minted = Record("v1", A);
-        _coordinator.Answer(mint, new Minted(minted, RecordCodec.Encode(minted)));
-        _coordinator.Answer(mint, new ReplicaStored());
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
+        var assigned = Record("v1", A);
+        _coordinator.OnResponse(dotRequest, new DotAssigned(assigned, RecordCodec.Encode(assigned)));
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
         var store = _port.Take<ReplicaStore>(B).Number;
-        _coordinator.Answer(store, new ReplicaStored());
-        _coordinator.Answer(store, new ReplicaStored());
+        _coordinator.OnResponse(store, new ReplicaStored());
+        _coordinator.OnResponse(store, new ReplicaStored());
         Assert.Null(_port.ReplyTo(1));
-        _coordinator.PeerLost(C);
+        _coordinator.OnPeerLost(C);
         Assert.IsType<RequestTimeout>(_port.ReplyTo(1));
         Assert.Equal(0, _coordinator.Count);
     }
@@ -225,17 +225,17 @@ public sealed class CoordinatorTests
         _coordinator.Start(2, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
         _coordinator.Ring = new Ring(_ring with { Epoch = 2 });
 
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Stale);
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(null));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Stale);
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null));
         Assert.IsType<NotFound>(_port.ReplyTo(1));
 
-        _coordinator.Answer(_port.Take<MintRequest>(A).Number, Stale);
-        var mint = _port.Take<MintRequest>(A).Number;
-        var minted = Record("v1", A);
-        _coordinator.Answer(mint, new Minted(minted, RecordCodec.Encode(minted)));
-        _coordinator.Answer(mint, new ReplicaStored());
-        _coordinator.Answer(_port.Take<ReplicaStore>(B).Number, Stale);
-        _coordinator.Answer(_port.Take<ReplicaStore>(B).Number, new ReplicaStored());
+        _coordinator.OnResponse(_port.Take<AssignDotRequest>(A).Number, Stale);
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
+        var assigned = Record("v1", A);
+        _coordinator.OnResponse(dotRequest, new DotAssigned(assigned, RecordCodec.Encode(assigned)));
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
+        _coordinator.OnResponse(_port.Take<ReplicaStore>(B).Number, Stale);
+        _coordinator.OnResponse(_port.Take<ReplicaStore>(B).Number, new ReplicaStored());
         Assert.IsType<Written>(_port.ReplyTo(2));
     }
 
@@ -243,11 +243,11 @@ public sealed class CoordinatorTests
     public void Replica_that_is_lost_before_its_newer_ring_has_come_should_be_waited_for_no_longer()
     {
         _coordinator.Start(1, new Get(_key), deadline: 1000);
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(null));
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Stale);
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Stale);
         Assert.Empty(_port.Asks);
-        _coordinator.PeerLost(B);
-        _coordinator.Answer(_port.Take<ReplicaRead>(C).Number, Answer(null));
+        _coordinator.OnPeerLost(B);
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(C).Number, Answer(null));
         Assert.IsType<NotFound>(_port.ReplyTo(1));
     }
 
@@ -264,12 +264,12 @@ public sealed class CoordinatorTests
 
         var second = cut.Partitions[1] with { Owners = [.. cut.Partitions[1].Owners.Reverse()], ChangedInEpoch = 3 };
         _coordinator.Ring = new Ring(cut with { Epoch = 3, Partitions = cut.Partitions.SetItem(1, second) });
-        _coordinator.Answer(asked.Number, Stale);
+        _coordinator.OnResponse(asked.Number, Stale);
         foreach (var owner in (ReplicaId[])[A, B])
         {
             var (number, scan) = _port.Take<ReplicaScan>(owner);
             Assert.True(scan.Until.Span.SequenceCompareTo(asked.Request.Until.Span) < 0);
-            _coordinator.Answer(number, new ReplicaRows([], IsEnd: true));
+            _coordinator.OnResponse(number, new ReplicaRows([], IsEnd: true));
         }
 
         Assert.IsType<ScanPage>(_port.ReplyTo(1));
@@ -282,8 +282,8 @@ public sealed class CoordinatorTests
         _coordinator.Start(1, new Scan { Prefix = "user:"u8.ToArray() }, deadline: 1000);
         var (record, passed) = (RecordCodec.Encode(Record("v1", A)), RowKey.First(new Token(7)));
         Assert.Equal("user:"u8.ToArray(), _port.Asks.Select(ask => ask.Request).OfType<ReplicaScan>().First().KeyPrefix.ToArray());
-        _coordinator.Answer(_port.Take<ReplicaScan>(A).Number, new ReplicaRows([], IsEnd: false) { ReadTo = passed });
-        _coordinator.Answer(_port.Take<ReplicaScan>(B).Number, new ReplicaRows([new ReplicaRow(RowKey.Of("order:1"u8), record)], IsEnd: true));
+        _coordinator.OnResponse(_port.Take<ReplicaScan>(A).Number, new ReplicaRows([], IsEnd: false) { ReadTo = passed });
+        _coordinator.OnResponse(_port.Take<ReplicaScan>(B).Number, new ReplicaRows([new ReplicaRow(RowKey.Of("order:1"u8), record)], IsEnd: true));
 
         var page = Assert.IsType<ScanPage>(_port.ReplyTo(1));
         Assert.Empty(page.Rows);

@@ -20,7 +20,7 @@ internal sealed class HandPort : ICoordinatorPort
         Ring = ring,
     };
 
-    public void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Asks.Add((replica, number, request));
+    public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Asks.Add((replica, number, request));
 
     public void Reply(ulong ticket, ClientReply reply) => _replies.Add(ticket, reply);
 

@@ -95,7 +95,7 @@ public sealed class LevelTests
                     }
                     else
                     {
-                        quorum.Answered(replica, null);
+                        quorum.Responded(replica, null);
                         answered.Add(replica);
                     }
                 }

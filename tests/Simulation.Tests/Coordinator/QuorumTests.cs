@@ -82,9 +82,9 @@ public sealed class QuorumTests
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
-        quorum.Answered(A, null);
+        quorum.Responded(A, null);
         Assert.False(quorum.IsEnough(Now));
-        quorum.Answered(B, Value());
+        quorum.Responded(B, Value());
         Assert.True(quorum.IsEnough(Now));
         Assert.False(quorum.IsSloppy);
         Assert.Equal([A], quorum.StaleOwners());
@@ -96,9 +96,9 @@ public sealed class QuorumTests
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
-        quorum.Answered(A, Value());
+        quorum.Responded(A, Value());
         Assert.False(quorum.IsAgreed);
-        quorum.Answered(B, Value());
+        quorum.Responded(B, Value());
         Assert.True(quorum.IsAgreed);
     }
 
@@ -107,14 +107,14 @@ public sealed class QuorumTests
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
-        quorum.Answered(A, null);
+        quorum.Responded(A, null);
         quorum.Failed(B);
         Assert.Equal([C], quorum.Next(Now));
         quorum.Failed(C);
         Assert.Equal([D], quorum.Next(Now));
-        quorum.Answered(D, null);
+        quorum.Responded(D, null);
         Assert.Equal([E], quorum.Next(Now));
-        quorum.Answered(E, null);
+        quorum.Responded(E, null);
         Assert.Equal(1, quorum.Weakest.Count);
         Assert.False(quorum.IsEnough(Now));
         Assert.True(quorum.IsExhausted);
@@ -125,12 +125,12 @@ public sealed class QuorumTests
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
-        quorum.Answered(A, null);
+        quorum.Responded(A, null);
         quorum.Failed(B);
         quorum.Next(Now);
         quorum.Failed(C);
         quorum.Next(Now);
-        quorum.Answered(D, Tombstone());
+        quorum.Responded(D, Tombstone());
         Assert.Equal(2, quorum.Weakest.Count);
         Assert.False(quorum.IsEnough(Now));
         Assert.Equal([E], quorum.Next(Now));
@@ -145,7 +145,7 @@ public sealed class QuorumTests
         quorum.Next(Now);
         quorum.Failed(A);
         Assert.Equal([D], quorum.Next(Now));
-        quorum.Answered(D, Value());
+        quorum.Responded(D, Value());
         Assert.True(quorum.IsEnough(Now));
         Assert.True(quorum.IsSloppy);
         Assert.Empty(quorum.StaleOwners());
@@ -157,12 +157,12 @@ public sealed class QuorumTests
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
         var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "");
         Assert.Equal([A], quorum.Next(Now));
-        quorum.Answered(A, null);
+        quorum.Responded(A, null);
         Assert.Equal([B, C, D, E], quorum.Next(Now));
-        quorum.Answered(C, null);
-        quorum.Answered(D, null);
+        quorum.Responded(C, null);
+        quorum.Responded(D, null);
         Assert.False(quorum.IsEnough(Now));
-        quorum.Answered(B, Value());
+        quorum.Responded(B, Value());
         Assert.True(quorum.IsEnough(Now));
     }
 
@@ -175,16 +175,16 @@ public sealed class QuorumTests
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
         var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "") { IsStrict = true };
         Assert.Equal([A], quorum.Next(Now));
-        quorum.Answered(A, null, purgeNumber: 2);
+        quorum.Responded(A, null, purgeNumber: 2);
         Assert.Equal([B, C], quorum.Next(Now));
-        quorum.Answered(B, null, purgeNumber: 2);
+        quorum.Responded(B, null, purgeNumber: 2);
         Assert.Empty(quorum.Next(Now));
-        quorum.Answered(C, null, purgeNumber: 2);
+        quorum.Responded(C, null, purgeNumber: 2);
         Assert.False(quorum.IsPurgedSince(1));
 
         Assert.Equal([D, E], quorum.Next(Now));
-        quorum.Answered(D, isHeld ? Value() : null);
-        quorum.Answered(E, null);
+        quorum.Responded(D, isHeld ? Value() : null);
+        quorum.Responded(E, null);
         Assert.False(quorum.IsEnough(Now));
         Assert.Equal(!isHeld, quorum.IsPurgedSince(1));
         Assert.False(quorum.IsSloppy);
@@ -194,7 +194,7 @@ public sealed class QuorumTests
     public void Answer_of_somebody_who_was_not_asked_should_not_count()
     {
         var quorum = Read(required: 1);
-        quorum.Answered(A, Value());
+        quorum.Responded(A, Value());
         Assert.Equal(0, quorum.Weakest.Count);
     }
 

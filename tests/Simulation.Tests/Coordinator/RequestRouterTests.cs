@@ -50,7 +50,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         _router.Ring = new Ring(_ring with { Epoch = 2 });
         var (target, number, id, epoch) = _sent.Dequeue();
         Assert.Equal((A, false, 2), (target, id!.Value.IsRetry, epoch));
-        _router.Answer(number, new Written(ReadOnlyMemory<byte>.Empty, "", ""));
+        _router.OnResponse(number, new Written(ReadOnlyMemory<byte>.Empty, "", ""));
         Assert.IsType<Written>(_replies[1]);
     }
 
@@ -80,10 +80,10 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.True(RegisterWriters.IsStamp(_sent.Dequeue().Id));
 
         _router.Ring = new Ring(_ring with { Epoch = 3 });
-        _router.Take(new Put(_key, "v"), 2, remaining: null);
+        _router.Accept(new Put(_key, "v"), 2, remaining: null);
         _sent.Dequeue();
         _router.Ring = new Ring(strong.Document with { Epoch = 4 });
-        _router.PeerLost(A);
+        _router.OnPeerLost(A);
         Assert.IsType<RequestTimeout>(_replies[2]);
     }
 
@@ -143,8 +143,8 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     [Fact]
     public void Requests_should_end_soon_after_their_own_deadlines()
     {
-        _router.Take(new Get(_key), 1, TimeSpan.FromMilliseconds(500));
-        _router.Take(new Get(_key), 2, TimeSpan.FromMilliseconds(200));
+        _router.Accept(new Get(_key), 1, TimeSpan.FromMilliseconds(500));
+        _router.Accept(new Get(_key), 2, TimeSpan.FromMilliseconds(200));
         Wait(301);
         Assert.Equal([2], _replies.Keys);
         Wait(299);
@@ -155,19 +155,19 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
 
     private bool IsReachable(ReplicaId replica) => !_lost.Contains(replica);
 
-    private void Put() => _router.Take(new Put(_key, "v"), 1, remaining: null);
+    private void Put() => _router.Accept(new Put(_key, "v"), 1, remaining: null);
 
     private void Answer(ReplicaId from, ClientReply reply)
     {
         var (target, number, _, _) = _sent.Dequeue();
         Assert.Equal(from, target);
-        _router.Answer(number, reply);
+        _router.OnResponse(number, reply);
     }
 
     private void Lose(ReplicaId replica)
     {
         _lost.Add(replica);
-        _router.PeerLost(replica);
+        _router.OnPeerLost(replica);
     }
 
     private void Wait(long milliseconds)

@@ -136,7 +136,7 @@ internal sealed class LivenessWorld
             {
                 if (to.Starts != process) return;
                 _delivered[(from.Place, to.Place)] = Now;
-                to.Liveness.Take(heartbeat, Now);
+                to.Liveness.OnHeartbeat(heartbeat, Now);
             }
         });
     }

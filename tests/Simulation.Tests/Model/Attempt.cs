@@ -87,7 +87,7 @@ internal sealed class Attempt
     public bool HasAskedForDot { get; set; }
 
     /// <summary>The question by which it asked for a dot last.</summary>
-    public ulong? MintNumber { get; set; }
+    public ulong? DotRequestNumber { get; set; }
 
     /// <summary>The record that its own replica made for it last; null before.</summary>
     public Record? Record { get; set; }

@@ -66,17 +66,17 @@ internal sealed class Checker
 
     /// <summary>A replica is about to give a write its dot: the vector it was given must be what the writer has seen.</summary>
     /// <returns>What the writer has seen, but for what the replica itself holds.</returns>
-    public DotSet AsksForDot(Attempt attempt, MintRequest mint)
+    public DotSet AsksForDot(Attempt attempt, AssignDotRequest dotRequest)
     {
         var history = HistoryOf(attempt.Call.Key);
         attempt.HasAskedForDot = true;
-        ClockModel.Stamps(attempt, mint, history.IsLastWriteWins);
+        ClockModel.Stamps(attempt, dotRequest, history.IsLastWriteWins);
         if (attempt.Call.IsRefused)
             throw new SimulationFault($"{attempt} is written after its client was told {Trace.Short(attempt.Call.Reply!)}.");
         if (attempt.Call.HasWrongContext) throw new SimulationFault($"{attempt} is written with a context that is not of its key.");
         var past = attempt.Request.Context.IsEmpty ? attempt.Read : history.KnownTo(attempt.Request.Context);
         if (!_looksInside) return past;
-        history.Verify(mint.Past, past, $"The past of {attempt}");
+        history.Verify(dotRequest.Supersedes, past, $"The past of {attempt}");
 
         if (attempt.Request is not WriteRequest { Condition: var condition } || attempt.Answers.Count == 0) return past;
         if (history.Meets(condition, attempt.Read, Now(attempt)) == false && !Knows(history, attempt.Read, attempt.Call.Write!))

@@ -14,12 +14,12 @@ internal static class ClockModel
     private const long MemoryMicroseconds = 6_000_000;
 
     /// <summary>A write that is about to get its dot.</summary>
-    public static void Stamps(Attempt attempt, MintRequest mint, bool isLastWriteWins)
+    public static void Stamps(Attempt attempt, AssignDotRequest dotRequest, bool isLastWriteWins)
     {
         var timeToLive = (attempt.Request as Put)?.TimeToLive;
         var expected = timeToLive is { } time ? attempt.Node.Time.GetUtcNow().ToUnixTimeMilliseconds() + (long)time.TotalMilliseconds : (long?)null;
-        if (mint.ExpiresAtUnixMilliseconds != expected)
-            throw new SimulationFault($"{attempt} is to expire at {mint.ExpiresAtUnixMilliseconds}, not at {expected}.");
+        if (dotRequest.ExpiresAtUnixMilliseconds != expected)
+            throw new SimulationFault($"{attempt} is to expire at {dotRequest.ExpiresAtUnixMilliseconds}, not at {expected}.");
         if (LeadOf(attempt.Node) is not { } lead) return;
         if ((isLastWriteWins && lead > Tolerance) || (timeToLive is not null && lead.Duration() > Tolerance))
             throw new SimulationFault($"{attempt} is stamped by a clock that is {lead} ahead.");

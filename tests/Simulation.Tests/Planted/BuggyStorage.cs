@@ -18,22 +18,22 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
     {
         switch (Simulation.Bug)
         {
-            case PlantedBug.DotForgotten when request is MintRequest mint && Simulation.Chance.Of(0.1):
-                Node.Disk.Write(RowKey.Of(mint.Key.Span), null);
+            case PlantedBug.DotForgotten when request is AssignDotRequest dotRequest && Simulation.Chance.Of(0.1):
+                Node.Disk.Write(RowKey.Of(dotRequest.Key.Span), null);
                 return request;
-            case PlantedBug.BlindWriteSupersedesNothing when request is MintRequest mint:
-                return mint with { IsBlind = false };
-            case PlantedBug.ContextSupersedesAll when request is MintRequest mint:
-                return mint with { IsBlind = true };
-            case PlantedBug.PutEndsWhatItHasNotSeen when request is MintRequest mint:
-                return mint with { IsBlind = mint.IsBlind || mint.KeepsOthers };
+            case PlantedBug.BlindWriteSupersedesNothing when request is AssignDotRequest dotRequest:
+                return dotRequest with { IsBlind = false };
+            case PlantedBug.ContextSupersedesAll when request is AssignDotRequest dotRequest:
+                return dotRequest with { IsBlind = true };
+            case PlantedBug.PutEndsWhatItHasNotSeen when request is AssignDotRequest dotRequest:
+                return dotRequest with { IsBlind = dotRequest.IsBlind || dotRequest.KeepsSiblings };
             case PlantedBug.HintRemovedForAnotherVersion when request is SettleHint settle:
                 return settle with { HintHash = Hints.HashOf(settle.Target, Token.Of(settle.Key.Span)) ?? settle.HintHash };
             case PlantedBug.HintRemovedForAnotherVersion when request is HintSettled settled:
                 return new SettleHint(settled.Key, settled.Target, Hints.HashOf(settled.Target, Token.Of(settled.Key.Span)) ?? settled.RecordHash, settled.RecordHash);
             case PlantedBug.UnseenNotTold when request is ReplicaStore store:
                 return store with { AsksForUnseen = false };
-            case PlantedBug.CoordinatorKeepsNoHint when request is KeepHints keep:
+            case PlantedBug.CoordinatorKeepsNoHint when request is StoreHintsRequest keep:
                 return keep with { Targets = [] };
             default:
                 return request;

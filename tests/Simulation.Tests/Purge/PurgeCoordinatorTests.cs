@@ -34,23 +34,23 @@ public sealed class PurgeCoordinatorTests
     public void Write_that_a_purge_overtook_should_be_read_and_sent_again()
     {
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
-        var mint = _port.Take<MintRequest>(A).Number;
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
         var made = Record("v1", A, isTombstone: false);
-        _coordinator.Answer(mint, new Minted(made, RecordCodec.Encode(made)) { PurgeNumber = 1 });
+        _coordinator.OnResponse(dotRequest, new DotAssigned(made, RecordCodec.Encode(made)) { PurgeNumber = 1 });
         var (first, store) = _port.Take<ReplicaStore>(B);
         Assert.Equal(1UL, store.PurgeNumber);
         _port.Take<ReplicaStore>(C);
 
         // B has a higher purge number. There is nothing to reread until the write is durable locally.
-        _coordinator.Answer(first, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
+        _coordinator.OnResponse(first, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
         Assert.Equal([2UL], _adopted);
         Assert.Empty(_port.Asks);
-        _coordinator.Answer(mint, new ReplicaStored());
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(made, purgeNumber: 2));
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(made, purgeNumber: 2));
         var (second, again) = _port.Take<ReplicaStore>(B);
         Assert.Equal((2UL, made), (again.PurgeNumber, RecordCodec.Decode(again.Record)));
         Assert.Null(_port.ReplyTo(1));
-        _coordinator.Answer(second, new ReplicaStored());
+        _coordinator.OnResponse(second, new ReplicaStored());
         var written = Assert.IsType<Written>(_port.ReplyTo(1));
         Assert.Equal(ContextVerdict.Genuine, _ring.Seal.Open(written.Context, Token.Of(KeyBytes.Span), out var context));
         Assert.Equal(1UL, context.PurgeNumber);
@@ -63,14 +63,14 @@ public sealed class PurgeCoordinatorTests
         _coordinator.Start(1, new Delete(_key) { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
         var (number, read) = _port.Take<ReplicaRead>(A);
         Assert.Equal(3UL, read.PurgeNumber);
-        _coordinator.Answer(number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 3));
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 2));
-        var (mint, request) = _port.Take<MintRequest>(A);
+        _coordinator.OnResponse(number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 3));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 2));
+        var (dotRequest, request) = _port.Take<AssignDotRequest>(A);
         Assert.Equal(2UL, request.SeenPurgeNumber);
 
-        _coordinator.Answer(mint, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(null, purgeNumber: 3));
+        _coordinator.OnResponse(dotRequest, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(null, purgeNumber: 3));
         Assert.IsType<Deleted>(_port.ReplyTo(1));
         Assert.Empty(_port.Asks);
     }
@@ -101,8 +101,8 @@ public sealed class PurgeCoordinatorTests
             _purge = new PurgeState(3, 1, isOpen);
             var ticket = isOpen ? 1UL : 2UL;
             _coordinator.Start(ticket, new Get(_key), deadline: 1000);
-            _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));
-            _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(tombstone, purgeNumber: 3));
+            _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));
+            _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(tombstone, purgeNumber: 3));
             Assert.IsType<NotFound>(_port.ReplyTo(ticket));
             if (isOpen) Assert.Empty(_port.Asks);
             else Assert.Equal(3UL, _port.Take<ReplicaStore>(A).Request.PurgeNumber);
@@ -113,20 +113,20 @@ public sealed class PurgeCoordinatorTests
     public void Rejected_read_repair_should_update_the_coordinators_purge_number()
     {
         _coordinator.Start(1, new Get(_key), deadline: 1000);
-        _coordinator.Answer(_port.Take<ReplicaRead>(A).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 1));
-        _coordinator.Answer(_port.Take<ReplicaRead>(B).Number, Answer(null, purgeNumber: 1));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 1));
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(null, purgeNumber: 1));
         Assert.IsType<Found>(_port.ReplyTo(1));
         var (repair, store) = _port.Take<ReplicaStore>(B);
         Assert.Equal(1UL, store.PurgeNumber);
-        _coordinator.Answer(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
+        _coordinator.OnResponse(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
         Assert.Equal([2UL], _adopted);
-        _coordinator.Answer(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
+        _coordinator.OnResponse(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
         Assert.Equal([2UL], _adopted);
     }
 
     private void AnswerAll(ulong purgeNumber)
     {
-        while (_port.Asks.Count > 0) _coordinator.Answer(_port.Take<ReplicaRead>(_port.Asks[0].Replica).Number, Answer(null, purgeNumber));
+        while (_port.Asks.Count > 0) _coordinator.OnResponse(_port.Take<ReplicaRead>(_port.Asks[0].Replica).Number, Answer(null, purgeNumber));
     }
 
     private static Record Record(string value, ReplicaId writer, bool isTombstone) => AkkaKv.Protocol.Record.Write(null, VersionVector.Empty, new Sibling

@@ -62,9 +62,9 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
     /// <summary>The record that the next write sees.</summary>
     public Record? Held(string key) => _unsynced.GetValueOrDefault(RowOf(key)) ?? Read(key);
 
-    public WriteOutcome Mint(string key, MintRequest request, Action synced)
+    public WriteOutcome AssignDot(string key, AssignDotRequest request, Action synced)
     {
-        var outcome = _merge.Mint(Held(key), request);
+        var outcome = _merge.AssignDot(Held(key), request);
         if (outcome.Record is { } record) Keep(key, record, synced);
         return outcome;
     }

@@ -153,11 +153,11 @@ internal sealed partial class PurgeWorld
         var saw = MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
         var write = new Write(key, isDelete, saw, expiresAt);
         var acks = new HashSet<PurgeNode>();
-        var request = new MintRequest
+        var request = new AssignDotRequest
         {
             Key = Encoding.UTF8.GetBytes(key),
             WriteId = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1),
-            Past = seen?.Record?.Vector ?? VersionVector.Empty,
+            Supersedes = seen?.Record?.Vector ?? VersionVector.Empty,
             Seen = context ? null : seen?.Record,
             SeenPurgeNumber = seen?.PurgeNumber ?? 0,
             IsBlind = !context,
@@ -167,7 +167,7 @@ internal sealed partial class PurgeWorld
             ExpiresAtUnixMilliseconds = expiresAt,
         };
         var purgeNumber = at.Purges.Of(TokenRange.All).Number;
-        var outcome = at.Mint(key, request, () => Acknowledge(at));
+        var outcome = at.AssignDot(key, request, () => Acknowledge(at));
         if (outcome.Record is not { } record) return -1;
         _writes.Add(write);
         var dot = record.Siblings.Single(sibling => sibling.WriteId.Number == (ulong)number + 1).Dot;
@@ -194,11 +194,11 @@ internal sealed partial class PurgeWorld
     public int PutHot(string key, PurgeNode at, bool isDelete = false, (Record Record, ulong PurgeNumber)? seen = null)
     {
         var number = at.Purges.Of(TokenRange.All).Number;
-        var outcome = at.Mint(key, new MintRequest
+        var outcome = at.AssignDot(key, new AssignDotRequest
         {
             Key = Encoding.UTF8.GetBytes(key),
             WriteId = new WriteId(new Guid(9, 9, 9, new byte[8]), ++_hot),
-            Past = seen?.Record.Vector ?? VersionVector.Empty,
+            Supersedes = seen?.Record.Vector ?? VersionVector.Empty,
             IsBlind = seen is null,
             IsTombstone = isDelete,
             ContentType = "0",

@@ -59,7 +59,7 @@ public sealed class EpochDecisionTests
         var proposer = new EpochProposer(ring, RingCodec.Encode(wished), new Ballot(1, 2));
         IControlMessage message = proposer.Begin();
         while (proposer.Decided is null)
-            message = voters.Values.Select(voter => proposer.Take(voter.Take(message, ring, out _)!)).First(next => next is not null)!;
+            message = voters.Values.Select(voter => proposer.Handle(voter.Handle(message, ring, out _)!)).First(next => next is not null)!;
         return RingCodec.Decode(proposer.Decided);
     }
 
@@ -165,7 +165,7 @@ public sealed class EpochDecisionTests
             member.Attempt = new EpochProposer(member.Ring, RingCodec.Encode(wished), new Ballot(member.Round, (ulong)node + 1));
             member.Replaced = member.Ring;
             // The proposer votes first and persists its vote before any other node sees the ballot.
-            if (member.Vote.Take(member.Attempt.Begin(), member.Ring, out _) is { } own) _messages.Add((node, node, own));
+            if (member.Vote.Handle(member.Attempt.Begin(), member.Ring, out _) is { } own) _messages.Add((node, node, own));
             member.Keep();
             Tell(node, member.Attempt.Begin());
         }
@@ -207,7 +207,7 @@ public sealed class EpochDecisionTests
                 ring = ring with { Epoch = epoch - 1 };
             }
 
-            if (member.Vote.Take(asked, ring, out _) is not { } answer)
+            if (member.Vote.Handle(asked, ring, out _) is not { } answer)
             {
                 // The voter's ring is older, so the proposer sends its own.
                 _messages.Add((to, from, new RingDecided(RingCodec.Encode(_members[from].Ring))));
@@ -224,7 +224,7 @@ public sealed class EpochDecisionTests
         {
             var member = _members[node];
             if (member.Attempt is not { } attempt) return;
-            var next = attempt.Take(answer);
+            var next = attempt.Handle(answer);
             if (attempt.Beaten is { } beaten) member.Round = Math.Max(member.Round, beaten.Round);
             if (next is RingDecided decided)
             {
@@ -235,7 +235,7 @@ public sealed class EpochDecisionTests
             }
 
             if (next is not null) Tell(node, next);
-            if (next is EpochAccept accept && member.Vote.Take(accept, member.Ring, out _) is { } own)
+            if (next is EpochAccept accept && member.Vote.Handle(accept, member.Ring, out _) is { } own)
             {
                 member.Keep();
                 _messages.Add((node, node, own));

@@ -137,7 +137,7 @@ internal sealed class FirstStartRun
                 Vote(acceptor.Accept(accept));
                 break;
             default:
-                if (node.Ring is null) node.Claim!.Take(message, _events.Now / Millisecond);
+                if (node.Ring is null) node.Claim!.OnVote(message, _events.Now / Millisecond);
                 break;
         }
 

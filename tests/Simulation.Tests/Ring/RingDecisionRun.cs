@@ -158,7 +158,7 @@ internal sealed class RingDecisionRun
             return;
         }
 
-        var next = attempt.Take(answer);
+        var next = attempt.Handle(answer);
         if (attempt.Beaten is { } beaten) voter.Round = Math.Max(voter.Round, beaten.Round);
         if (next is RingDecided decided) Decide(NumberOf(decided.Ring));
         else if (next is not null) Tell(node, next);

@@ -50,13 +50,13 @@ public sealed class RingDecisionTests
         var before = Propose(acceptors, new RingProposer(ballot, First, required: 3));
         var again = new RingProposer(ballot, Second, required: 3);
         var accept = Propose(acceptors, again);
-        foreach (var acceptor in acceptors.Values) again.Take(acceptor.Accept(accept));
+        foreach (var acceptor in acceptors.Values) again.Handle(acceptor.Accept(accept));
         Assert.Equal(Second, again.Decided);
 
         acceptors[2].Accept(before);
         var other = new RingProposer(new Ballot(2, 2), [3], required: 3);
-        foreach (var id in (int[])[2, 1, 3]) other.Take(acceptors[id].Prepare(other.Begin()));
-        foreach (var acceptor in acceptors.Values) other.Take(acceptor.Accept(new RingAccept(other.Ballot, First)));
+        foreach (var id in (int[])[2, 1, 3]) other.Handle(acceptors[id].Prepare(other.Begin()));
+        foreach (var acceptor in acceptors.Values) other.Handle(acceptor.Accept(new RingAccept(other.Ballot, First)));
         Assert.Equal(First, other.Decided);
     }
 
@@ -64,7 +64,7 @@ public sealed class RingDecisionTests
     public void Votes_of_an_earlier_attempt_should_decide_nothing()
     {
         var claimant = new RingProposer(new Ballot(1, 1), First, required: 1);
-        Assert.Null(claimant.Take(new RingAccepted(claimant.Ballot, 2)));
+        Assert.Null(claimant.Handle(new RingAccepted(claimant.Ballot, 2)));
         Assert.Null(claimant.Decided);
     }
 
@@ -90,8 +90,8 @@ public sealed class RingDecisionTests
         var accept = Propose(acceptors, claimant);
 
         // Two of three accept. No decision is announced, and no node routes requests.
-        Assert.Null(claimant.Take(acceptors[1].Accept(accept)));
-        Assert.Null(claimant.Take(acceptors[2].Accept(accept)));
+        Assert.Null(claimant.Handle(acceptors[1].Accept(accept)));
+        Assert.Null(claimant.Handle(acceptors[2].Accept(accept)));
         Assert.Null(claimant.Decided);
         var port = new HandPort();
         var coordinator = port.Coordinator(new ReplicaId(1), ring: null);
@@ -114,13 +114,13 @@ public sealed class RingDecisionTests
         foreach (var id in order)
         {
             Late();
-            if (claimant.Take(acceptors[id].Prepare(claimant.Begin())) is RingAccept next) proposal = next;
+            if (claimant.Handle(acceptors[id].Prepare(claimant.Begin())) is RingAccept next) proposal = next;
         }
 
         foreach (var id in order.Reverse())
         {
             Late();
-            claimant.Take(Accept(id, proposal!));
+            claimant.Handle(Accept(id, proposal!));
         }
 
         Late();
@@ -132,7 +132,7 @@ public sealed class RingDecisionTests
         var third = new RingProposer(new Ballot(3, 3), [3], required: 3);
         foreach (var id in order)
         {
-            if (third.Take(acceptors[id].Prepare(third.Begin())) is RingAccept next) Assert.Equal(claimant.Decided, next.Ring);
+            if (third.Handle(acceptors[id].Prepare(third.Begin())) is RingAccept next) Assert.Equal(claimant.Decided, next.Ring);
         }
 
         void Late()
@@ -149,7 +149,7 @@ public sealed class RingDecisionTests
     }
 
     private static RingAccept Propose(Dictionary<int, RingAcceptor> acceptors, RingProposer claimant) =>
-        acceptors.Values.Select(acceptor => claimant.Take(acceptor.Prepare(claimant.Begin()))).OfType<RingAccept>().Single();
+        acceptors.Values.Select(acceptor => claimant.Handle(acceptor.Prepare(claimant.Begin()))).OfType<RingAccept>().Single();
 
     private static Dictionary<int, RingAcceptor> Acceptors(int count) =>
         Enumerable.Range(1, count).ToDictionary(id => id, id => new RingAcceptor(new ReplicaId((ulong)id)));

@@ -139,9 +139,9 @@ public sealed class RegisterCoordinatorTests
     public void Request_should_be_rejected_at_once_if_too_few_replicas_can_be_reached()
     {
         var (write, read) = (_hand.Send(Put("a", Anna, 1)), _hand.Send(new Get(_key)));
-        _hand.Coordinator.PeerLost(B);
+        _hand.Coordinator.OnPeerLost(B);
         Assert.Empty(write);
-        _hand.Coordinator.PeerLost(C);
+        _hand.Coordinator.OnPeerLost(C);
         Assert.Equal(new NotEnoughReplicas(2, 1) { Level = Consistency.Quorum }, Assert.Single(write));
         Assert.Equal(new NotEnoughReplicas(2, 1) { Level = Consistency.Quorum }, Assert.Single(read));
     }
@@ -153,8 +153,8 @@ public sealed class RegisterCoordinatorTests
         _hand.Answer(A, B, C);
         var write = _hand.Send(Put("b", Anna, 2));
         Assert.Equal(nameof(RegisterAccept), _hand.Asked);
-        _hand.Coordinator.PeerLost(B);
-        _hand.Coordinator.PeerLost(C);
+        _hand.Coordinator.OnPeerLost(B);
+        _hand.Coordinator.OnPeerLost(C);
         Assert.Empty(write);
         _hand.Lose(A, B, C);
         _hand.Wait(100);

@@ -32,7 +32,7 @@ internal sealed class RegisterHand : IRegisterPort
     /// <summary>The types of the pending requests.</summary>
     public string Asked => string.Join(' ', _asks.Select(ask => ask.Request.GetType().Name).Distinct());
 
-    void IRegisterPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
+    void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
         _asks.Add((replica, number, request, ringEpoch));
 
     /// <summary>Creates another coordinator for the same replicas.</summary>
@@ -75,7 +75,7 @@ internal sealed class RegisterHand : IRegisterPort
         {
             var (owner, number, request, ringEpoch) = _asks[place];
             _asks.RemoveAt(place);
-            Coordinator.Answer(number, ringEpoch < _owners.RingEpoch ? new ReplicaRefusal(RefusalReason.StaleRing, "the ring is void") : Handle(owner, request));
+            Coordinator.OnResponse(number, ringEpoch < _owners.RingEpoch ? new ReplicaRefusal(RefusalReason.StaleRing, "the ring is void") : Handle(owner, request));
         }
     }
 

@@ -290,5 +290,5 @@ internal sealed class RuleRun : IStrongRun
     }
 
     private bool IsCompared(SimNode node) =>
-        !node.Ring.Conflicts.HasBecoming || (node.Replica.Hints.Count == 0 && RepairsOf(node).IsWholeSince(node.Replica.TakenEpoch));
+        !node.Ring.Conflicts.HasBecoming || (node.Replica.Hints.Count == 0 && RepairsOf(node).IsComparedSince(node.Replica.TakenEpoch));
 }

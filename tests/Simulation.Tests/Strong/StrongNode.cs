@@ -61,7 +61,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
         return settled.Task;
     }
 
-    void IRegisterPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Ask(replica, number, request, ringEpoch);
+    void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Ask(replica, number, request, ringEpoch);
 
     /// <summary>Called when a process starts.</summary>
     protected virtual RegisterCoordinator Begin(RegisterEnvironment environment) => new(environment, this, node.Ring);
@@ -109,7 +109,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
     }
 
     /// <summary>Called when a replica has responded.</summary>
-    protected virtual void Answered(ulong number, ReplicaRequest request, ReplicaReply reply) => Step(coordinator => coordinator.Answer(number, reply));
+    protected virtual void Answered(ulong number, ReplicaRequest request, ReplicaReply reply) => Step(coordinator => coordinator.OnResponse(number, reply));
 
     private void Step(Action<RegisterCoordinator> step)
     {

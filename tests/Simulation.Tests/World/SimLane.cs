@@ -64,8 +64,8 @@ internal sealed class SimLane : ILanePort
         _node.Sent[number] = sent;
         if (Simulation.Network.Loses(_node, _peer, request)) return;
         Open();
-        if (_lane.Ask(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch }) is { } refusal)
-            _node.Later(10, () => ((ILanePort)this).TryAnswer(new Answer(number, refusal)));
+        if (_lane.SendRequest(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch }) is { } refusal)
+            _node.Later(10, () => ((ILanePort)this).TryDeliverResponse(new WorkResponse(number, refusal)));
     }
 
     /// <summary>A frame or acknowledgement has come.</summary>
@@ -79,7 +79,7 @@ internal sealed class SimLane : ILanePort
 
         var frame = (LaneFrame)message;
         if (frame.Session != SessionOf(_peer, _node)) return;
-        if (frame.Session != _sessionFromThere) _lane.OpenFromThere(_sessionFromThere = frame.Session);
+        if (frame.Session != _sessionFromThere) _lane.OpenInbound(_sessionFromThere = frame.Session);
         // The lane may have to answer by itself.
         Open();
         _node.Hear(_peer, frame.PhysicalMilliseconds);
@@ -108,7 +108,7 @@ internal sealed class SimLane : ILanePort
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) =>
         _node.Coordinate(Taken(work.Number, work.Request).Call!, (ClientRequest)work.Request, RemainingOf(work.Deadline), reply => Answer(work.Number, reply, null));
 
-    bool ILanePort.TryAnswer(Answer answer)
+    bool ILanePort.TryDeliverResponse(WorkResponse answer)
     {
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{_peer} -> {_node} {Trace.Short(answer.Message)}");
         var caller = SenderMark.SenderOf(answer.Number);
@@ -168,6 +168,6 @@ internal sealed class SimLane : ILanePort
         if (Simulation.Network.Loses(_node, _peer, reply)) return;
         _peer.Sent[number].Answered = known;
         Open();
-        _lane.Answer(new Answer(number, reply));
+        _lane.SendResponse(new WorkResponse(number, reply));
     }
 }

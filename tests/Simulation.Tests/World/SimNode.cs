@@ -206,8 +206,8 @@ internal sealed class SimNode : ICoordinatorPort
         if (isLaneOpen) _laneOpen.Add(other.Id);
         if (!IsUp) return;
         foreach (var number in _open.Where(ask => ask.Value == other.Id).Select(ask => ask.Key).ToList()) _open.Remove(number);
-        Coordinator.PeerLost(other.Id);
-        Router.PeerLost(other.Id);
+        Coordinator.OnPeerLost(other.Id);
+        Router.OnPeerLost(other.Id);
     }
 
     /// <summary>A message of another node tells its clock.</summary>
@@ -296,11 +296,11 @@ internal sealed class SimNode : ICoordinatorPort
     public void Coordinate(Scan scan, long remainingMilliseconds, Action<ClientReply> reply) =>
         Start(null, scan, remainingMilliseconds, reply);
 
-    void ICoordinatorPort.Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _open.Add(number, replica);
         var attempt = AttemptOf(request);
-        if (request is MintRequest && attempt is { Made: not null })
+        if (request is AssignDotRequest && attempt is { Made: not null })
         {
             // Another dot, behind what the write has met by now.
             attempt.Acknowledged.Clear();
@@ -308,12 +308,12 @@ internal sealed class SimNode : ICoordinatorPort
             attempt.Unseen.Clear();
         }
 
-        if (request is MintRequest mint && Simulation.IsModelled)
+        if (request is AssignDotRequest dotRequest && Simulation.IsModelled)
         {
             // From here on nobody listens to what was asked before.
             attempt!.Turn++;
-            attempt.MintNumber = number;
-            attempt.Past = Simulation.Checker.AsksForDot(attempt, mint);
+            attempt.DotRequestNumber = number;
+            attempt.Past = Simulation.Checker.AsksForDot(attempt, dotRequest);
         }
 
         var known = (request is ReplicaStore store ? Disk.KnownTo(store.Record) : null) ?? attempt?.Made ?? attempt?.Read ?? DotSet.Empty;
@@ -337,7 +337,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Another node has answered, or its lane.</summary>
     public void Answered(SimAsker caller, ulong number, SimNode from, Sent sent, IProtocolMessage answer)
     {
-        if (caller == SimAsker.Router) Router.Answer(number, answer);
+        if (caller == SimAsker.Router) Router.OnResponse(number, answer);
         else if (caller == SimAsker.Coordinator) Answered(number, from, sent, (ReplicaReply)answer, sent.Answered);
         else _handoff!.Answered(number, (ReplicaReply)answer);
     }
@@ -364,9 +364,9 @@ internal sealed class SimNode : ICoordinatorPort
     {
         var (attempt, turn) = (sent.Attempt, sent.Turn);
         if (!_open.ContainsKey(number)) return;
-        if (reply is not Minted) _open.Remove(number);
+        if (reply is not DotAssigned) _open.Remove(number);
         // A write whose key has changed under its check reads again, and adds what it learns to what it knew; what was purged meanwhile it forgets.
-        if (reply is ReplicaRefusal { Reason: RefusalReason.Changed or RefusalReason.StalePurge } refusal && attempt?.MintNumber == number)
+        if (reply is ReplicaRefusal { Reason: RefusalReason.Changed or RefusalReason.StalePurge } refusal && attempt?.DotRequestNumber == number)
         {
             attempt.HasAskedForDot = false;
             if (refusal.Reason == RefusalReason.StalePurge) attempt.Answers.Clear();
@@ -374,9 +374,9 @@ internal sealed class SimNode : ICoordinatorPort
 
         if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn)
             attempt.Answers[from] = attempt.Answers.GetValueOrDefault(from) is { } before ? before.Union(known ?? DotSet.Empty) : known;
-        if (reply is Minted minted && attempt is not null) attempt.Record = minted.Record;
+        if (reply is DotAssigned assigned && attempt is not null) attempt.Record = assigned.Record;
         // What it finds at its own replica for owners that had purged, it meets as well.
-        if (from == this && number > attempt?.MintNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
+        if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
             && RecordMerge.UnseenBy(made, RecordCodec.Decode(held.Record)) is not null)
             attempt.Meets(from, known);
         if (reply is ReplicaStored stored && attempt is { IsFinished: false } && attempt.Turn == turn)
@@ -385,7 +385,7 @@ internal sealed class SimNode : ICoordinatorPort
             if (!stored.Unseen.IsEmpty) attempt.Meets(from, known);
         }
 
-        Coordinator.Answer(number, reply);
+        Coordinator.OnResponse(number, reply);
     }
 
     private Attempt? AttemptOf(ReplicaRequest request)
@@ -394,8 +394,8 @@ internal sealed class SimNode : ICoordinatorPort
         {
             ReplicaRead read => read.Key,
             ReplicaStore store => store.Key,
-            MintRequest mint => mint.Key,
-            KeepHints keep => keep.Store.Key,
+            AssignDotRequest dotRequest => dotRequest.Key,
+            StoreHintsRequest keep => keep.Store.Key,
             HintSettled settled => settled.Key,
             _ => default,
         };
@@ -412,7 +412,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Looks after deadlines for as long as there are requests.</summary>
     public void Sweep()
     {
-        if (_isSweeping || (Router.Count + Coordinator.Count + Coordinator.CountBehind == 0 && Coordinator.IsAtRest)) return;
+        if (_isSweeping || (Router.Count + Coordinator.Count + Coordinator.BackgroundCount == 0 && Coordinator.IsIdle)) return;
         _isSweeping = true;
         Later(SweepMicroseconds, () =>
         {

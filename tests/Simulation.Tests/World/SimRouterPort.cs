@@ -48,7 +48,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         _node.Sweep();
         if (target == _node.Id)
         {
-            _node.Later(10, () => _node.Coordinate(call, request, remaining, reply => _node.Later(10, () => _router.Answer(number, reply))));
+            _node.Later(10, () => _node.Coordinate(call, request, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));
             return true;
         }
 

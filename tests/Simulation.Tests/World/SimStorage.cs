@@ -73,7 +73,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         {
             RingEpoch = Simulation.Bug == PlantedBug.MoveFenceIgnored ? long.MaxValue : ringEpoch,
         };
-        Step(() => _replica.Take(new Ask(request, attempt, known, answer), work));
+        Step(() => _replica.Handle(new Ask(request, attempt, known, answer), work));
     }
 
     /// <summary>Merges what another node hands over; answers when all of it is synced.</summary>
@@ -130,7 +130,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
     }
 
-    void IStorePort.Answer(object caller, Answer answer)
+    void IStorePort.Respond(object caller, WorkResponse answer)
     {
         var (ask, reply) = ((Ask)caller, (ReplicaReply)answer.Message);
         switch (reply)
@@ -184,12 +184,12 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber)
     {
-        AfterReading(() => ((IStorePort)this).Answer(caller, new Answer(number, StoreReplica.ReplyOf(read, Engine.Get(rowKey), purgeNumber))));
+        AfterReading(() => ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreReplica.ReplyOf(read, Engine.Get(rowKey), purgeNumber))));
         return true;
     }
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) =>
-        ((IStorePort)this).Answer(caller, new Answer(number, StoreScan.Page([Engine], scan)));
+        ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreScan.Page([Engine], scan)));
 
     void IStorePort.Report(string what, Exception failure) => throw new SimulationFault($"{Node}: {what}", failure);
 
@@ -202,11 +202,11 @@ internal class SimStorage : IStorePort, IStoreObserver
             : Node.Disk.RowOf(write.RowKey)?.Known ?? DotSet.Empty;
         var known = before.Union(ask.Known);
         var key = Encoding.UTF8.GetString(RowKey.KeyOf(write.RowKey).Span);
-        if (ask.Request is MintRequest mint)
+        if (ask.Request is AssignDotRequest dotRequest)
         {
             var isChanged = !became!.Equals(held);
             if (!isChanged) Simulation.Checker.Sight("repetition known");
-            ask.Attempt!.Made = known = isChanged ? Bear(ask.Attempt, mint, before, held, became) : before;
+            ask.Attempt!.Made = known = isChanged ? Bear(ask.Attempt, dotRequest, before, held, became) : before;
         }
 
         if (Simulation.Bug == PlantedBug.AcknowledgedByUnsynced && ask.Request is ReplicaStore && became!.Equals(held)) ask.Answer(new ReplicaStored(), null);
@@ -237,7 +237,7 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     /// <summary>The model takes note of a new dot, if there is one.</summary>
     /// <returns>What the replica's record knows now.</returns>
-    private DotSet Bear(Attempt attempt, MintRequest mint, DotSet before, Record? held, Record record)
+    private DotSet Bear(Attempt attempt, AssignDotRequest dotRequest, DotSet before, Record? held, Record record)
     {
         var history = Simulation.Checker.HistoryOf(attempt.Call.Key);
         var known = before.Union(attempt.Read);
@@ -259,7 +259,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         if (history.KeepsConcurrent && isWithoutContext && request is Put && record.Siblings.Length == 1)
         {
             // It has taken the place of all that was held, which it may where no value was left when its coordinator looked at the clock.
-            var now = mint.ExpiredBy is { } expiredBy ? DateTimeOffset.FromUnixTimeMilliseconds(expiredBy) : DateTimeOffset.MinValue;
+            var now = dotRequest.ExpiredBy is { } expiredBy ? DateTimeOffset.FromUnixTimeMilliseconds(expiredBy) : DateTimeOffset.MinValue;
             var ended = history.LowestOf(known).FirstOrDefault(other => !other.IsDropped && other.ValueAt(now) is not null);
             if (ended is not null && Simulation.Checker.LooksInside) throw new SimulationFault($"{attempt} ends {ended}, which its writer has not seen: {held} -> {record}.");
             isBlind = ended is null;

@@ -215,7 +215,7 @@ internal sealed class Simulation
     {
         if (!node.IsUp) return;
         if (Trace.IsOn) Trace.Add($"client -> {node} {Trace.Short(call.Request)} {call.Write}");
-        node.Router.Take(call.Request, new SimCaller(call, Tell), call.Request.Timeout);
+        node.Router.Accept(call.Request, new SimCaller(call, Tell), call.Request.Timeout);
 
         void Tell(ClientReply answer)
         {
@@ -306,7 +306,7 @@ internal sealed class Simulation
         lastReads = ReadAll();
         Checker.Converged(lastReads);
         ClusterScan.Verify(this);
-        if (Nodes.Any(node => node.Router.Count + node.Coordinator.Count + node.Coordinator.CountBehind > 0))
+        if (Nodes.Any(node => node.Router.Count + node.Coordinator.Count + node.Coordinator.BackgroundCount > 0))
             throw new SimulationFault("A router or coordinator still holds requests when all is quiet.");
     }
 

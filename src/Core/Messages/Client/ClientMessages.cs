@@ -23,7 +23,7 @@ public abstract record ClientRequest : IClientRequest
     public bool WantsReplicas { get; init; }
 
     /// <summary>True for the node's own requests for reserved keys (<c>ReservedKeys</c>). Not serialized.</summary>
-    internal bool IsOfNode { get; init; }
+    internal bool IsFromNode { get; init; }
 
     /// <summary>Encodes a key or value as UTF-8.</summary>
     /// <exception cref="ArgumentException">The text is not valid Unicode.</exception>

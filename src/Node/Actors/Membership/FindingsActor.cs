@@ -10,8 +10,9 @@ internal sealed class FindingsActor : ReceiveActor, IWithTimers
 {
     public FindingsActor(NodeParts parts) => Receive<Tick>(_ =>
     {
-        parts.Administration.LookForFindings(ClusterView.Of(parts));
-        parts.Traffic.History.Add(new LoadPoint(parts.Traffic.Load.Figures(ofWrites: false), parts.Traffic.Load.Figures(ofWrites: true)));
+        parts.Administration.CurrentFindings(ClusterView.Of(parts));
+        var load = parts.Traffic.Load;
+        parts.Traffic.History.Add(new LoadPoint(load.Statistics(ofWrites: false), load.Statistics(ofWrites: true)));
     });
 
     private sealed class Tick : INoSerializationVerificationNeeded

@@ -84,7 +84,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             (standing.Replica, standing.Kind == StandingKind.Up && _liveness.ExchangesHeartbeats(standing.Replica, now)));
         foreach (var replica in _silent.Due(responding, now)) Reconnect(ring, replica);
         foreach (var (peer, other) in _others) other.Tell(CreateHeartbeat(peer, akka, now));
-        _ = _life.MissingToBeReady();
+        _ = _life.NotReadyReason();
     }
 
     /// <summary>Closes Akka's connection to a member that has long been silent, because it may be open but dead.</summary>
@@ -106,7 +106,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
 
     private void OnHeartbeat(SignOfLife heartbeat)
     {
-        if (_liveness.Take(heartbeat, Now) is not { } late) return;
+        if (_liveness.OnHeartbeat(heartbeat, Now) is not { } late) return;
         _peers.Lateness.Add(late);
         _node.Meters.HeartbeatLateness.Record(late);
     }

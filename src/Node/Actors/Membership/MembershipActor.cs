@@ -108,7 +108,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
         if (_rejoinsAt is null)
         {
-            var wait = _life.Pace.Next(_watch.RejoinPosition, now);
+            var wait = _life.RejoinBackoff.Next(_watch.RejoinPosition, now);
             _rejoinsAt = now + (long)wait.TotalMilliseconds;
             _log.Warning("This node was downed: {0}. Rejoining the Akka cluster in {1:0.0} s", downed.Reason, wait.TotalSeconds);
         }

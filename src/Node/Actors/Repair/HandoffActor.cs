@@ -192,7 +192,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         var name = _node.Ring?.NameOf(ended.Target);
         if (ended.Report.Records > 0)
         {
-            _node.Meters.HintsHandedOver.Add(ended.Report.Records);
+            _node.Meters.HintsReplayed.Add(ended.Report.Records);
             _log.Info("Replayed {0} hints to {1}", ended.Report.Records, name);
             _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {name}");
         }
@@ -205,7 +205,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         }
 
         if (ended.Report.Failure is not { } failure) return;
-        if (RowDelivery.IsOfContent(failure))
+        if (RowDelivery.IsContentError(failure))
         {
             _rangesNotBefore[ended.Target] = Now + RangeRetryMilliseconds;
             _log.Warning("Cannot hand off a hinted range to {0}; will retry: {1}", name, failure.Detail);

@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// <param name="administration">Records the results for operators.</param>
 /// <param name="local">The local side of each exchange.</param>
 /// <param name="send">Sends requests to peers.</param>
-internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, INearSide local, AskReplica send)
+internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, ILocalSide local, SendToReplica send)
     : IPartitionExchange
 {
     private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
@@ -101,7 +101,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     /// <param name="peer">The peer.</param>
     /// <param name="send">Sends requests to the peer.</param>
     /// <param name="adopt">Persists the peer's purge number locally.</param>
-    private sealed class PeerSide(ReplicaId peer, AskReplica send, Action<ulong> adopt) : IRepairSide
+    private sealed class PeerSide(ReplicaId peer, SendToReplica send, Action<ulong> adopt) : IRepairSide
     {
         public async Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)
         {

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="server">The local purge participant.</param>
 /// <param name="local">Handles the requests that this node sends to itself.</param>
 /// <param name="send">Sends requests to the other members.</param>
-internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide local, AskReplica send)
+internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide local, SendToReplica send)
 {
     private readonly PurgeCandidates _candidates = new(NewId);
 

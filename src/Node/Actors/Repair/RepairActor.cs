@@ -120,7 +120,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (RefusalOf((RepairRequest)work.Request) is { } refusal)
         {
-            Sender.Tell(new Answer(work.Number, refusal));
+            Sender.Tell(new WorkResponse(work.Number, refusal));
             return;
         }
 
@@ -132,7 +132,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
             try
             {
                 var reply = await _repair.Server.AskAsync((RepairRequest)work.Request, work.RingEpoch, stopping).ConfigureAwait(false);
-                lane.Tell(new Answer(work.Number, reply), self);
+                lane.Tell(new WorkResponse(work.Number, reply), self);
             }
             finally
             {

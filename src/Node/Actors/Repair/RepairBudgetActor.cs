@@ -8,8 +8,8 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// PlaceWanted     from a repair job   -> PlaceGranted, if a slot is available
-/// PlaceReturned   from a repair job
+/// SlotWanted     from a repair job   -> SlotGranted, if a slot is available
+/// SlotReturned   from a repair job
 /// </code>
 /// </remarks>
 internal sealed class RepairBudgetActor : ReceiveActor
@@ -18,12 +18,12 @@ internal sealed class RepairBudgetActor : ReceiveActor
     {
         var settings = node.Settings.RepairJobs;
         var budget = new RepairBudget(settings.Places, (long)settings.Lease.TotalMilliseconds, Monotonic.Milliseconds(node.Time));
-        Receive<PlaceWanted>(wanted =>
+        Receive<SlotWanted>(wanted =>
         {
-            if (budget.Ask(wanted.Partition, wanted.Urgency, wanted.IsHolder, Monotonic.Milliseconds(node.Time)))
-                Sender.Tell(new PlaceGranted(wanted.Partition));
+            if (budget.Request(wanted.Partition, wanted.Urgency, wanted.IsHolder, Monotonic.Milliseconds(node.Time)))
+                Sender.Tell(new SlotGranted(wanted.Partition));
         });
-        Receive<PlaceReturned>(returned => budget.Return(returned.Partition));
+        Receive<SlotReturned>(returned => budget.Return(returned.Partition));
     }
 
     public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new RepairBudgetActor(node));

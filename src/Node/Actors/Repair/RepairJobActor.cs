@@ -17,7 +17,7 @@ namespace AkkaKv.Node;
 /// <code>
 /// RepairOrder     from an operator or a node   -> RepairShown; may change the job's state
 /// Step            if work is due, requests a slot from the budget
-/// PlaceGranted    from the budget              starts the next exchange or purge step
+/// SlotGranted    from the budget              starts the next exchange or purge step
 /// ExchangeDone    from an owner                persists the result, then starts the next exchange
 /// PurgeDone       from an owner                persists the result, then starts the next purge step
 /// </code>
@@ -61,7 +61,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         Recover<RepairJob>(job => _job = job);
         Recover<SnapshotOffer>(offer => _job = (RepairJob)offer.Snapshot);
         Command<RepairOrder>(OnOrder);
-        Command<PlaceGranted>(OnSlotGranted);
+        Command<SlotGranted>(OnSlotGranted);
         Command<ExchangeDone>(OnDone);
         Command<PurgeDone>(OnPurged);
         Command<Step>(_ => OnStep());
@@ -107,7 +107,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        if (_hasSlot) _budget.Tell(new PlaceReturned(_job.Partition));
+        if (_hasSlot) _budget.Tell(new SlotReturned(_job.Partition));
         base.PostStop();
     }
 
@@ -150,11 +150,11 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         else
         {
             if (!_hasSlot) _waitingFor = $"one of {Settings.Places} repair slots";
-            _budget.Tell(new PlaceWanted(_job.Partition, _job.Urgency, _hasSlot || _inFlight is not null));
+            _budget.Tell(new SlotWanted(_job.Partition, _job.Urgency, _hasSlot || _inFlight is not null));
         }
     }
 
-    private void OnSlotGranted(PlaceGranted granted)
+    private void OnSlotGranted(SlotGranted granted)
     {
         _hasSlot = true;
         _slotExpiresAt = MonotonicNow + (long)Settings.Lease.TotalMilliseconds;
@@ -199,7 +199,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     {
         if (ring.MemberOf(pair.Source) is not { } source || ring.MemberOf(pair.Target) is null)
         {
-            Save(_job.GaveUpRange(Now), () => { });
+            Save(_job.AbandonRange(Now), () => { });
             return;
         }
 
@@ -298,7 +298,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     {
         if (!_hasSlot) return;
         _hasSlot = false;
-        _budget.Tell(new PlaceReturned(_job.Partition));
+        _budget.Tell(new SlotReturned(_job.Partition));
     }
 
     /// <summary>Persists the job's new state if it has changed, then continues.</summary>

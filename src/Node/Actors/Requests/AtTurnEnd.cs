@@ -12,7 +12,7 @@ internal static class AtTurnEnd
     /// <param name="self">The actor.</param>
     /// <param name="message">Must always be the same instance of its type, because the first one is cached.</param>
     /// <param name="when">The order relative to other work at the end of the iteration.</param>
-    public static void Tell<T>(IActorRef self, T message, TurnEnd when)
+    public static void Tell<T>(IActorRef self, T message, LoopStage when)
         where T : class
     {
         if (EventLoop.Current is { } loop) loop.Post(when, Step<T>.Run(message), self);

@@ -36,7 +36,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly ReplicaSender _replicas;
-    private readonly Outgoing<Answer> _toClients = new();
+    private readonly Outgoing<WorkResponse> _toClients = new();
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
     private ulong _lastTicket;
     private long _lastWarning = long.MinValue / 2;
@@ -87,7 +87,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         Akka.Actor.Props.Create(() => new CoordinatorActor(sender, node, disk, peers, traffic, path));
 
     /// <inheritdoc/>
-    public void Ask(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _replicaTimer.Begin(number, replica == _node.Self);
         _replicas.Enqueue(replica, _mark | number, request, deadline, ringEpoch);
@@ -98,7 +98,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     {
         if (_clients.Remove(ticket, out var client))
         {
-            _toClients.Add(client.Sender, new Answer(client.Number, reply));
+            _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
             if (reply is not ContendedRead) Measure(client.Kind, client.StartedAt, reply);
         }
 
@@ -110,10 +110,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     {
         switch (message)
         {
-            case Batch<Answer> batch:
+            case Batch<WorkResponse> batch:
                 foreach (var response in batch.Items) OnResponse(response);
                 break;
-            case Answer response:
+            case WorkResponse response:
                 OnResponse(response);
                 break;
             case Batch<CoordinatorWork> batch:
@@ -133,7 +133,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 _coordinator.Ring = changed.Ring;
                 break;
             case PeerLost lost:
-                _coordinator.PeerLost(lost.Replica);
+                _coordinator.OnPeerLost(lost.Replica);
                 break;
             default:
                 return false;
@@ -141,7 +141,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
         _replicas.Flush();
         _toClients.Flush(_self);
-        if (!_coordinator.IsAtRest) _sweeper.Begin(Context);
+        if (!_coordinator.IsIdle) _sweeper.Begin(Context);
         return true;
     }
 
@@ -152,7 +152,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     protected override void PreRestart(Exception reason, object message)
     {
         _log.Error(reason, "A coordinator failed while handling {0}. Its {1} requests fail with a timeout", message, _clients.Count);
-        foreach (var client in _clients.Values) client.Sender.Tell(new Answer(client.Number, new RequestTimeout(0, 0)), _self);
+        foreach (var client in _clients.Values) client.Sender.Tell(new WorkResponse(client.Number, new RequestTimeout(0, 0)), _self);
         base.PreRestart(reason, message);
     }
 
@@ -201,10 +201,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         }
     }
 
-    private void OnResponse(Answer response)
+    private void OnResponse(WorkResponse response)
     {
         if (!SenderMark.IsOf(response.Number, _mark)) return;
         _replicaTimer.End(SenderMark.CountOf(response.Number));
-        _coordinator.Answer(SenderMark.CountOf(response.Number), (ReplicaReply)response.Message);
+        _coordinator.OnResponse(SenderMark.CountOf(response.Number), (ReplicaReply)response.Message);
     }
 }

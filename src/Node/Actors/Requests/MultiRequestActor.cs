@@ -42,18 +42,18 @@ internal sealed class MultiRequestActor : ReceiveActor
     public MultiRequestActor(IActorRef router, NodeContext node, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
-        Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiGathering(request)), request.Timeout));
+        Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiResponses(request)), request.Timeout));
         Receive<RouterRequest>(routed =>
         {
             var request = (MultiRequest)routed.Request;
-            Accept(request, new PendingRequest(Sender, routed.Number, new MultiGathering(request)), routed.Remaining);
+            Accept(request, new PendingRequest(Sender, routed.Number, new MultiResponses(request)), routed.Remaining);
         });
-        Receive<Answer>(response =>
+        Receive<WorkResponse>(response =>
         {
             OnResponse(response);
             _toRouter.Flush(Self);
         });
-        Receive<Batch<Answer>>(batch =>
+        Receive<Batch<WorkResponse>>(batch =>
         {
             foreach (var response in batch.Items) OnResponse(response);
             _toRouter.Flush(Self);
@@ -65,7 +65,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     /// <param name="Client">The actor that gets the reply.</param>
     /// <param name="ListenerNumber">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     /// <param name="Results">The results so far.</param>
-    private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiGathering Results);
+    private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiResponses Results);
 
     /// <summary>One key of a request, with its index in the request.</summary>
     private sealed record Key(PendingRequest Parent, int Index, ClientRequest Request, long Deadline);
@@ -115,7 +115,7 @@ internal sealed class MultiRequestActor : ReceiveActor
         _toRouter.Add(_router, new RouterRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
     }
 
-    private void OnResponse(Answer response)
+    private void OnResponse(WorkResponse response)
     {
         if (!_keys.Remove(response.Number, out var key)) return;
         if (response.Message is Overloaded && Now < key.Deadline)
@@ -157,12 +157,12 @@ internal sealed class MultiRequestActor : ReceiveActor
     private static void Answered(Key key, ClientReply reply)
     {
         var results = key.Parent.Results;
-        results.Answered(key.Index, reply);
+        results.Add(key.Index, reply);
         if (results.Missing == 0) Reply(key.Parent, results.Reply());
     }
 
     private static void Reply(PendingRequest request, ClientReply reply) =>
-        request.Client.Tell(request.ListenerNumber is { } number ? new Answer(number, reply) : reply);
+        request.Client.Tell(request.ListenerNumber is { } number ? new WorkResponse(number, reply) : reply);
 
     /// <summary>The shorter of two timeouts; null if neither is set.</summary>
     private static TimeSpan? Shorter(TimeSpan? own, TimeSpan? all) => own is null || all < own ? all ?? own : own;

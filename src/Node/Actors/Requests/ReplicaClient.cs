@@ -24,7 +24,7 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
         AskAsync(new ReplicaClientRequest(replica, request, timeout) { RingEpoch = ringEpoch }, cancellation);
 
     /// <summary>Sends a request to all stores of this node.</summary>
-    public async Task<ImmutableArray<ReplicaReply>> AskStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
+    public async Task<ImmutableArray<ReplicaReply>> QueryStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
         [.. await Task.WhenAll(Enumerable.Range(0, stores).Select(store => AskAsync(
             new ReplicaClientRequest(node.Self, request, timeout) { Store = store }, cancellation))).ConfigureAwait(false)];
 
@@ -33,7 +33,7 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
     /// </summary>
     public async Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation)
     {
-        var replies = await AskStoresAsync(new StoreBarrier(), cancellation).ConfigureAwait(false);
+        var replies = await QueryStoresAsync(new StoreBarrier(), cancellation).ConfigureAwait(false);
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) ?? new ReplicaStored();
     }
 

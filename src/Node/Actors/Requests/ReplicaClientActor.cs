@@ -54,8 +54,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
         (_node, _mark) = (node, mark);
         _replicas = new ReplicaSender(path, node.Self, Self);
         Receive<ReplicaClientRequest>(request => OnRequest(request, path));
-        Receive<Answer>(OnResponse);
-        Receive<Batch<Answer>>(batch =>
+        Receive<WorkResponse>(OnResponse);
+        Receive<Batch<WorkResponse>>(batch =>
         {
             foreach (var response in batch.Items) OnResponse(response);
         });
@@ -86,7 +86,7 @@ internal sealed class ReplicaClientActor : ReceiveActor
         _sweeper.Begin(Context);
     }
 
-    private void OnResponse(Answer response)
+    private void OnResponse(WorkResponse response)
     {
         if (response.Message is ReplicaReply reply && _inFlight.Remove(response.Number, out var pending))
             pending.Request.Reply.TrySetResult(reply);
@@ -103,6 +103,6 @@ internal sealed class ReplicaClientActor : ReceiveActor
     private void FailAll(Func<(ReplicaClientRequest Request, long Deadline), bool> matches, RefusalReason reason, string detail)
     {
         foreach (var number in _inFlight.Where(pending => matches(pending.Value)).Select(pending => pending.Key).ToList())
-            OnResponse(new Answer(number, new ReplicaRefusal(reason, detail)));
+            OnResponse(new WorkResponse(number, new ReplicaRefusal(reason, detail)));
     }
 }

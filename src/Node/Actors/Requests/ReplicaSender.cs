@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Sends one actor's requests to replicas: to the local store that holds the row, or over the lane to the replica's node. Each request gets
-/// an <see cref="Answer"/> with its number, which is a rejection if there is no lane.
+/// an <see cref="WorkResponse"/> with its number, which is a rejection if there is no lane.
 /// </summary>
 /// <param name="path">The stores and lanes.</param>
 /// <param name="self">This node's replica.</param>
@@ -31,7 +31,7 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
         else if (path.LaneOf(replica) is { } lane)
             _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch, Body = Encoded(request) });
         else
-            sender.Tell(new Answer(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);
+            sender.Tell(new WorkResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);
     }
 
     /// <summary>Sends the queued requests, in one message per store and lane.</summary>

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// A client request from the component that received it: the HTTP API, a client lane, or <see cref="MultiRequestActor"/>. The response is
-/// an <see cref="Answer"/>.
+/// an <see cref="WorkResponse"/>.
 /// </summary>
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
@@ -42,7 +42,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly RequestRouter<Client> _router;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
-    private readonly Outgoing<Answer> _toListeners = new();
+    private readonly Outgoing<WorkResponse> _toListeners = new();
     private readonly ulong _mark;
     private readonly IActorRef _multi;
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(50));
@@ -70,10 +70,10 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi");
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<RouterRequest>(OnRouterRequest);
-        Receive<ClientRequest>(request => _router.Take(request, new Client(Sender, null), request.Timeout));
-        Receive<Scan>(scan => _router.Take(scan, new Client(Sender, null), scan.Timeout));
-        Receive<Answer>(OnResponse);
-        Receive<Batch<Answer>>(batch =>
+        Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
+        Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
+        Receive<WorkResponse>(OnResponse);
+        Receive<Batch<WorkResponse>>(batch =>
         {
             foreach (var response in batch.Items) OnResponse(response);
         });
@@ -81,7 +81,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         {
             foreach (var request in batch.Items) OnRouterRequest(request);
         });
-        Receive<PeerLost>(lost => _router.PeerLost(lost.Replica));
+        Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
         Receive<Sweep>(_ =>
         {
@@ -119,7 +119,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         // A read-only local store may be the cause, so tell the client about it.
         if (reply is NotEnoughReplicas { Cause: "" } tooFew && _disk.WhyReadOnly is { } outage)
             reply = tooFew with { Cause = $"On {_node.Settings.Name}, {outage}." };
-        if (client.Number is { } number) _toListeners.Add(client.Actor, new Answer(number, reply));
+        if (client.Number is { } number) _toListeners.Add(client.Actor, new WorkResponse(number, reply));
         else client.Actor.Tell(reply);
     }
 
@@ -141,7 +141,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     {
         var client = new Client(Sender, request.Number);
         if (request.Request is MultiRequest) Split(request, client);
-        else _router.Take(request.Request, client, request.Remaining);
+        else _router.Accept(request.Request, client, request.Remaining);
     }
 
     /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>
@@ -156,8 +156,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         : _life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
         : null;
 
-    private void OnResponse(Answer response)
+    private void OnResponse(WorkResponse response)
     {
-        if (SenderMark.IsOf(response.Number, _mark)) _router.Answer(SenderMark.CountOf(response.Number), response.Message);
+        if (SenderMark.IsOf(response.Number, _mark)) _router.OnResponse(SenderMark.CountOf(response.Number), response.Message);
     }
 }

@@ -94,7 +94,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
 
     private void OnVote(IControlMessage vote)
     {
-        if (!_isFounded) _proposal.Take(vote, Now);
+        if (!_isFounded) _proposal.OnVote(vote, Now);
     }
 
     private void Report()

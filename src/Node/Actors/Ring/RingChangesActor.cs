@@ -192,7 +192,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             Send(replaced.Members, attempt.Begin());
         }
 
-        switch (attempt.Take(vote))
+        switch (attempt.Handle(vote))
         {
             case RingDecided decided:
                 Keeper(Context.Self.Path.Address).Tell(decided);
@@ -264,7 +264,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     {
         var report = _moves.Report(_node.Self, _disk.RingTaken.Epoch);
         var isCompared = _node.Ring is not { Conflicts.HasBecoming: true }
-            || (_disk.Hints.Count == 0 && _repairs.IsWholeSince(report.PersistedEpoch));
+            || (_disk.Hints.Count == 0 && _repairs.IsComparedSince(report.PersistedEpoch));
         return isCompared ? report : report with { HoldsOnlyItsOwn = false };
     }
 

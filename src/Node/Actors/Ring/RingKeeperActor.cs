@@ -235,7 +235,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         // A node that has lost its vote does not know what it has promised, so it may not vote.
         if (_node.Ring is not { } ring || _disk.Directory.IsVoteLost) return;
         _next ??= new EpochVote(_node.Self, ring.Epoch + 1, _disk.Directory.ReadVote(ring.Epoch + 1));
-        var response = _next.Take(request, ring.Document, out var isChanged);
+        var response = _next.Handle(request, ring.Document, out var isChanged);
         if (isChanged) _disk.Directory.WriteVote(_next.Acceptor, _next.Epoch);
         if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.

@@ -275,7 +275,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         _isHandingOver = true;
         var partitions = ring.Document.Partitions.Length;
         var rows = _shape.RowsOf(_shape.RangeOf(partition, partitions));
-        var handover = new RangeHandover(_repair.Exchange, _replicaClient.AskStoresAsync, rows, partitions);
+        var handover = new RangeHandover(_repair.Exchange, _replicaClient.QueryStoresAsync, rows, partitions);
         var (self, stopping) = (Self, _stopping.Token);
         Task.Run(async () =>
         {

@@ -234,7 +234,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// <param name="description">A description for the log.</param>
     /// <param name="change">The change.</param>
     /// <param name="wanted">The provider's target node count once the change is decided; null to leave it unchanged.</param>
-    private void Propose(string description, ChangeOfRing change, int? wanted)
+    private void Propose(string description, RingUpdate change, int? wanted)
     {
         var changes = _administration.Changes!;
         Begin(description, async cancellation =>

@@ -46,7 +46,7 @@ internal sealed class LoadReporterActor : ReceiveActor
     private static LoadReport LoadOf(NodeParts node)
     {
         var load = node.Traffic.Load;
-        var (reads, writes) = (load.Figures(ofWrites: false), load.Figures(ofWrites: true));
+        var (reads, writes) = (load.Statistics(ofWrites: false), load.Statistics(ofWrites: true));
         var data = node.Disk.Stores.Select(store => store.Statistics.Tables)
             .Sum(tables => tables.BytesPerLevel.Sum() + tables.MemtableBytes + tables.ClosedMemtableBytes);
         var p99 = reads.P99 > writes.P99 ? reads.P99 : writes.P99;

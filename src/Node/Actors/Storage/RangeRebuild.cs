@@ -30,7 +30,7 @@ namespace AkkaKv.Node;
 /// <param name="send">Sends a request to the local replica or a remote one.</param>
 /// <param name="strong">Restores the votes on strong keys.</param>
 /// <param name="rateLimiter">Limits the rate of fetched bytes.</param>
-internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, AskReplica send, StrongRebuild strong, IRateLimiter rateLimiter)
+internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplica send, StrongRebuild strong, IRateLimiter rateLimiter)
 {
     private const int ConcurrentWrites = 64;
     private const int PageRows = 512;

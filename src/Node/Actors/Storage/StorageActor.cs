@@ -30,7 +30,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly PurgeTable _purges;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
-    private readonly Outgoing<Answer> _responses = new();
+    private readonly Outgoing<WorkResponse> _responses = new();
     private readonly RowReaders<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
     private readonly RowReaders<byte[]> _fetchers;
     private readonly StoreReplica _replica;
@@ -95,10 +95,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
         switch (message)
         {
             case Batch<ReplicaWork> batch:
-                _replica.Take(Sender, batch.Items);
+                _replica.Handle(Sender, batch.Items);
                 break;
             case ReplicaWork work:
-                _replica.Take(Sender, work);
+                _replica.Handle(Sender, work);
                 break;
             case Drain:
                 _replica.Drain();
@@ -123,10 +123,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
         return true;
     }
 
-    void IStorePort.Answer(object caller, Answer response) => _responses.Add((IActorRef)caller, response);
+    void IStorePort.Respond(object caller, WorkResponse response) => _responses.Add((IActorRef)caller, response);
 
     /// <summary>Drains at the end of the event loop iteration, so that all of the iteration's writes form one batch.</summary>
-    void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, TurnEnd.Commit);
+    void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, LoopStage.Commit);
 
     void IStorePort.Commit(WriteBatch batch)
     {
@@ -148,7 +148,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
         var sender = (IActorRef)caller;
         if (_scans >= ScanLimit)
         {
-            _responses.Add(sender, new Answer(number, new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress")));
+            var refusal = new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress");
+            _responses.Add(sender, new WorkResponse(number, refusal));
             return;
         }
 
@@ -169,7 +170,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 reply = new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
             }
 
-            sender.Tell(new Answer(number, reply), _self);
+            sender.Tell(new WorkResponse(number, reply), _self);
             _self.Tell(ScanDone.Instance, _self);
         });
     }
@@ -179,13 +180,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <summary>Called on a reader's thread.</summary>
     private void RespondToReads(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
     {
-        var responses = new Outgoing<Answer>();
+        var responses = new Outgoing<WorkResponse>();
         foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
             var reply = failure is null
                 ? StoreReplica.ReplyOf(read, value, purge)
                 : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
-            responses.Add(caller, new Answer(number, reply));
+            responses.Add(caller, new WorkResponse(number, reply));
         }
 
         responses.Flush(_self);

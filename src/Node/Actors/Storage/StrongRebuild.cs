@@ -19,7 +19,7 @@ namespace AkkaKv.Node;
 /// <param name="send">Sends a request to another replica.</param>
 /// <param name="settler">Settles strong keys.</param>
 /// <param name="changes">Proposes rings.</param>
-internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, AskReplica send, IRegisterSettler settler, RingChanges changes)
+internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, SendToReplica send, IRegisterSettler settler, RingChanges changes)
 {
     private const int PageRows = 512;
     private const int PageBytes = 48 * 1024;

@@ -130,10 +130,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             case LaneFrame frame:
                 OnFrame(frame);
                 return true;
-            case Batch<Answer> batch:
+            case Batch<WorkResponse> batch:
                 foreach (var response in batch.Items) OnResponse(response);
                 return true;
-            case Answer response:
+            case WorkResponse response:
                 OnResponse(response);
                 return true;
             case LanePump:
@@ -293,7 +293,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         SchedulePump();
     }
 
-    private void OnResponse(Answer response)
+    private void OnResponse(WorkResponse response)
     {
         if (!Sender.Equals(_router)) OnCoordinated(response.Number);
         SendResponse(response.Number, response.Message);
@@ -306,7 +306,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _traffic.Admission.Leave();
         if (number == _sample.Number)
         {
-            _traffic.Admission.Note(Now - _sample.AdmittedAt);
+            _traffic.Admission.RecordLatency(Now - _sample.AdmittedAt);
             _sample = default;
         }
 
@@ -358,7 +358,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (_isPumpScheduled) return;
         _isPumpScheduled = true;
-        AtTurnEnd.Tell(Self, LanePump.Instance, TurnEnd.Send);
+        AtTurnEnd.Tell(Self, LanePump.Instance, LoopStage.Send);
     }
 
     private void OnPump()

@@ -17,7 +17,7 @@ internal sealed class LaneDelivery(
 {
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
-    private readonly Outgoing<Answer> _toSenders = new();
+    private readonly Outgoing<WorkResponse> _toSenders = new();
 
     /// <summary>The newest ring that this node has requested from the peer, and when.</summary>
     private (long Epoch, long At) _ringQuery;
@@ -32,7 +32,7 @@ internal sealed class LaneDelivery(
     public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);
 
     /// <inheritdoc/>
-    public bool TryAnswer(Answer response)
+    public bool TryDeliverResponse(WorkResponse response)
     {
         var senders = receivers.Path.Senders;
         if (SenderMark.SenderOf(response.Number) is var sender && sender >= senders.Length) return false;
@@ -55,7 +55,7 @@ internal sealed class LaneDelivery(
     }
 
     /// <summary>Sends at the end of the event loop iteration, so that all of the iteration's messages share frames.</summary>
-    public void SendSoon() => AtTurnEnd.Tell(lane, LanePump.Instance, TurnEnd.Send);
+    public void SendSoon() => AtTurnEnd.Tell(lane, LanePump.Instance, LoopStage.Send);
 
     /// <inheritdoc/>
     public void Report(string what, Exception? failure)

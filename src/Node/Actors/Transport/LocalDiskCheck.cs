@@ -15,7 +15,7 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife l
     {
         _occupiedSince = null;
         disk.Identity.Confirmed(peer.ReplicaId, welcome.HasWitnessedRestart);
-        life.LookAtIdentity();
+        life.CheckIdentity();
     }
 
     public void OnRefused(LaneRefused refused)
@@ -48,7 +48,7 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife l
 
     public void OnTick()
     {
-        if (!disk.Identity.IsConfirmed) life.LookAtIdentity();
+        if (!disk.Identity.IsConfirmed) life.CheckIdentity();
     }
 
     /// <summary>Stops this node but leaves its directory untouched, because it may be the original.</summary>

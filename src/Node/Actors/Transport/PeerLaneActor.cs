@@ -116,11 +116,11 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             case LaneWork work:
                 OnWork(work);
                 return true;
-            case Batch<Answer> batch:
-                foreach (var response in batch.Items) _lane.Answer(response);
+            case Batch<WorkResponse> batch:
+                foreach (var response in batch.Items) _lane.SendResponse(response);
                 return true;
-            case Answer response:
-                _lane.Answer(response);
+            case WorkResponse response:
+                _lane.SendResponse(response);
                 return true;
             case LanePump:
                 OnPump();
@@ -233,7 +233,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _connections.CloseIncoming();
         // The inbound direction was interrupted, so responses may be lost even if the outbound direction stayed open.
         if (_inboundSession != 0 && IsOutboundOpen) _delivery.NotifyLost();
-        _lane.OpenFromThere(hello.Session);
+        _lane.OpenInbound(hello.Session);
         PublishInbound(false, hello.RingEpoch);
         // The peer may hold hints for writes that this node missed. Assume that it does until it sends its hint report.
         _peers.CatchUp.Opened(_peer.ReplicaId);
@@ -259,7 +259,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         }
 
         _address.UseSender(Sender);
-        if (welcome.Self.TakesConnections && _node.Settings.HasLaneDoor)
+        if (welcome.Self.HasLanePort && _node.Settings.HasLaneDoor)
             _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, Hello(welcome.Session));
         else
             OpenOutbound(welcome);
@@ -312,7 +312,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnWork(LaneWork work)
     {
-        if (_lane.Ask(work) is { } rejection) Sender.Tell(new Answer(work.Number, rejection));
+        if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
     }
 
     private void OnPump()
@@ -323,7 +323,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnAck(LaneAck ack)
     {
         _peer.ReceivedAt = Now;
-        _peers.Liveness.Answered(_peer.ReplicaId, _peer.ReceivedAt);
+        _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
         _lane.Received(ack);
     }
 

@@ -96,7 +96,7 @@ internal sealed class QuorumRead
         if (reply is ReplicaRecord response && TryDecode(response, out var record))
         {
             if (from == _selfIfFirst) (_localRecord, _localHash) = (record, response.Hash);
-            _tally.Answered(from, record, response.PurgeNumber);
+            _tally.Responded(from, record, response.PurgeNumber);
         }
         else
         {
@@ -119,7 +119,7 @@ internal sealed class QuorumRead
     }
 
     /// <summary>Records this read's latency, which feeds the hedging delay.</summary>
-    public void NoteLatency() => _coordinator.NoteRead(_coordinator.Now - _beganAt);
+    public void RecordLatency() => _coordinator.RecordReadLatency(_coordinator.Now - _beganAt);
 
     /// <summary>
     /// Read repair: sends the merged record to the owners that are missing part of it. During a purge, a tombstone is not sent to an owner

@@ -63,7 +63,7 @@ internal sealed class ReadOperation : Operation
         var now = Coordinator.Environment.Time.GetUtcNow();
         if (_read!.IsEnough(now) || (!_request.Context.IsEmpty && _read.IsPurgedSince(_floorPurgeNumber)))
         {
-            _read.NoteLatency();
+            _read.RecordLatency();
             var visible = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
             var failure = CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, visible);
             var reply = (ClientReply?)failure ?? Presenter.Read(Coordinator.Ring!, _token, visible, _read.PurgeNumber, _read.IsSloppy, now);

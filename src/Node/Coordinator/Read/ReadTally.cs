@@ -129,7 +129,7 @@ internal sealed class ReadTally
     public void Hedge() => _hedges++;
 
     /// <summary>Counts a response. <paramref name="record"/> is null if the replica has none.</summary>
-    public void Answered(ReplicaId replica, Record? record, ulong purgeNumber = 0)
+    public void Responded(ReplicaId replica, Record? record, ulong purgeNumber = 0)
     {
         if (!_pending.Remove(replica)) return;
         if (IsStrict && !IsOwner(replica))

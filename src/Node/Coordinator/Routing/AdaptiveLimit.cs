@@ -34,7 +34,7 @@ internal sealed class AdaptiveLimit
     /// <summary>Records an item's latency. Sampling is sufficient.</summary>
     /// <param name="milliseconds">The time since the item was admitted.</param>
     /// <param name="inFlight">The items in flight. A decrease starts from this number, because a higher limit has no effect.</param>
-    public void Note(long milliseconds, long inFlight)
+    public void RecordLatency(long milliseconds, long inFlight)
     {
         lock (_lock)
         {

@@ -10,12 +10,12 @@ namespace AkkaKv.Node;
 internal sealed class Admission
 {
     /// <summary>The lowest request limit, unless the maximum is lower. Slow requests may only be waiting for another node.</summary>
-    public const int Least = 256;
+    public const int MinimumRequests = 256;
 
     /// <summary>Requests of at least this size count toward the byte limit.</summary>
     public const int LargeBytes = 16 * 1024;
 
-    private const long LeastBytes = 2 * 1024 * 1024;
+    private const long MinimumBytes = 2 * 1024 * 1024;
 
     /// <summary>The multiple of the queue time that a large request may take.</summary>
     private const int LargeFactor = 5;
@@ -32,8 +32,8 @@ internal sealed class Admission
     /// <param name="bytesLimit">The maximum bytes of large requests in flight. A single request of any size is admitted.</param>
     public Admission(int maximum, TimeSpan queueTime, TimeProvider time, long bytesLimit = 1L << 40)
     {
-        _requests = new AdaptiveLimit(Least, maximum, queueTime, time);
-        _large = new AdaptiveLimit(LeastBytes, bytesLimit, LargeFactor * queueTime, time);
+        _requests = new AdaptiveLimit(MinimumRequests, maximum, queueTime, time);
+        _large = new AdaptiveLimit(MinimumBytes, bytesLimit, LargeFactor * queueTime, time);
     }
 
     /// <summary>Requests in flight.</summary>
@@ -59,7 +59,7 @@ internal sealed class Admission
     public void Leave(int count = 1) => Interlocked.Add(ref _count, -count);
 
     /// <summary>Records the latency of an admitted request. Sampling is sufficient.</summary>
-    public void Note(long milliseconds) => _requests.Note(milliseconds, Count);
+    public void RecordLatency(long milliseconds) => _requests.RecordLatency(milliseconds, Count);
 
     /// <summary>Admits the bytes of a request, or returns false. Only large requests count.</summary>
     public bool TryTake(long bytes)
@@ -77,7 +77,7 @@ internal sealed class Admission
     public void Return(long bytes, long? milliseconds = null)
     {
         if (bytes < LargeBytes) return;
-        if (milliseconds is { } took) _large.Note(took, Bytes);
+        if (milliseconds is { } took) _large.RecordLatency(took, Bytes);
         Interlocked.Add(ref _bytes, -bytes);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class ReplicaSpeeds
 
     /// <summary>Records the latency of a read, or the age of one that is still pending.</summary>
     /// <returns>True if the replica has become slow or has recovered.</returns>
-    public bool Note(ReplicaId replica, long milliseconds)
+    public bool RecordLatency(ReplicaId replica, long milliseconds)
     {
         if (!_replicas.TryGetValue(replica, out var recent)) _replicas.Add(replica, recent = new Recent());
         recent.Add(Math.Max(1, milliseconds));

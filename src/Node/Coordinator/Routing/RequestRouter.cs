@@ -8,7 +8,7 @@ internal interface IRequestRouterPort<TClient>
 {
     /// <summary>
     /// Sends a request to the coordinator on <see cref="RoutedRequest{TClient}.Target"/>. The response, or a <see cref="ReplicaRefusal"/>
-    /// if the request never left this node, arrives through <see cref="RequestRouter{TClient}.Answer"/>.
+    /// if the request never left this node, arrives through <see cref="RequestRouter{TClient}.OnResponse"/>.
     /// </summary>
     /// <returns>False if there is no open connection to that node.</returns>
     bool TrySend(RoutedRequest<TClient> request);
@@ -119,7 +119,7 @@ internal sealed class RequestRouter<TClient>
     /// <param name="request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
     /// <param name="client">Identifies the client to respond to.</param>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
-    public void Take(IProtocolMessage request, TClient client, TimeSpan? remaining)
+    public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
         var failure = RequestCheck.Validate(request, _environment.ValueBytesLimit)
             ?? _environment.WhyNotReady()
@@ -156,7 +156,7 @@ internal sealed class RequestRouter<TClient>
     /// <summary>
     /// Handles a coordinator's <see cref="ClientReply"/>, or a <see cref="ReplicaRefusal"/> for a request that was never sent.
     /// </summary>
-    public void Answer(ulong number, IProtocolMessage response)
+    public void OnResponse(ulong number, IProtocolMessage response)
     {
         if (!_inFlight.TryGetValue(number, out var routed)) return;
         routed.IsPending = false;
@@ -197,7 +197,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
-    public void PeerLost(ReplicaId replica)
+    public void OnPeerLost(ReplicaId replica)
     {
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
         {
@@ -349,7 +349,7 @@ internal sealed class RequestRouter<TClient>
         _inFlight.Remove(routed.Number);
         if (routed.HasWriter) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
-        _environment.Admission.Note(Now - routed.ReceivedAt);
+        _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
         _port.Reply(routed.Client, reply);
     }
 }

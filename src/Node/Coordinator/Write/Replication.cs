@@ -185,7 +185,7 @@ internal sealed class Replication
     /// <summary>Sends the write to the other owners while the local replica syncs it.</summary>
     /// <param name="assigned">The record with the write's dot.</param>
     /// <param name="isResend">True if earlier acknowledgments were discarded. The local replica must then acknowledge again too.</param>
-    public void Begin(Minted assigned, bool isResend)
+    public void Begin(DotAssigned assigned, bool isResend)
     {
         _sentAt = _coordinator.Now;
         _store = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = CollectsUnseen };
@@ -210,7 +210,7 @@ internal sealed class Replication
         }
 
         // The owners may have changed, so the local copy needs hints for the current ones.
-        if (isResend && !IsOwner) Send(Self, new KeepHints(_store, PlanLocalHints()));
+        if (isResend && !IsOwner) Send(Self, new StoreHintsRequest(_store, PlanLocalHints()));
     }
 
     /// <summary>Sends a newer record to a node whose response is still counted as pending (<see cref="PurgeResends"/>).</summary>
@@ -393,12 +393,12 @@ internal sealed class Replication
         if (_hasLocalWriteFailed || _store is null || targets.Count == 0)
         {
             // No node is left to store hints. Anti-entropy will repair the owners that missed the write.
-            _coordinator.Environment.Meters.HintsNotKept.Add(targets.Count);
+            _coordinator.Environment.Meters.HintsNotStored.Add(targets.Count);
             _covered |= owners;
             return;
         }
 
-        (_hintRequests ??= []).Add((Send(Self, new KeepHints(_store, targets)), owners));
+        (_hintRequests ??= []).Add((Send(Self, new StoreHintsRequest(_store, targets)), owners));
     }
 
     /// <summary>

@@ -48,25 +48,25 @@ internal readonly struct WriteIntent
     /// <param name="observed">What the coordinator has read from other replicas.</param>
     /// <param name="firstDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
     /// <param name="clocks">The clock for expiration times.</param>
-    public MintRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot firstDot, ClockWatch clocks)
+    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot firstDot, ClockWatch clocks)
     {
         var put = Request as Put;
-        return new MintRequest
+        return new AssignDotRequest
         {
             Key = Key,
             WriteId = Id,
-            Past = supersedes,
+            Supersedes = supersedes,
             Seen = observed.Record,
             SeenPurgeNumber = observed.PurgeNumber,
 
             // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes
             // them.
             IsBlind = ReplacesAll || Policy == ConflictPolicy.LastWriteWins,
-            KeepsOthers = KeepsSiblings,
-            ExpiredBy = clocks.MayJudge ? clocks.PhysicalMilliseconds : null,
-            IsChecked = IsConditional,
+            KeepsSiblings = KeepsSiblings,
+            ExpiredBy = clocks.CanCheckExpiry ? clocks.PhysicalMilliseconds : null,
+            IsConditional = IsConditional,
             ReplacesAll = ReplacesAll,
-            First = firstDot,
+            FirstDot = firstDot,
             IsTombstone = put is null,
             Value = put?.Value ?? ReadOnlyMemory<byte>.Empty,
             ContentType = put?.ContentType ?? "",

@@ -49,7 +49,7 @@ internal sealed class WriteOperation : Operation
     private long _dotRingEpoch;
 
     /// <summary>The record with the write's latest dot; null until a dot is assigned.</summary>
-    private Minted? _assigned;
+    private DotAssigned? _assigned;
     private string _siblingWarning = "";
     private long _sentAt;
     private bool _isDurableLocally;
@@ -254,7 +254,7 @@ internal sealed class WriteOperation : Operation
     private RequestFailure? CheckCondition(DateTimeOffset now)
     {
         // A retry of a write that already took effect must not fail because of its own effect.
-        if (CreateDotRequest().IsSeen) return null;
+        if (CreateDotRequest().IsAlreadyApplied) return null;
         var current = Observed.Record?.Resolve(_write.Policy);
         return CoordinatorChecks.ValidateRecord(Environment, Coordinator.Ring!, current)
             ?? Preconditions.Check(_write.Request.Condition, current, Coordinator.Ring!, now);
@@ -296,14 +296,14 @@ internal sealed class WriteOperation : Operation
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
 
-    private MintRequest CreateDotRequest() =>
+    private AssignDotRequest CreateDotRequest() =>
         _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, Observed, _unseen?.FirstDot ?? default, Environment.Clocks);
 
     private void OnDotResponse(ReplicaReply reply)
     {
         switch (reply)
         {
-            case Minted assigned:
+            case DotAssigned assigned:
                 _state = State.Replicating;
                 Replicate(assigned);
                 break;
@@ -355,7 +355,7 @@ internal sealed class WriteOperation : Operation
 
     private void OnLateDotResponse(ReplicaReply reply)
     {
-        if (reply is Minted assigned)
+        if (reply is DotAssigned assigned)
         {
             _state = State.AwaitingStragglers;
             Deadline = Coordinator.Now + Environment.HintAfterMilliseconds;
@@ -378,7 +378,7 @@ internal sealed class WriteOperation : Operation
         };
     }
 
-    private void Replicate(Minted assigned)
+    private void Replicate(DotAssigned assigned)
     {
         _assigned = assigned;
         _sentAt = Coordinator.Now;
@@ -477,7 +477,7 @@ internal sealed class WriteOperation : Operation
     /// <summary>Returns to step 3 for a new dot that also supersedes the versions that the replicas reported.</summary>
     private void SupersedeUnseen(UnseenVersions unseen)
     {
-        Environment.Meters.WritesAgain.Add(1);
+        Environment.Meters.WritesReordered.Add(1);
         _observedEarlier = Observed.Merge(unseen.Take(_assigned!.Record, _write.Id, isComplete: _replication.IsMetByOwners));
         if (!_write.HasContext) _supersedes = _observedEarlier.Record!.Vector;
         _purgeResends = null;
@@ -506,7 +506,7 @@ internal sealed class WriteOperation : Operation
         if (_hintAttempts == MaxHintAttempts)
         {
             // The local replica cannot store the hints. Anti-entropy will repair the replicas that missed the write.
-            Environment.Meters.HintsNotKept.Add(1);
+            Environment.Meters.HintsNotStored.Add(1);
             Coordinator.End(this);
             return;
         }

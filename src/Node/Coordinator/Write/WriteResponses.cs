@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>Builds the client's response to a put or delete.</summary>
 internal static class WriteResponses
 {
-    public static WriteDone Success(Ring ring, in WriteIntent write, Minted assigned, string warning, Replication replication)
+    public static WriteDone Success(Ring ring, in WriteIntent write, DotAssigned assigned, string warning, Replication replication)
     {
         var visible = assigned.Record.Resolve(write.Policy);
 
@@ -43,7 +43,7 @@ internal static class WriteResponses
     /// The number of siblings that the write superseded although its client had not read them. Zero under last-write-wins, where clients
     /// never see siblings.
     /// </summary>
-    private static int UnreadSiblingsReplaced(in WriteIntent write, Minted assigned) =>
+    private static int UnreadSiblingsReplaced(in WriteIntent write, DotAssigned assigned) =>
         assigned.Superseded > 1 && write.Policy != ConflictPolicy.LastWriteWins && !write.HasContext
         && write.Request.Condition.Kind is WriteConditionKind.None or WriteConditionKind.Exists
             ? assigned.Superseded

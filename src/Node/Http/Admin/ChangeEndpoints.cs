@@ -67,7 +67,7 @@ internal static class ChangeEndpoints
         await CommittedAsync(http, decided).ConfigureAwait(false);
     });
 
-    private static Task DecideAsync(HttpContext http, ChangeOfRing change) => GuardAsync(http, async (node, _) =>
+    private static Task DecideAsync(HttpContext http, RingUpdate change) => GuardAsync(http, async (node, _) =>
     {
         var decided = await node.Administration.Changes!.ProposeAsync(change, http.RequestAborted).ConfigureAwait(false);
         await CommittedAsync(http, decided).ConfigureAwait(false);

@@ -35,10 +35,10 @@ internal static class HealthEndpoints
         if (life.Phase == NodePhase.Starting) return "it is starting";
         if (life.Phase == NodePhase.Forming) return $"it is waiting for {life.WaitingFor}";
         if (life.Phase == NodePhase.Confirming) return $"it is waiting for {node.Disk.Identity.WaitingFor}";
-        if (life.MissingToBeReady() is { } reason) return reason;
+        if (life.NotReadyReason() is { } reason) return reason;
         if (life.WhenShutOut.IsCompletedSuccessfully) return $"the other nodes have downed it: {life.WhenShutOut.Result.Reason}";
         if (node.Disk.WhyReadOnly is { } outage) return outage;
-        if (RingHealth.CanAnswer(node.Context, node.Peers)) return null;
+        if (RingHealth.CanServe(node.Context, node.Peers)) return null;
         return $"it reaches {node.Peers.ConnectedMembers} of {node.Context.Ring!.Members.Count()} members, "
             + "too few to read or write any key";
     }

@@ -5,14 +5,14 @@ namespace AkkaKv.Node;
 /// <summary>Describes the effect of the staged ring changes, with estimates of the data volume and transfer time.</summary>
 internal static class PlanDescription
 {
-    public static RingPlanAnswer Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, bool withRing)
+    public static PlanResponse Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, bool withRing)
     {
         var ring = node.Context.Ring!;
         var partitionBytes = BytesPerPartition(node, ring);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node.Context, node.Peers);
-        return new RingPlanAnswer
+        return new PlanResponse
         {
             RingEpoch = plan.Before.Epoch,
             Edits = [.. edits.Select(edit => edit.TextIn(ring))],

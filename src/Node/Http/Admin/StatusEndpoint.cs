@@ -34,7 +34,7 @@ internal static class StatusEndpoint
         var (document, delays) = (ring.Document, node.Peers.Lateness);
         var local = SelfReport.Collect(node, ring);
         var view = ClusterView.Of(node)!;
-        var findings = node.Administration.LookForFindings(view);
+        var findings = node.Administration.CurrentFindings(view);
         return new ClusterStatus
         {
             ClusterId = document.ClusterId.ToString(),

@@ -32,7 +32,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(MultiResponse))]
 [JsonSerializable(typeof(ReadinessResponse))]
 [JsonSerializable(typeof(RepairResponse))]
-[JsonSerializable(typeof(RingPlanAnswer))]
+[JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(RulesResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]

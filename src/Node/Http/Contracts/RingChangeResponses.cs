@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace AkkaKv.Node;
 
 [Description("The staged ring changes and their effect.")]
-internal sealed record RingPlanAnswer
+internal sealed record PlanResponse
 {
     public long RingEpoch { get; set; }
 

@@ -12,7 +12,7 @@ internal sealed class EarlyResponses
     public void Open() => _isOpen = true;
 
     /// <summary>Rejects a request or passes it to the next handler.</summary>
-    public Task AnswerAsync(HttpContext http, RequestDelegate next)
+    public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         if (http.Features.Get<RefusedConnection>() is { } refused
             && !http.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))

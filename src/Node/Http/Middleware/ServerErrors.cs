@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <remarks>Kestrel rejects invalid HTTP before this middleware runs. Those responses have no body.</remarks>
 internal static class ServerErrors
 {
-    public static async Task AnswerAsync(HttpContext http, RequestDelegate next)
+    public static async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         try
         {

@@ -114,7 +114,7 @@ internal static class AdminOperations
 
     private static ApiOperation Plan(string route, string id, string summary, params ApiParameter[] parameters) => new(
         route, id, summary, [.. parameters, new("ring", "Include the resulting ring.", JsonSchemaType.Boolean)],
-        ApiResult.Ok<RingPlanAnswer>("The plan for all changes staged on this node."), Rejected);
+        ApiResult.Ok<PlanResponse>("The plan for all changes staged on this node."), Rejected);
 
     private static ApiOperation Change(string route, string id, string summary, params ApiParameter[] parameters) =>
         new(route, id, summary, parameters, ApiResult.Ok<CommitResponse>("The change is committed."), Rejected);

@@ -39,7 +39,7 @@ internal sealed class EpochProposer
 
     /// <summary>Handles a voter's response.</summary>
     /// <returns>The next message for all voters; null if there is none yet.</returns>
-    public IControlMessage? Take(IControlMessage response)
+    public IControlMessage? Handle(IControlMessage response)
     {
         var (epoch, vote, voter) = response switch
         {
@@ -49,7 +49,7 @@ internal sealed class EpochProposer
             _ => (0, response, 0UL),
         };
         if (epoch != Epoch || !_voters.Contains(voter)) return null;
-        return _proposer.Take(vote) switch
+        return _proposer.Handle(vote) switch
         {
             RingAccept accept => new EpochAccept(Epoch, accept),
             var next => next,

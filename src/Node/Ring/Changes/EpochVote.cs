@@ -33,7 +33,7 @@ internal sealed class EpochVote
     /// <param name="ring">This node's current ring.</param>
     /// <param name="isChanged">True if the state must be persisted before the response is sent.</param>
     /// <returns>The response, or null if this node cannot vote because it does not have the ring being replaced.</returns>
-    public IControlMessage? Take(IControlMessage request, RingDocument ring, out bool isChanged)
+    public IControlMessage? Handle(IControlMessage request, RingDocument ring, out bool isChanged)
     {
         isChanged = false;
         var epoch = request is EpochPrepare prepared ? prepared.Epoch : ((EpochAccept)request).Epoch;

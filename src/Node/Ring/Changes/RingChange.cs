@@ -41,7 +41,7 @@ internal static class RingChange
 
         var next = ring with { Epoch = ring.Epoch + 1, Members = members };
         if (edits.Any(edit => edit is JoinEdit)) next = RingCopies.WithNewDataCenters(next);
-        next = edits.OfType<ReplicasEdit>().Aggregate(next, RingCopies.Asked);
+        next = edits.OfType<ReplicasEdit>().Aggregate(next, RingCopies.Requested);
         // Losing members may leave fewer nodes than replicas, and the ring then runs with the nodes that remain. A voluntary change must
         // not cause that.
         var involuntary = edits.Where(edit => edit is not (LeaveEdit or PlaceEdit));

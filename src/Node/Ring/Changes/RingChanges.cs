@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>
 /// Computes the next ring, or returns null if nothing needs to change. Throws <see cref="RingChangeException"/> if the change is invalid.
 /// </summary>
-internal delegate RingDocument? ChangeOfRing(RingDocument ring);
+internal delegate RingDocument? RingUpdate(RingDocument ring);
 
 /// <summary>Proposes ring changes. Thread-safe.</summary>
 /// <param name="actor">The node's <see cref="RingChangesActor"/>.</param>
@@ -20,7 +20,7 @@ internal sealed class RingChanges(IActorRef actor)
     /// <exception cref="RingChangeException">
     /// The change is invalid, or too few members responded in time. After a timeout, the change may still take effect.
     /// </exception>
-    public Task<RingDocument> ProposeAsync(ChangeOfRing change, CancellationToken cancellation = default)
+    public Task<RingDocument> ProposeAsync(RingUpdate change, CancellationToken cancellation = default)
     {
         var decided = new TaskCompletionSource<RingDocument>(TaskCreationOptions.RunContinuationsAsynchronously);
         actor.Tell(new RingProposal(change, decided), ActorRefs.NoSender);
@@ -35,4 +35,4 @@ internal sealed class RingChanges(IActorRef actor)
 internal sealed record RingForced(RingDocument Ring) : INoSerializationVerificationNeeded;
 
 /// <summary>A change to propose.</summary>
-internal sealed record RingProposal(ChangeOfRing Change, TaskCompletionSource<RingDocument> Decided) : INoSerializationVerificationNeeded;
+internal sealed record RingProposal(RingUpdate Change, TaskCompletionSource<RingDocument> Decided) : INoSerializationVerificationNeeded;

@@ -58,7 +58,7 @@ internal static class RingCopies
         && (possible.Length == 1 || possible.All(desired => In(ring, owners, desired.Name).Count() == desired.Replicas));
 
     /// <summary>Changes the configured replica counts without changing any partition.</summary>
-    public static RingDocument Asked(RingDocument ring, ReplicasEdit edit)
+    public static RingDocument Requested(RingDocument ring, ReplicasEdit edit)
     {
         var names = NamesOf(ring);
         if (edit.ByDataCenter.Keys.FirstOrDefault(name => !names.Contains(name)) is { } unknown)

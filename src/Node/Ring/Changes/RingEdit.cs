@@ -49,7 +49,8 @@ internal sealed record RemoveEdit(string Name) : RingEdit
 internal sealed record ReplaceEdit(ReplicaId Replica, MemberCard Card, bool IsLost) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"{Card.Name} ({new ReplicaId(Card.Replica)}) takes the place of {Replica}{(IsLost ? ", which is lost" : "")}";
+    public override string Text =>
+        $"{Card.Name} ({new ReplicaId(Card.Replica)}) takes the place of {Replica}{(IsLost ? ", which is lost" : "")}";
 
     /// <inheritdoc/>
     public override string TextIn(Ring ring)

@@ -40,10 +40,10 @@ internal static class RuleChange
         var isBecoming = after == ConflictPolicy.Strong && before != ConflictPolicy.Strong;
         if (before == ConflictPolicy.Strong && after != ConflictPolicy.Strong) ring = Fenced(ring);
         if (edit.Policy is null && !isBecoming) return ring with { ConflictRules = others };
-        if (others.Length >= ConflictPolicies.MostRules)
+        if (others.Length >= ConflictPolicies.MaximumRules)
         {
             throw new RingChangeException(
-                $"The limit of {ConflictPolicies.MostRules} rules has been reached. Remove an unused rule, or use shorter prefixes.");
+                $"The limit of {ConflictPolicies.MaximumRules} rules has been reached. Remove an unused rule, or use shorter prefixes.");
         }
 
         var policy = !isBecoming ? after : ConflictPolicies.IsBecoming(before) ? before : ConflictPolicy.BecomingStrong;

@@ -70,7 +70,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                     .Select(member => Absence(node, ring, member)),
             ],
             ClockLeadMilliseconds = context.Clocks.LeadMilliseconds,
-            ClocksOff = [.. context.Clocks.PeersOff().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
+            ClocksOff = [.. context.Clocks.SkewedPeers().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
             WhyReadOnly = disk.WhyReadOnly,
             FreeShare = DiskSpace.Of(context.Settings.DataDirectory) is (var free, > 0 and var size) ? (double)free / size : null,
             IsDiskUnverified = disk.Identity is { IsConfirmed: true, IsVerified: false },

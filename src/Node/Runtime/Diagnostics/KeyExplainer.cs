@@ -19,7 +19,7 @@ internal sealed record ExplainedReplica(RingMember Member, bool IsOwner, Replica
 /// <remarks>At most <see cref="KeysAtOnce"/> keys are read concurrently; further lookups wait.</remarks>
 /// <param name="self">This node. Fallback nodes in its data center are listed first.</param>
 /// <param name="ask">Sends a request to one replica.</param>
-internal sealed class KeyExplainer(ReplicaId self, AskReplica ask)
+internal sealed class KeyExplainer(ReplicaId self, SendToReplica ask)
 {
     private const int KeysAtOnce = 64;
 

@@ -43,7 +43,7 @@ internal static class RingHealth
     }
 
     /// <summary>False if this node cannot read or write any key at the default quorums. Clients should then use another node.</summary>
-    public static bool CanAnswer(NodeContext node, PeerTable peers)
+    public static bool CanServe(NodeContext node, PeerTable peers)
     {
         if (node.Ring is not { } ring) return false;
         var reachable = Reachable(peers, ring);

@@ -22,7 +22,7 @@ internal static class SelfReport
         var (clocks, targets) = (node.Context.Clocks, HintTargets(node));
         return new MemberStatistics
         {
-            Clock = new ClockInfo { LeadMilliseconds = clocks.LeadMilliseconds, IsTrusted = clocks.MayStamp && clocks.MayJudge },
+            Clock = new ClockInfo { LeadMilliseconds = clocks.LeadMilliseconds, IsTrusted = clocks.CanTimestamp && clocks.CanCheckExpiry },
             Hints = new HintsInfo
             {
                 Keys = node.Disk.Hints.Count,
@@ -75,8 +75,8 @@ internal static class SelfReport
 
     private static LoadInfo Load(Traffic traffic) => new()
     {
-        Reads = Rate(traffic.Load.Figures(ofWrites: false)),
-        Writes = Rate(traffic.Load.Figures(ofWrites: true)),
+        Reads = Rate(traffic.Load.Statistics(ofWrites: false)),
+        Writes = Rate(traffic.Load.Statistics(ofWrites: true)),
         RequestsActive = traffic.Admission.Count,
         RequestsLimit = traffic.Admission.Limit,
         HotKeys = [.. HotKeysOf(traffic)],
@@ -95,7 +95,7 @@ internal static class SelfReport
         }
     }
 
-    private static RequestRateInfo Rate(LoadFigures load) => new()
+    private static RequestRateInfo Rate(LoadStatistics load) => new()
     {
         PerSecond = Math.Round(load.PerSecond, 1),
         P50Milliseconds = Math.Round(load.P50.TotalMilliseconds, 3),

@@ -29,7 +29,7 @@ internal sealed class Administration(TimeProvider time)
 
     /// <summary>Returns the current findings.</summary>
     /// <param name="view">The node's view of the cluster; null if it has no ring yet.</param>
-    public ImmutableArray<Finding> LookForFindings(ClusterView? view) => _findings.Take(view is null ? [] : Findings.Of(view));
+    public ImmutableArray<Finding> CurrentFindings(ClusterView? view) => _findings.Take(view is null ? [] : Findings.Of(view));
 
     /// <summary>The shard region of the repair jobs.</summary>
     public IActorRef? RepairJobs { get; set; }

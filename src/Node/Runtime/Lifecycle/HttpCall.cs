@@ -42,7 +42,7 @@ internal sealed class HttpCall(ActorPath path, ReadLimiter? reads) : MinimalActo
             return;
         }
 
-        if (_replied is null) loop.Post(TurnEnd.Send, static _ => HandOff(), this);
+        if (_replied is null) loop.Post(LoopStage.Send, static _ => HandOff(), this);
         (_replied ??= []).Add(this);
     }
 

@@ -40,7 +40,7 @@ internal sealed class NodeLife
         (_context, _disk, _peers) = (context, disk, peers);
         _readiness = new Readiness(context, peers);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
-        Pace = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
+        RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
 
     public NodePhase Phase =>
@@ -73,7 +73,7 @@ internal sealed class NodeLife
     public Task<NodeDowned> WhenShutOut => _downed.Task;
 
     /// <summary>The backoff before this node rejoins after being downed.</summary>
-    public RejoinBackoff Pace { get; }
+    public RejoinBackoff RejoinBackoff { get; }
 
     /// <summary>True once shutdown has been requested. The node still serves, but <c>/health/ready</c> reports not ready.</summary>
     public bool IsDraining => _isDraining;
@@ -82,7 +82,7 @@ internal sealed class NodeLife
     /// Describes why the node is not ready; null once it is safe to stop the next node. Poll it regularly: readiness latches at the first
     /// null, regardless of what happens to other members later (<see cref="Readiness"/>).
     /// </summary>
-    public string? MissingToBeReady() => _readiness.Missing(Phase);
+    public string? NotReadyReason() => _readiness.Missing(Phase);
 
     /// <summary>The name, address and location that this node advertises.</summary>
     public MemberCard Card()
@@ -111,9 +111,9 @@ internal sealed class NodeLife
     }
 
     /// <summary>Re-evaluates the identity check's timeouts, and completes <see cref="WhenServing"/> if the disk is confirmed.</summary>
-    public void LookAtIdentity()
+    public void CheckIdentity()
     {
-        _disk.Identity.Look();
+        _disk.Identity.Evaluate();
         ServeIfConfirmed();
     }
 

@@ -85,7 +85,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     public void Use(Ring? before, Ring ring)
     {
         List<ReplicaId> members = [.. ring.Members.Select(member => member.ReplicaId)];
-        Addresses.Take(before, ring);
+        Addresses.OnRing(before, ring);
         CatchUp.Use(members.Where(member => member != context.Self));
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
         Memories.Use(ring.Document.Generation);

@@ -123,7 +123,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
     private void OnAck(LaneAck ack)
     {
         if (LinkOf(ack.Session) is not { } link) return;
-        link.LastHeard = Now;
+        link.LastReceivedAt = Now;
         link.Outbox.Acknowledge(ack.Session, ack.Through);
         Pump();
     }
@@ -131,7 +131,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
     private void OnFrame(LaneFrame frame)
     {
         if (LinkOf(frame.Session) is not { } link || link.Inbox.Accept(frame, out var messages) is not { } ack) return;
-        link.LastHeard = Now;
+        link.LastReceivedAt = Now;
         if (frame.NeedsAck) _remotes[link].Tell(ack, Self);
         var now = MonotonicClock.Now;
         foreach (var item in messages)
@@ -178,9 +178,9 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
         var now = Now;
         foreach (var link in _links.Values)
         {
-            if (link.IsOpen && now - link.LastHeard > SilenceMilliseconds)
+            if (link.IsOpen && now - link.LastReceivedAt > SilenceMilliseconds)
             {
-                Console.Error.WriteLine($"Reopening the lane to {link.Address}: no response for {now - link.LastHeard} ms.");
+                Console.Error.WriteLine($"Reopening the lane to {link.Address}: no response for {now - link.LastReceivedAt} ms.");
                 link.Close(now);
             }
 

@@ -38,7 +38,7 @@ public sealed class CommandLineReaderTests
     [InlineData("Unexpected argument for put: world.", "put", "greeting", "hello", "world")]
     public async Task Typo_should_be_reported_with_a_suggestion(string message, params string[] args)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         var run = await RunAsync(door, args);
 
@@ -73,7 +73,7 @@ public sealed class CommandLineReaderTests
     [InlineData("-x", "-w2", "--", "-x")]
     public async Task Value_should_be_stored_unchanged(string written, params string[] args)
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         var run = await RunAsync(door, ["put", "k", .. args.Contains("--json") ? args.Reverse() : args]);
 
@@ -84,7 +84,7 @@ public sealed class CommandLineReaderTests
     [Fact]
     public async Task Value_of_an_option_may_begin_with_a_dash()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
 
         await RunAsync(door, "get", "k", "--context", "-rAQx7Zt1mP0-_k");
         await RunAsync(door, "get", "k", "--context=--json");
@@ -95,7 +95,7 @@ public sealed class CommandLineReaderTests
     [Fact]
     public async Task Options_may_precede_the_command()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         var server = door.Address.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
         var put = await CliRun.Of("-s", server, "put", "k", "v");
@@ -121,10 +121,10 @@ public sealed class CommandLineReaderTests
     [Fact]
     public async Task Commands_in_messages_should_go_to_the_servers_of_the_command_line()
     {
-        await using var door = await FakeDoor.OpenAsync();
+        await using var door = await FakeServer.OpenAsync();
         door.Script = async (_, context) =>
         {
-            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
+            await FakeServer.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
 
@@ -133,6 +133,6 @@ public sealed class CommandLineReaderTests
         Assert.Contains($"`akkakv status -s {door.Address.Authority}` to see which nodes are down", run.Error, StringComparison.Ordinal);
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor door, params string[] args) =>
+    private static Task<CliRun> RunAsync(FakeServer door, params string[] args) =>
         CliRun.In(new() { Environment = { [ServerSet.EnvironmentVariable] = door.Address.ToString() }, InputIsTerminal = true }, args);
 }

@@ -9,7 +9,7 @@ public sealed partial class HelpPagesTests
     [InlineData(true)]
     public async Task Every_page_should_be_short_and_narrow_and_contact_no_server(bool isTerminal)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var setting = new CliRun.Setting
         {
             OutputIsTerminal = isTerminal,

@@ -14,7 +14,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_page_through_every_key()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         for (var index = 0; index < 25; index++)
             server.Store.Put(Encoding.UTF8.GetBytes($"k{index}"), "v"u8.ToArray());
 
@@ -27,7 +27,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_reproduce_an_imported_file_byte_for_byte()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         byte[] bytes = [.. Encoding.UTF8.GetBytes("0041;A;Lu;é\r\n0042;\n"), 0x00, 0xfe, (byte)';', 0xff, 0x00, (byte)'\n'];
         var file = _folder.Write("in.txt", bytes);
 
@@ -42,8 +42,8 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_be_importable()
     {
-        await using var server = await FakeDoor.OpenAsync();
-        await using var other = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
+        await using var other = await FakeServer.OpenAsync();
         server.Store.Put([0xff, 0], [1, 0xfe], "image/x");
         server.Store.Put("ü\n"u8.ToArray(), "\"\\\t"u8.ToArray(), "text/plain");
 
@@ -57,7 +57,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_sort_by_the_bytes_of_the_key()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         const string A = """{"key":"a","value":"","version":"v"}""";
         const string B = """{"key":"b","value":"","version":"v"}""";
         const string Ff = """{"key64":"/w==","value":"","version":"v"}""";
@@ -72,8 +72,8 @@ public sealed class ExportCommandTests : IDisposable
     public async Task Export_should_retry_a_truncated_page_on_another_server()
     {
         var store = new FakeStore();
-        await using var breaks = await FakeDoor.OpenAsync(store);
-        await using var whole = await FakeDoor.OpenAsync(store);
+        await using var breaks = await FakeServer.OpenAsync(store);
+        await using var whole = await FakeServer.OpenAsync(store);
         for (var index = 0; index < 30; index++)
             store.Put(Encoding.UTF8.GetBytes($"k{index}"), "v"u8.ToArray());
         breaks.Script = async (_, context) =>
@@ -95,7 +95,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_write_all_siblings_or_the_first_live_one()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.ExtraRows.Add(Cart);
 
         Assert.Equal(Cart + "\n", (await RunAsync([server])).Text);
@@ -109,7 +109,7 @@ public sealed class ExportCommandTests : IDisposable
     [InlineData("""{"key":"a","value":"v\nw","version":"v"}""", "'a' has a value with a line feed", 1)]
     public async Task Export_should_report_a_key_that_tsv_cannot_hold_and_keep_the_old_file(string row, string reason, int exitCode)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.ExtraRows.Add(row);
         var file = _folder.Write("out", "before");
 
@@ -124,7 +124,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_replace_the_file_and_report_the_count_as_json()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("out", "before, and longer than what comes");
 
@@ -137,7 +137,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_warn_about_data_that_tsv_omits()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("{\"a"u8.ToArray(), "v"u8.ToArray(), "text/plain");
         server.Store.ExtraRows.Add("""{"key":"code","value":"1234","version":"v","expiresAt":"2060-01-31T12:00:00.000Z"}""");
 
@@ -156,7 +156,7 @@ public sealed class ExportCommandTests : IDisposable
     [InlineData("out.jsonl", "{\"key\":\"a\",\"value\":\"1\",\"version\":\"[n1,1]\"}\n")]
     public async Task Export_should_select_the_format_by_extension(string name, string text)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("a"u8.ToArray(), "1"u8.ToArray());
 
         await RunAsync([server], _folder[name]);
@@ -164,7 +164,7 @@ public sealed class ExportCommandTests : IDisposable
 
         foreach (var compressed in new[] { name + ".gz", name + ".zst" })
         {
-            await using var other = await FakeDoor.OpenAsync();
+            await using var other = await FakeServer.OpenAsync();
             await RunAsync([server], _folder[compressed]);
             await CliRun.Of("import", _folder[compressed], "--server", other.Address.ToString());
             Assert.Equal("1"u8.ToArray(), other.Store["a"]);
@@ -178,8 +178,8 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_escape_formulas_and_import_should_restore_them()
     {
-        await using var server = await FakeDoor.OpenAsync();
-        await using var other = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
+        await using var other = await FakeServer.OpenAsync();
         string[] values = ["=1+1", "+49 170 1234", "@SUM(A1)", "-5", "'=1+1", "'", "a=b", "\t=1"];
         foreach (var value in values)
             server.Store.Put(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
@@ -198,7 +198,7 @@ public sealed class ExportCommandTests : IDisposable
     [InlineData("""{"key":"a","value64":"/w==","version":"v"}""", "'a' or its value is binary", 1)]
     public async Task Export_should_report_a_key_that_csv_cannot_hold(string row, string reason, int exitCode)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.ExtraRows.Add(row);
 
         var run = await RunAsync([server], "--format", "csv");
@@ -210,7 +210,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_not_write_partial_tsv()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("a"u8.ToArray(), "v"u8.ToArray());
         server.Store.ExtraRows.Add(Cart);
 
@@ -223,7 +223,7 @@ public sealed class ExportCommandTests : IDisposable
     public async Task Export_should_leave_links_pipes_and_modes_as_they_are()
     {
         if (!OperatingSystem.IsLinux()) return;
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("real", "before");
         const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite;
@@ -247,7 +247,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_write_a_byte_order_mark_to_csv_files_but_not_to_standard_output()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("a"u8.ToArray(), "é"u8.ToArray());
         const string Table = "key,value,contentType,expiresAt\na,é,,\n";
 
@@ -260,7 +260,7 @@ public sealed class ExportCommandTests : IDisposable
     [Fact]
     public async Task Export_should_filter_by_prefix()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         foreach (var key in new[] { "ü/1", "ü/2", "x" })
             server.Store.Put(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
 
@@ -275,7 +275,7 @@ public sealed class ExportCommandTests : IDisposable
     [InlineData("tsv")]
     public async Task Export_should_skip_held_locks(string format)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Store.Put("lock/job"u8.ToArray(), "owner"u8.ToArray(), "text/vnd.akkakv.lease");
         server.Store.Put("cart"u8.ToArray(), "v"u8.ToArray());
 
@@ -286,6 +286,6 @@ public sealed class ExportCommandTests : IDisposable
         Assert.Contains("Skipped 1 held lock.", run.Error, StringComparison.Ordinal);
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor[] servers, params string[] args) =>
+    private static Task<CliRun> RunAsync(FakeServer[] servers, params string[] args) =>
         CliRun.Of(["export", .. args, .. servers.SelectMany(server => new[] { "--server", server.Address.ToString() })]);
 }

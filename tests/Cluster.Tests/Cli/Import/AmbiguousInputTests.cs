@@ -30,7 +30,7 @@ public sealed class AmbiguousInputTests : IDisposable
     public async Task Import_should_write_nothing_and_advise_options_that_work(
         string name, string latin1, string options, string advice, string value)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write(name, Encoding.Latin1.GetBytes(latin1));
 
         var refused = await ImportAsync(server, file, options);
@@ -69,7 +69,7 @@ public sealed class AmbiguousInputTests : IDisposable
     [InlineData("""{"header":1,"id":"k","siblings":[{"age":3}]}""", "--key id", "as JSON", """{"header":1,"siblings":[{"age":3}]}""")]
     public async Task Import_should_report_how_it_interpreted_the_input(string text, string options, string notice, string? value)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await ImportAsync(server, _folder.Write("f", text), options);
 
@@ -99,7 +99,7 @@ public sealed class AmbiguousInputTests : IDisposable
         Assert.Equal((2, false), (duplicates.Count, duplicates.IsExact));
     }
 
-    private static Task<CliRun> ImportAsync(FakeDoor server, string file, string options) =>
+    private static Task<CliRun> ImportAsync(FakeServer server, string file, string options) =>
         CliRun.Of(
             ["import", file, "--server", server.Address.ToString(), .. options.Split([' ', '\''], StringSplitOptions.RemoveEmptyEntries)]);
 }

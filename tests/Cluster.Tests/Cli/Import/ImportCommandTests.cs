@@ -14,7 +14,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_write_every_record_of_a_plain_file_byte_for_byte()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         // Latin-1 represents the file's bytes, some of which are not valid UTF-8.
         var file = _folder.Write("f.txt", Encoding.Latin1.GetBytes("k1\tv1\r\n\n\u00ff\t\u00fe\0\nlast\ta\tb"));
 
@@ -31,7 +31,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_read_json_lines_with_their_content_type()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.json", """
             {"key":"a","value":"ü","contentType":"text/x-test"}
             {"key64":"AP8=","value64":"AA=="}
@@ -47,7 +47,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_keep_expiration_times_and_skip_expired_values()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var later = DateTimeOffset.UtcNow.AddHours(1).ToString("O", CultureInfo.InvariantCulture);
         var file = _folder.Write("f.json", $$"""
             {"key":"gone","value":"x","expiresAt":"2020-01-01T00:00:00.000Z"}
@@ -64,7 +64,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_drop_an_invalid_content_type_with_a_notice()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync([server], _folder.Write("f.json", """{"key":"cv","value":"x","contentType":"text/plain; name=é"}"""));
 
@@ -75,7 +75,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_leave_out_the_state_of_another_clusters_repair_jobs()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.json", """
             {"key":"akka-persistence/journal/akkakv-repair-7/1","value64":"AA=="}
             {"key":"akka-persistence/journal//sharding/akkakv-repairShard/3/head","value64":"AA=="}
@@ -93,7 +93,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_do_nothing_with_an_empty_file()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync([server], _folder.Write("empty", ""));
 
@@ -104,7 +104,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_read_standard_input()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var input = new CliRun.Setting { Input = "a=1\n"u8.ToArray() };
         var run = await CliRun.In(input, "import", "-", "--separator", "=", "--server", server.Address.ToString());
@@ -116,7 +116,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_report_invalid_lines_and_write_the_rest()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.txt", "a\t1\nbad\nb\t2\n");
 
         var run = await RunAsync([server], file);
@@ -131,7 +131,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_list_no_more_failures_than_fit_on_a_screen()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.txt", "a\t1\n" + string.Concat(Enumerable.Repeat("bad\n", 50)));
 
         var run = await RunAsync([server], file);
@@ -143,12 +143,12 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_fail_only_the_rejected_record()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (seen, context) =>
         {
             if (Encoding.UTF8.GetString(seen.Key!) != "big")
                 return false;
-            await FakeDoor.Answer(413, "ValueTooLarge")(context);
+            await FakeServer.Answer(413, "ValueTooLarge")(context);
             return true;
         };
 
@@ -162,9 +162,9 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_lose_no_record_when_servers_fail_in_every_way()
     {
         var store = new FakeStore();
-        await using var dies = await FakeDoor.OpenAsync(store);
-        await using var drops = await FakeDoor.OpenAsync(store);
-        await using var busy = await FakeDoor.OpenAsync(store);
+        await using var dies = await FakeServer.OpenAsync(store);
+        await using var drops = await FakeServer.OpenAsync(store);
+        await using var busy = await FakeServer.OpenAsync(store);
         var died = 0;
         dies.Script = async (seen, context) =>
         {
@@ -176,8 +176,8 @@ public sealed class ImportCommandTests : IDisposable
             context.Abort();
             return true;
         };
-        drops.Script = Every(7, FakeDoor.Drop);
-        busy.Script = Every(5, FakeDoor.Answer(503, "Timeout"));
+        drops.Script = Every(7, FakeServer.Drop);
+        busy.Script = Every(5, FakeServer.Answer(503, "Timeout"));
         var lines = Enumerable.Range(0, 500).Select(index => $"key{index}\tvalue{index}\n").ToList();
 
         var run = await RunAsync([dies, drops, busy], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "8");
@@ -191,8 +191,8 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_write_the_lines_of_one_key_in_their_order()
     {
-        await using var server = await FakeDoor.OpenAsync();
-        server.Script = Every(11, FakeDoor.Answer(503, "Overloaded"));
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = Every(11, FakeServer.Answer(503, "Overloaded"));
         var lines = Enumerable.Range(0, 600).Select(index => $"key{index % 3}\t{index}\n");
 
         await RunAsync([server], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16");
@@ -208,7 +208,7 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_stop_reading_while_its_writer_waits()
     {
         const int InFlightQueuedAndInHand = 1 + 4 + 1;
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         using var stop = new StopSignals();
         server.Script = async (_, _) =>
         {
@@ -231,7 +231,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_resume_where_all_lines_before_were_acknowledged()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         using var stop = new StopSignals();
         var completed = 0;
         server.Script = (_, _) =>
@@ -261,7 +261,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_resume_in_the_format_detected_from_the_first_line()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.txt", "\na\t1\n{\t2\n");
         _folder.Write("f.txt" + ImportState.Extension, """{"lines":2,"bytes":5}""");
 
@@ -278,12 +278,12 @@ public sealed class ImportCommandTests : IDisposable
     [InlineData("f.json.gz", """{"key":"a","value":"1"}{"key":"b","value":"2"}{"key":"c","value":"3"}""")]
     public async Task Import_should_resume_any_format_with_the_first_record_that_failed(string name, string text)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (seen, context) =>
         {
             if (seen.Key is not [(byte)'b'])
                 return false;
-            await FakeDoor.Answer(413, "ValueTooLarge")(context);
+            await FakeServer.Answer(413, "ValueTooLarge")(context);
             return true;
         };
         using var bytes = new MemoryStream();
@@ -302,7 +302,7 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task Import_should_not_resume_a_file_that_has_changed()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var file = _folder.Write("f.txt", "key\tvalue\n");
         var state = _folder.Write("elsewhere", """{"lines":3,"bytes":5}""");
 
@@ -317,13 +317,13 @@ public sealed class ImportCommandTests : IDisposable
     public async Task Import_should_stop_when_nothing_is_acknowledged_within_the_timeout()
     {
         var time = new FakeTimeProvider();
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         server.Script = async (seen, context) =>
         {
             if (Encoding.UTF8.GetString(seen.Key!) == "a")
                 return false;
             time.Advance(TimeSpan.FromSeconds(1.5));
-            await FakeDoor.Answer(503, "NotEnoughReplicas")(context);
+            await FakeServer.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
         var file = _folder.Write("f.txt", "a\t1\n" + string.Concat(Enumerable.Range(0, 1000).Select(index => $"k{index}\t1\n")));
@@ -350,7 +350,7 @@ public sealed class ImportCommandTests : IDisposable
         };
     }
 
-    private static Task<CliRun> RunAsync(FakeDoor[] servers, string file, params string[] args) =>
+    private static Task<CliRun> RunAsync(FakeServer[] servers, string file, params string[] args) =>
         CliRun.Of(["import", file, .. servers.SelectMany(server => new[] { "--server", server.Address.ToString() }), .. args]);
 
     private static long Number(CliRun run, string name) => run.Json.GetProperty(name).GetInt64();

@@ -19,7 +19,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_take_the_rows_of_a_query_with_their_expiry_and_content_type()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync(server, _postgres.Url, "--query", """
             select 'a' as key, 'Zoë' as value, 'text/x-test' as content_type, now() + interval '1 hour' as expires_at
@@ -43,7 +43,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             insert into people values (7, 'Ann "A"', '1990-02-03', 1.70, '{a,b}', '{"x": [1]}', '\xff00', true, '2026-01-31 12:00:00.5+00');
             insert into people (id) values (8)
             """);
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync(server, _postgres.ConnectionString, "--table", "people", "--key", "id");
 
@@ -84,7 +84,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [InlineData("point(1, 2)", "(1,2)")]
     public async Task Import_should_preserve_values_regardless_of_session_settings(string expression, string expected)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var options = Uri.EscapeDataString("-c datestyle=German -c timezone=Asia/Kolkata -c bytea_output=escape -c extra_float_digits=0");
 
         var run = await RunAsync(server, $"{_postgres.Url}?options={options}", "--query", $"select 'a' as key, {expression} as value");
@@ -101,7 +101,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
             create schema "Shop"; create table "Shop"."Orders" as select 'b' as key, 2 as value;
             create table folded as select 'c' as key, 3 as value
             """);
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         foreach (var table in new[] { "user", "Shop.Orders", "Folded" })
             Assert.Equal(Detected, (await RunAsync(server, _postgres.Url, "--table", table)).Error);
@@ -112,7 +112,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_apply_libpq_parameters()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         const string Query = "select 'a' as key, current_setting('application_name') as value";
         const string Parameters = "?application_name=move&connect_timeout=60&channel_binding=prefer&target_session_attrs=any";
 
@@ -129,7 +129,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     {
         await ExecuteAsync("create table numbers (key text, value int)");
         await ExecuteAsync("insert into numbers select 'k' || n, n from generate_series(1, 1000) n order by random()");
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         using var stop = new StopSignals();
         server.Script = (_, _) =>
         {
@@ -154,7 +154,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_not_resume_a_query_whose_rows_come_in_another_order()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         const string Rows = "select n as key, case when n = 50 then null else 'x' end as value from generate_series(1, 60) n order by n";
         string[] args = ["--state", _folder["state"]];
 
@@ -169,7 +169,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_stop_in_the_middle_of_a_large_result_without_reading_the_rest()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         using var stop = new StopSignals();
         server.Script = (_, _) =>
         {
@@ -192,7 +192,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [InlineData("--table", "nobody", "PostgreSQL rejected the query: 42P01: relation \"nobody\" does not exist")]
     public async Task Import_should_say_what_is_wrong_with_a_query(string option, string text, string reason)
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync(server, _postgres.Url, option, text);
 
@@ -204,7 +204,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_never_print_a_password()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         string[] addresses =
         [
             _postgres.Url.Replace("tester", "nobody", StringComparison.Ordinal),
@@ -233,7 +233,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     [PostgresFact]
     public async Task Import_should_take_the_connection_string_from_the_environment()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         var setting = new CliRun.Setting { Environment = { ["AKKAKV_SQL"] = _postgres.ConnectionString } };
 
         await CliRun.In(setting, "import", "--query", "select 'a' as key, 1 as value", "--server", server.Address.ToString());
@@ -241,10 +241,10 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Equal(["a=1"], RecordsOf(server));
     }
 
-    private static IEnumerable<string> RecordsOf(FakeDoor server) =>
+    private static IEnumerable<string> RecordsOf(FakeServer server) =>
         server.Store.ByHexKey.Select(row => $"{Encoding.UTF8.GetString(Convert.FromHexString(row.Key))}={Encoding.UTF8.GetString(row.Value)}");
 
-    private static Task<CliRun> RunAsync(FakeDoor server, string address, params string[] args) =>
+    private static Task<CliRun> RunAsync(FakeServer server, string address, params string[] args) =>
         CliRun.Of(["import", "--sql", address, .. args, "--server", server.Address.ToString()]);
 
     private async Task ExecuteAsync(string command)

@@ -19,7 +19,7 @@ public sealed class SqliteImportTests : IDisposable
             pragma encoding = '{encoding}'; create table t (key text, value);
             insert into t values ('a', x'ff00'), ('b', 'é' || char(0, 65533)), ('c', '')
             """);
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync(server, "--table", "t");
 
@@ -36,7 +36,7 @@ public sealed class SqliteImportTests : IDisposable
             create table t (key text, value text);
             insert into t values (cast(x'6be4' as text), '1'), (cast(x'6bf6' as text), '2'), ('a', cast(x'63e9' as text)), ('b', '3')
             """);
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         const string Key = "cast(\"key\" as blob) as \"key\"";
         const string Value = "cast(\"value\" as blob) as \"value\"";
 
@@ -59,7 +59,7 @@ public sealed class SqliteImportTests : IDisposable
     public async Task Import_should_quote_the_table_name(string table, string argument)
     {
         Execute($"""create table cart (key, value); create table "{table}" as select 'a' as key, '1' as value""");
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await RunAsync(server, "--table", argument, "--state", _folder["state"]);
 
@@ -71,7 +71,7 @@ public sealed class SqliteImportTests : IDisposable
     public async Task Import_should_reject_invalid_json_in_a_json_column()
     {
         Execute("create table t (key text, data json); insert into t values ('c', 'plain text')");
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         Assert.Contains("not valid JSON", (await RunAsync(server, "--table", "t")).Error, StringComparison.Ordinal);
         Assert.Empty(server.Seen);
@@ -80,7 +80,7 @@ public sealed class SqliteImportTests : IDisposable
     [Fact]
     public async Task Import_should_not_create_a_missing_database()
     {
-        await using var server = await FakeDoor.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
         var run = await CliRun.Of("import", "--sql", "Data Source=" + Database, "--table", "t", "--server", server.Address.ToString());
 
@@ -89,7 +89,7 @@ public sealed class SqliteImportTests : IDisposable
         Assert.False(File.Exists(Database));
     }
 
-    private Task<CliRun> RunAsync(FakeDoor server, params string[] args) =>
+    private Task<CliRun> RunAsync(FakeServer server, params string[] args) =>
         CliRun.Of(["import", "--sql", Database, .. args, "--server", server.Address.ToString()]);
 
     private void Execute(string sql)

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <param name="replica">A member of the ring, or this node.</param>
 /// <param name="request">The request.</param>
 /// <param name="cancellation">Cancels the wait for the response.</param>
-internal delegate Task<ReplicaReply> AskReplica(ReplicaId replica, ReplicaRequest request, CancellationToken cancellation);
+internal delegate Task<ReplicaReply> SendToReplica(ReplicaId replica, ReplicaRequest request, CancellationToken cancellation);
 
 /// <summary>Sends the same request to every store of this node.</summary>
-internal delegate Task<ImmutableArray<ReplicaReply>> AskStores(ReplicaRequest request, CancellationToken cancellation);
+internal delegate Task<ImmutableArray<ReplicaReply>> QueryStores(ReplicaRequest request, CancellationToken cancellation);

@@ -4,10 +4,10 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Asks the coordinator's local replica to assign a dot to a write and store it. A dot is the unique version ID of a write: a replica ID, a
-/// dot epoch and a counter. The store responds twice: with <see cref="Minted"/> once the dot is assigned, and with
+/// dot epoch and a counter. The store responds twice: with <see cref="DotAssigned"/> once the dot is assigned, and with
 /// <see cref="ReplicaStored"/> once the write is durable. A <see cref="ReplicaRefusal"/> can replace either. Never leaves the process.
 /// </summary>
-internal sealed record MintRequest : ReplicaRequest
+internal sealed record AssignDotRequest : ReplicaRequest
 {
     public required ReadOnlyMemory<byte> Key { get; init; }
 
@@ -18,7 +18,7 @@ internal sealed record MintRequest : ReplicaRequest
     public required WriteId WriteId { get; init; }
 
     /// <summary>The causal context: the versions that the client has seen. The write supersedes them.</summary>
-    public required VersionVector Past { get; init; }
+    public required VersionVector Supersedes { get; init; }
 
     /// <summary>
     /// The record that the coordinator read before the write, or null. The store merges it first. This detects a retry that already took
@@ -35,7 +35,7 @@ internal sealed record MintRequest : ReplicaRequest
     /// True if a put without a context should become a sibling of the stored versions. It supersedes them only if all of them are deleted
     /// or expired as of <see cref="ExpiredBy"/>, because no reader would merge those.
     /// </summary>
-    public bool KeepsOthers { get; init; }
+    public bool KeepsSiblings { get; init; }
 
     /// <summary>
     /// Versions that expired at or before this Unix time in milliseconds count as deleted. Null if this node's clock is not trusted.
@@ -52,7 +52,7 @@ internal sealed record MintRequest : ReplicaRequest
     /// The dot of the first attempt if the write needs a second dot; otherwise the default. Versions that have superseded the first attempt
     /// in the meantime are kept.
     /// </summary>
-    public Dot First { get; init; }
+    public Dot FirstDot { get; init; }
 
     /// <summary>The lowest purge number (see <see cref="PurgeTable"/>) under which any part of <see cref="Seen"/> was read.</summary>
     public ulong SeenPurgeNumber { get; init; }
@@ -61,7 +61,7 @@ internal sealed record MintRequest : ReplicaRequest
     /// True if the coordinator has evaluated a condition against <see cref="Seen"/>. If the store holds anything newer, it rejects the
     /// write and the coordinator must evaluate the condition again. This serializes conditional writes that share a coordinator.
     /// </summary>
-    public bool IsChecked { get; init; }
+    public bool IsConditional { get; init; }
 
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
@@ -88,13 +88,13 @@ internal sealed record MintRequest : ReplicaRequest
     };
 
     /// <summary>True if <see cref="Seen"/> shows that this write has already taken effect.</summary>
-    public bool IsSeen => Seen is { } seen && seen.Knows(Version(default, default));
+    public bool IsAlreadyApplied => Seen is { } seen && seen.Knows(Version(default, default));
 }
 
 /// <summary>The store has assigned a dot to the write. The write is not durable yet.</summary>
 /// <param name="Record">The record with the new version.</param>
 /// <param name="Encoded">The encoded record, which is sent to all replicas.</param>
-internal sealed record Minted(Record Record, ReadOnlyMemory<byte> Encoded) : ReplicaReply
+internal sealed record DotAssigned(Record Record, ReadOnlyMemory<byte> Encoded) : ReplicaReply
 {
     /// <summary>The purge number of the key's partition when the dot was assigned.</summary>
     public ulong PurgeNumber { get; init; }

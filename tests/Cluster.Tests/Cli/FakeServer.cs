@@ -14,11 +14,11 @@ namespace AkkaKv.Cli.Tests;
 /// A fake node that serves a dictionary over HTTP on a free loopback port. Several instances can share one dictionary. Tests can script its
 /// responses and inspect the requests that it received.
 /// </summary>
-internal sealed class FakeDoor : IAsyncDisposable
+internal sealed class FakeServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private FakeDoor(WebApplication app, FakeStore store)
+    private FakeServer(WebApplication app, FakeStore store)
     {
         _app = app;
         Store = store;
@@ -33,13 +33,13 @@ internal sealed class FakeDoor : IAsyncDisposable
     /// <summary>Handles a request instead of the store by returning true.</summary>
     public Func<SeenRequest, HttpContext, Task<bool>> Script { get; set; } = (_, _) => Task.FromResult(false);
 
-    public static async Task<FakeDoor> OpenAsync(FakeStore? store = null)
+    public static async Task<FakeServer> OpenAsync(FakeStore? store = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        var server = new FakeDoor(builder.Build(), store ?? new FakeStore());
+        var server = new FakeServer(builder.Build(), store ?? new FakeStore());
         server._app.Run(server.HandleAsync);
         await server._app.StartAsync();
         server.Address = new Uri(server._app.Urls.Single());

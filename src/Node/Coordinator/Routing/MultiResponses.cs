@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Collects the per-key responses of one <see cref="MultiRequest"/>.</summary>
-internal sealed class MultiGathering
+internal sealed class MultiResponses
 {
     private readonly IReadOnlyList<ClientRequest> _requests;
     private readonly ClientReply?[] _replies;
 
-    public MultiGathering(MultiRequest request)
+    public MultiResponses(MultiRequest request)
     {
         _requests = request.Requests;
         _replies = new ClientReply?[_requests.Count];
@@ -20,7 +20,7 @@ internal sealed class MultiGathering
     public int Missing { get; private set; }
 
     /// <summary>Records the response for a key. Only the first one counts.</summary>
-    public void Answered(int index, ClientReply reply)
+    public void Add(int index, ClientReply reply)
     {
         if (_replies[index] is not null) return;
         _replies[index] = reply;
