@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node;
 
 /// <summary>Describes the effect of the staged ring changes, with estimates of the data volume and transfer time.</summary>

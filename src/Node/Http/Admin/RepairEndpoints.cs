@@ -1,6 +1,5 @@
 using System.Globalization;
 using Akka.Actor;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 

@@ -26,7 +26,7 @@ internal static class ContractSchemas
     }
 
     /// <summary>Removes <c>null</c> from the type of optional properties, which are omitted instead.</summary>
-    public static Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
+    public static Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken _)
     {
         if (context.JsonPropertyInfo is not { IsRequired: true }) schema.Type &= ~JsonSchemaType.Null;
         return Task.CompletedTask;
