@@ -23,7 +23,7 @@ public partial class DocsTests
             from link in LinksOf(page)
             where !Exists(link.File, link.Anchor)
             select $"{Repository.Relative(page)} -> {Repository.Relative(link.File)}#{link.Anchor}";
-        Assert.Equal("", string.Join('\n', broken));
+        Violations.AssertNone(broken);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public partial class DocsTests
             from mention in PagePath().Matches(File.ReadAllText(path))
             where !Exists(Path.GetFullPath(mention.Groups[1].Value, Repository.Root), mention.Groups[2].Value)
             select $"{Repository.Relative(path)} -> {mention.Value}";
-        Assert.Equal("", string.Join('\n', broken));
+        Violations.AssertNone(broken);
     }
 
     [Theory]

@@ -43,7 +43,7 @@ public class LayeringTests
         var files = Repository.Sources("src/Node").ToDictionary(file => file, file => LayerOf(file.FilePath.Split('/')));
 
         Assert.Equal(files.Values.Distinct().Order(), layers.Order());
-        Assert.Equal("", string.Join('\n', UpwardReferences(files, layers).Distinct()));
+        Violations.AssertNone(UpwardReferences(files, layers).Distinct());
 
         // A subfolder can be a layer of its own.
         string LayerOf(string[] path) => layers.Contains($"{path[2]}/{path[3]}") ? $"{path[2]}/{path[3]}" : path[2];

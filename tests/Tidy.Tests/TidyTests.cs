@@ -50,7 +50,7 @@ public partial class TidyTests
             group file.FilePath by (project, type.Identifier.Text) into files
             where files.Count() > 1
             select string.Join(", ", files);
-        Assert.Empty(spread);
+        Violations.AssertNone(spread);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public partial class TidyTests
     {
         var wide = Repository.Files("src", ".cs").SelectMany(path => File.ReadLines(path)
             .Select((line, index) => line.Length > MaxLineLength ? $"{Repository.Relative(path)}:{index + 1}" : null));
-        Assert.Equal("", string.Join('\n', wide.OfType<string>()));
+        Violations.AssertNone(wide.OfType<string>());
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public partial class TidyTests
             .Where(path => !path.EndsWith("Attribute.cs", StringComparison.Ordinal))
             .SelectMany(path => File.ReadLines(path).Select((line, at) => (Where: $"{Repository.Relative(path)}:{at + 1}", line)))
             .Where(line => Leftover().IsMatch(line.line));
-        Assert.Empty(left);
+        Violations.AssertNone(left);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public partial class TidyTests
             .Where(path => !path.EndsWith("TidyTests.cs", StringComparison.Ordinal))
             .SelectMany(path => File.ReadLines(path).Select((line, at) => (Where: $"{Repository.Relative(path)}:{at + 1}", line)))
             .Where(line => Sleep().IsMatch(line.line));
-        Assert.Empty(sleeps);
+        Violations.AssertNone(sleeps);
     }
 
     [Fact]

@@ -84,7 +84,7 @@ internal static class ConfigCommand
         foreach (var (text, origin) in lines)
             terminal.WriteLine($"{text.PadRight(width)}  ({origin})");
         if (hidden > 0)
-            terminal.WriteLine($"{hidden} more have default values; --all shows them");
+            terminal.WriteLine($"{hidden} other settings use their defaults; --all shows them");
         else if (settings.Count == 0 && keyPrefix.Length > 0)
             terminal.WriteLine($"No setting starts with '{keyPrefix}'");
         foreach (var warning in response.Warnings)

@@ -53,7 +53,8 @@ internal sealed record Access
     public static X509Certificate2? ReadCertificate(string file, string keyFile)
     {
         const string NextStep = "Pass a PEM file with --client-cert and its key with --client-key, or a PKCS#12 file without a password.";
-        if (file.Length == 0) return keyFile.Length == 0 ? null : throw CliException.Usage("The client key has no certificate.", NextStep);
+        if (file.Length == 0)
+            return keyFile.Length == 0 ? null : throw CliException.Usage("--client-key requires --client-cert.", NextStep);
         try
         {
             return PeerTls.ReadCertificate(file, keyFile);

@@ -60,7 +60,9 @@ internal sealed class Coordinator : IRegisterPort
         }
     }
 
-    /// <summary>The coordinator of strong keys, which exists once there is a ring.</summary>
+    /// <summary>
+    /// Runs CASPaxos for strong keys, each of which is a replicated <see cref="Register"/>. It exists once there is a ring.
+    /// </summary>
     public RegisterCoordinator Registers
     {
         get
@@ -107,7 +109,8 @@ internal sealed class Coordinator : IRegisterPort
             return;
         }
 
-        // Drop requests that have already timed out, or an overloaded node would work on nothing else.
+        // Reject expired requests too, or an overloaded node would work on nothing else. Overloaded tells the client that nothing was
+        // written.
         if (Count >= Environment.RequestLimit || Now >= deadline)
         {
             _port.Reply(ticket, new Overloaded(TimeSpan.FromMilliseconds(100)));
@@ -143,9 +146,9 @@ internal sealed class Coordinator : IRegisterPort
         if (operation.IsInFlight) ScheduleCheck(operation, Now);
     }
 
-    /// <summary>Runs <see cref="RegisterCoordinator.Settle"/> for a key, if the key is strong.</summary>
+    /// <summary>Runs a Paxos round for a strong key, so that no earlier proposal can still change its value.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="ringEpoch">The oldest ring under which the key may be settled.</param>
+    /// <param name="ringEpoch">The oldest ring under which the round may run.</param>
     /// <param name="then">Called with null on success, or with the failure.</param>
     public void Settle(ReadOnlyMemory<byte> key, long ringEpoch, Action<RequestFailure?> then)
     {
@@ -193,7 +196,7 @@ internal sealed class Coordinator : IRegisterPort
         foreach (var number in _probes.Where(probe => probe.Value.Replica == replica).Select(probe => probe.Key).ToList())
             _probes.Remove(number);
         foreach (var number in _pending.Where(pending => pending.Value.Replica == replica).Select(pending => pending.Key).ToList())
-            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
+            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the connection was lost"));
     }
 
     /// <summary>Delivers ticks and deadlines. Called every few milliseconds.</summary>
@@ -286,7 +289,8 @@ internal sealed class Coordinator : IRegisterPort
         foreach (var number in operation.PendingRequests)
         {
             // A hedged read lost the race. Count its age as the latency, or a slow replica would never be detected.
-            if (_pending.Remove(number, out var pending) && operation is ReadOperation && Now - pending.SentAt >= ReplicaSpeeds.Factor)
+            if (_pending.Remove(number, out var pending) && operation is ReadOperation
+                && Now - pending.SentAt >= ReplicaSpeeds.MinimumSlowMilliseconds)
                 RecordLatency(pending.Replica, pending.SentAt);
         }
 

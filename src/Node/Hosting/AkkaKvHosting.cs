@@ -17,10 +17,10 @@ namespace AkkaKv.Node;
 public abstract class KvRouter;
 
 /// <summary>Runs a node inside any .NET host.</summary>
-public static partial class AkkaKvHosting
+public static class AkkaKvHosting
 {
     /// <summary>The name of every node's actor system.</summary>
-    public const string SystemName = "akkakv";
+    public const string SystemName = AkkaConfig.SystemName;
 
     private const string Role = "akkakv";
 
@@ -157,12 +157,11 @@ public static partial class AkkaKvHosting
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 
-        AddPbm(builder, node);
+#if PETABRIDGE_CMD
+        PbmHosting.Add(builder, node);
+#endif
         builder.AddStartup((system, registry) => StartAsync(system, registry, node));
     }
-
-    /// <summary>Hosts Petabridge.Cmd when built with <c>-p:WithPetabridgeCmd=true</c>. Otherwise the compiler removes the call.</summary>
-    static partial void AddPbm(AkkaConfigurationBuilder builder, NodeParts node);
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, NodeParts node)
     {

@@ -11,8 +11,8 @@ using Petabridge.Cmd.Host;
 
 namespace AkkaKv.Node;
 
-/// <content>Hosts Petabridge.Cmd with its cluster and sharding palettes and the node's <c>kv</c> palette.</content>
-public static partial class AkkaKvHosting
+/// <summary>Hosts Petabridge.Cmd with its cluster and sharding palettes and the node's <c>kv</c> palette.</summary>
+internal static class PbmHosting
 {
     /// <summary>
     /// pbm does not authenticate its clients, so it listens on the loopback address only. A second node on one machine needs another port.
@@ -24,7 +24,7 @@ public static partial class AkkaKvHosting
         }
         """;
 
-    static partial void AddPbm(AkkaConfigurationBuilder builder, NodeParts node) => builder
+    public static void Add(AkkaConfigurationBuilder builder, NodeParts node) => builder
         .AddHocon(Hocon, HoconAddMode.Append)
         .AddPetabridgeCmd(cmd =>
         {

@@ -27,7 +27,7 @@ internal sealed record AssignDotRequest : ReplicaRequest
     public Record? Seen { get; init; }
 
     /// <summary>
-    /// True if the write came without a context and supersedes every version that this store holds for the key.
+    /// True if the write supersedes every version that this store holds for the key: it has no context, or the last write wins.
     /// </summary>
     public bool IsBlind { get; init; }
 

@@ -128,11 +128,13 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is SettleHint settle) Settle(round, write, row, settle);
             else if (write.Work.Request is HintSettled settled)
                 Settle(round, write, row, new SettleHint(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
+            else throw new UnreachableException($"{write.Work.Request.GetType().Name} is not a write request.");
         }
         catch (Exception e)
         {
             // Fail only this write. Rethrowing would restart the actor and lose the in-flight batch and all queued writes.
-            if (e is UnreachableException) port.Report("A write failed an assertion", e);
+            if (e is not (IOException or InvalidDataException or StorageException or ObjectDisposedException))
+                port.Report("A write failed unexpectedly", e);
             ReplyNow(write, new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
         }
     }
@@ -281,11 +283,13 @@ internal sealed class RoundWriter(
     {
         var token = RowKey.TokenOf(row.Key);
         var register = row.IsRegister ? RegisterCodec.Decode(row.Encoded!.Value) : null;
+
+        // The floor is the highest ballot and revision of a partition's purged strong keys. A recreated key continues above it.
         var floor = register?.Floor;
         // A key that used to be strong may become strong again, so its ballots and revisions must not restart.
         if (register is not { HasAccepted: true } && row.Record is { } record && RegisterCodec.RoundOf(record) > 0)
             floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
-        // Whichever old replica a new one streams from, it must get either the strong key's record or the floor that replaces it.
+        // A new replica must receive either the record or the floor from its source, so do not remove the record during a move.
         var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0)
             && (floor is null || fence.IsAtRest(token, remove.RingEpoch));
         if (isRemoved)

@@ -65,7 +65,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var nodes = Math.Min(Math.Min(wanted, 2 * load.Nodes), settings.Most);
         if (nodes <= load.Nodes) return Stay(load, ScaleVerdict.Limited, Text($"{reason}, but the maximum is {settings.Most} nodes"));
         if (now - _highSince < Milliseconds(settings.GrowAfter))
-            return Stay(load, ScaleVerdict.High, Text($"{reason}, but this has not yet lasted {settings.GrowAfter}"));
+            return Stay(load, ScaleVerdict.High, Text($"{reason}, but for less than {settings.GrowAfter}"));
         return IsResting(now)
             ? Stay(load, ScaleVerdict.Resting, Text($"{reason}, but the cooldown of {settings.CoolDown} has not elapsed"))
             : new ScaleDecision(
@@ -76,7 +76,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     private ScaleDecision Shrunk(ClusterLoad load, string reason, long now)
     {
         if (now - _lowSince < Milliseconds(settings.ShrinkAfter))
-            return Stay(load, ScaleVerdict.Low, Text($"{reason}, but this has not yet lasted {settings.ShrinkAfter}"));
+            return Stay(load, ScaleVerdict.Low, Text($"{reason}, but for less than {settings.ShrinkAfter}"));
         return IsResting(now)
             ? Stay(load, ScaleVerdict.Resting, Text($"{reason}, but the cooldown of {settings.CoolDown} has not elapsed"))
             : new ScaleDecision(

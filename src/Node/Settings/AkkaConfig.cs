@@ -6,6 +6,9 @@ namespace AkkaKv.Node;
 /// <summary>Converts settings to Akka's <see cref="Config"/>.</summary>
 internal static class AkkaConfig
 {
+    /// <summary>The name of every node's actor system.</summary>
+    public const string SystemName = "akkakv";
+
     public static Config Of(SettingTree settings) => new(new HoconRoot(ValueOf(settings)));
 
     private static HoconValue ValueOf(SettingValue value)

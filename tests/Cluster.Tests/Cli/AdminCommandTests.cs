@@ -250,7 +250,7 @@ public sealed class AdminCommandTests
         Assert.StartsWith("Settings of n1\n", run.Text, StringComparison.Ordinal);
         Assert.Contains($"akkakv.http.admin-token = (set)  ({file}:2)\n", run.Text, StringComparison.Ordinal);
         Assert.Contains("akkakv.http.port = 9000          (AKKAKV__HTTP__PORT; default 8080)\n", run.Text, StringComparison.Ordinal);
-        Assert.Matches("[0-9]+ more have default values; --all shows them", run.Text);
+        Assert.Matches("[0-9]+ other settings use their defaults; --all shows them", run.Text);
     }
 
     [Fact]
@@ -330,7 +330,7 @@ public sealed class AdminCommandTests
             """
             Settings of n1
             akkakv.http.port = 9000  (node.conf; default 8080)
-            1 more have default values; --all shows them
+            1 other settings use their defaults; --all shows them
 
             """,
             run.Text);

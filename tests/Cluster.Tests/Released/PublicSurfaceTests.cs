@@ -43,7 +43,7 @@ public sealed partial class PublicSurfaceTests
         var before = assemblies.SelectMany(assembly => MembersOf(SurfaceOf(assembly))).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))));
-        Assert.Equal("", string.Join('\n', gone));
+        Assert.True(!gone.Any(), string.Join('\n', gone));
 
         // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
         var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes())

@@ -319,7 +319,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     }
 
     private ActorSelection WorkerOn(RingMember member) => Context.ActorSelection(
-        $"{_node.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{member.Host}:{member.Port}{RepairWorkerActor.Path}");
+        $"{_node.Settings.AkkaScheme}://{AkkaConfig.SystemName}@{member.Host}:{member.Port}{RepairWorkerActor.Path}");
 
     private string NameOf(ReplicaId replica) => _node.NameOf(replica);
 }

@@ -14,6 +14,9 @@ internal sealed class ReplicaSpeeds
 {
     public const int Factor = 8;
 
+    /// <summary>The lowest latency that can be slow, given that the fastest median counts as at least 1 ms.</summary>
+    public const long MinimumSlowMilliseconds = Factor * 1;
+
     /// <summary>The interval between probes of a slow replica.</summary>
     public const long ProbeMilliseconds = 500;
 

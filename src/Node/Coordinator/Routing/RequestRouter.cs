@@ -241,9 +241,13 @@ internal sealed class RequestRouter<TClient>
         var wasStrong = routed.IsForStrongKey == true;
         routed.IsForStrongKey = isStrong;
         if (routed.HasWriter) return true;
+
+        // A strong key deduplicates by (writer, timestamp). If the client's ID has no timestamp, borrow one from this node's pool.
         routed.HasWriter = isStrong && !RegisterWriters.IsStamp(write.WriteId);
         if (routed.HasWriter) routed.Request = write with { WriteId = _writers.Take() };
+        // Otherwise convert the client's ID to the form that a strong key stores, or back if the key is no longer strong.
         else if (isStrong || wasStrong) routed.Request = write with { WriteId = write.WriteId!.Value.Alias };
+        // An ordinary key accepts any ID.
         else if (write.WriteId is null) routed.Request = write with { WriteId = _environment.WriteIds.Next() };
         return true;
     }

@@ -30,7 +30,7 @@ internal readonly struct WriteIntent
 
     public bool IsConditional => Request.Condition.Kind != WriteConditionKind.None;
 
-    /// <summary>True if the write supersedes nothing and becomes a sibling of every existing version.</summary>
+    /// <summary>True if the write becomes a sibling of the existing versions, unless all of them are deleted or expired.</summary>
     public bool KeepsSiblings => Policy == ConflictPolicy.KeepConcurrent && Request is Put && !HasContext && !IsConditional;
 
     /// <summary>

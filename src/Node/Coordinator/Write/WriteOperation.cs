@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Coordinates one put or delete of an ordinary (not strong) key. It runs on a replica of the key or, if none is reachable, on a fallback
-/// node.
+/// Coordinates one put or delete of an ordinary (not strong) key. It runs on one of the key's owners (its N replicas) or, if none is
+/// reachable, on a fallback node.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -13,11 +13,14 @@ namespace AkkaKv.Node;
 ///                   ^           |     ^          |
 ///                   +-----------+     +----------+
 ///                stale read           unseen versions
+///
+/// AssigningDot -> AwaitingRing -> AssigningDot              the local replica has a newer ring
+/// AssigningDot -> AwaitingLateDot -> AwaitingStragglers     the deadline passes before the dot arrives
 /// </code>
 /// <para>A dot is the (replica, counter) pair that identifies a write in the key's version vector. The local replica assigns it, merges the
 /// write into its record, and syncs that record while the coordinator sends it to the other replicas.</para>
-/// <para>Failures. Until the dot is assigned, a failure means that nothing was written. After that the write may take effect whatever the
-/// client is told, so the response is either success or <see cref="RequestTimeout"/>.</para>
+/// <para>Failures. Any failure other than <see cref="RequestTimeout"/> means that nothing was written. Once the dot is assigned, the write
+/// may take effect whatever the client is told, so the response is either success or a timeout.</para>
 /// <para>Ring changes. While a partition moves, the write must reach its consistency level on both the old and the new replicas. If the
 /// replicas change during the write, the current state starts over. A record that was already sent is sent to all replicas again, because
 /// an earlier acknowledgment does not prove that the new replicas received it.</para>
@@ -181,7 +184,7 @@ internal sealed class WriteOperation : Operation
 
     /// <summary>
     /// A put without a context supersedes what the local replica holds, so it needs no read unless that replica may be missing writes. A
-    /// delete always reads, because it must also supersede what was acknowledged elsewhere.
+    /// delete without a context always reads, because it must also supersede what was acknowledged elsewhere.
     /// </summary>
     private bool NeedsRead() =>
         _write.IsConditional

@@ -10,8 +10,8 @@ internal static class WriteResponses
     {
         var visible = assigned.Record.Resolve(write.Policy);
 
-        // Under keep-concurrent a write supersedes only what its client has read. A context that covered the other siblings would let the
-        // client's next write remove them unread.
+        // The context covers the whole record, including siblings that the client has not read. Under keep-concurrent, no context is safer:
+        // the next write then adds a sibling. Under the other policies it would replace everything, so they always return the context.
         var hasUnreadSiblings = write.Policy == ConflictPolicy.KeepConcurrent && visible.Versions.Length > 1;
         var context = hasUnreadSiblings ? default : Presenter.ContextOf(ring, write.Token, visible, assigned.PurgeNumber);
         var etag = Presenter.ETagOf(visible);

@@ -64,5 +64,5 @@ internal static class MemberDescriptions
     }
 
     private static string AddressOf(NodeParts node, string host, int port) =>
-        $"{node.Context.Settings.AkkaScheme}://{AkkaKvHosting.SystemName}@{host}:{port}";
+        $"{node.Context.Settings.AkkaScheme}://{AkkaConfig.SystemName}@{host}:{port}";
 }

@@ -87,7 +87,9 @@ internal sealed record PurgeInfo
 {
     public ulong Number { get; set; }
 
-    [Description("survey, raise, remove or close. Absent once the purge has ended.")]
+    [Description(
+        "The current step: survey (look for tombstones), raise (advance the purge number on all members), remove (delete the "
+        + "tombstones) or close. Absent once the purge has ended.")]
     public string? Step { get; set; }
 
     [JsonConverter(typeof(UtcMillisecondsConverter))]
