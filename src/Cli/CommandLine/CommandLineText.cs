@@ -21,7 +21,8 @@ internal static class CommandLineText
             if (!IsText(arg) || (arg.Contains(Replacement) && !Utf8.IsValid(raw() ?? [])))
             {
                 throw CliException.Usage(
-                    "The command line is not valid Unicode text (UTF-8).", "Pass binary keys with --key64, and binary values with --file.");
+                    "The command line is not valid Unicode text (UTF-8).",
+                    "Pass binary keys with --key64, and binary values with --file. For `lock`, put the command in a script.");
             }
         }
     }

@@ -62,7 +62,7 @@ internal static class BenchCommand
         catch (AkkaKvException exception)
         {
             throw new CliException(
-                ExitCode.Unavailable, exception.Failure.Message, "Run `akkakv status` to check the cluster.", exception.Failure.Error);
+                ExitCode.Unavailable, exception.Failure.Message, KvClient.NextStepAfter(exception), exception.Failure.Error);
         }
 
         var measured = run.MeasureAsync(stop);

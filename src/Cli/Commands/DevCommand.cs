@@ -84,6 +84,8 @@ internal static class DevCommand
         IDevReport report = isJson ? new JsonDevReport(terminal) : screen;
         // Only nodes that run in separate processes read environment variables.
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);
+        if (settings.Security.Http is not null)
+            throw CliException.Usage("`dev` does not support akkakv.http.tls.", "To try HTTPS, start each node with `akkakv node`.");
         await using var cluster = new DevCluster(
             plan,
             hasOwnProcesses ? (node, _) => Task.FromResult<LocalNode>(ChildNode.Start(node, terminal.Time)) : EmbeddedNode.StartAsync,

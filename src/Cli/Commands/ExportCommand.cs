@@ -77,7 +77,7 @@ internal static class ExportCommand
     private static IEnumerable<string> Warnings(Exporter exporter, RowWriter writer)
     {
         if (exporter.SkippedLeases is > 0 and var leases)
-            yield return $"Skipped {leases:N0} held {(leases == 1 ? "lock" : "locks")}. Locks are not exported.";
+            yield return $"Skipped {leases:N0} {(leases == 1 ? "lock" : "locks")}. Locks are not exported.";
         else if (writer.Rows == 0 && exporter.Prefix.Length > 0)
             yield return "No keys match the prefix. Prefixes are case-sensitive and do not support wildcards.";
         foreach (var warning in writer.Warnings)

@@ -60,7 +60,7 @@ internal static class LockCommand
             var exitCode = exception.IsTransient ? ExitCode.Unavailable
                 : exception.Failure is BadRequest ? ExitCode.Usage
                 : ExitCode.Failed;
-            var nextStep = exception.IsTransient ? "Run `akkakv status` to check the cluster." : null;
+            var nextStep = exception.IsTransient ? KvClient.NextStepAfter(exception) : null;
             throw new CliException(exitCode, exception.Failure.Message, nextStep, exception.Failure.Error);
         }
     }

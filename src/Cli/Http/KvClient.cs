@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -224,9 +225,16 @@ internal sealed class KvClient : IDisposable
         return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer");
     }
 
+    /// <summary>The next step after the .NET client, which <c>lock</c> and <c>bench</c> use, could not reach the cluster.</summary>
+    public static string NextStepAfter(AkkaKvException exception) =>
+        CertificateAdvice(exception.Failure.Message) ?? "Run `akkakv status` to check the cluster.";
+
+    private static string? CertificateAdvice(string failure) => failure.Contains("certificate", StringComparison.Ordinal)
+        ? $"Pass the CA that signed the nodes' certificates with --ca or {Access.AuthoritiesVariable}."
+        : null;
+
     private static string NextStepAfter(string tried) =>
-        tried.Contains("certificate", StringComparison.Ordinal)
-            ? $"Pass the CA that signed the nodes' certificates with --ca or {Access.AuthoritiesVariable}."
+        CertificateAdvice(tried) is { } advice ? advice
         : tried.Contains("ended prematurely", StringComparison.Ordinal)
             ? "Use the node's HTTP port, not its Akka port. If the port is correct, the node may require HTTPS: --server https://..."
         : tried.Contains("frame size", StringComparison.Ordinal) ? "The node may be using plain HTTP: --server http://..."

@@ -32,6 +32,10 @@ internal static class GuardedCommand
             else new SupervisorMessage(LeaseLost).WriteTo(output);
         });
 
+        // .NET decodes the environment as UTF-8 and cannot pass on the original bytes.
+        foreach (var (name, _) in terminal.Variables.Where(variable => variable.Value.Contains('\uFFFD')))
+            terminal.Warn($"The environment variable {name} is not valid UTF-8. The command receives U+FFFD for its invalid bytes.");
+
         using var supervisor = StartSupervisor(words, lease, output, input);
         var result = ResultAsync(words[0], input);
         var interval = TimeSpan.FromMilliseconds(Math.Min(lease.Duration.TotalMilliseconds / 20, 1_000));

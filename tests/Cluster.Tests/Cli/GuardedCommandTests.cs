@@ -33,6 +33,18 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.Equal(ExitCode.CommandNotFound, exception.ExitCode);
     }
 
+    [ProgramFact("true")]
+    public async Task Variable_that_is_not_utf8_should_cause_a_warning()
+    {
+        await using var lease = await _kv.AcquireAsync("lock", Duration);
+        var terminal = Terminal(new Dictionary<string, string> { ["CITY"] = "K\uFFFDln", ["LAND"] = "Österreich" });
+
+        Assert.Equal(0, await GuardedCommand.RunAsync(["true"], lease, isKeptRunning: false, terminal));
+
+        Assert.Contains("CITY is not valid UTF-8", _said.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("LAND", _said.ToString(), StringComparison.Ordinal);
+    }
+
     [ProgramFact("setsid")]
     public async Task Command_should_start_as_it_does_under_env()
     {
@@ -115,5 +127,6 @@ public sealed class GuardedCommandTests : IAsyncDisposable
 
     private Task<int> RunAsync(AkkaKvLease lease, bool isKeptRunning, string script) => GuardedCommand.RunAsync(["bash", "-c", script], lease, isKeptRunning, Terminal());
 
-    private Terminal Terminal() => new() { Input = Stream.Null, Output = Stream.Null, Error = TextWriter.Synchronized(_said), Stop = _stop };
+    private Terminal Terminal(Dictionary<string, string>? variables = null) =>
+        new() { Input = Stream.Null, Output = Stream.Null, Error = TextWriter.Synchronized(_said), Stop = _stop, Variables = variables ?? [] };
 }

@@ -179,7 +179,7 @@ public sealed class RingChangeClusterTests
         // Preview the resulting ring, then unstage one of the edits.
         await cluster.Http.PostAsync("/cluster/plan:weight?node=n2&weight=3", "");
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n3%20leaves", "")).Status);
-        var left = (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n1%20has%20weight%202&ring=true", "")).Json;
+        var left = (await cluster.Http.PostAsync("/cluster/plan:clear?edit=n1%20gets%20the%20weight%202&ring=true", "")).Json;
         Assert.Equal("n2 gets the weight 3", Assert.Single(left.GetProperty("edits").EnumerateArray()).GetString());
         Assert.Equal([1, 3, 1], left.GetProperty("ring").GetProperty("members").EnumerateArray()
             .OrderBy(member => member.GetProperty("name").GetString()).Select(member => member.GetProperty("weight").GetInt32()));

@@ -46,6 +46,18 @@ public sealed class RegisterAcceptorTests
     }
 
     [Fact]
+    public void Promise_should_reject_a_higher_ballot_that_shares_the_counter()
+    {
+        var (first, colliding, distinct) = (new Ballot(2, 5), new Ballot(2, 6), new Ballot(2, ulong.MaxValue));
+        Assert.Equal(RegisterCodec.CounterOf(first), RegisterCodec.CounterOf(colliding));
+
+        var owner = new Owner();
+        Assert.True(owner.Prepare(first));
+        Assert.False(owner.Prepare(colliding));
+        Assert.True(owner.Prepare(distinct));
+    }
+
+    [Fact]
     public void Accept_should_promise_the_next_ballot()
     {
         var owner = new Owner();

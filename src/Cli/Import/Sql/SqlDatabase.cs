@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli;
 
@@ -150,8 +151,9 @@ internal sealed class SqlDatabase : IAsyncDisposable
         var reason = cause == exception || cause is SocketException { SocketErrorCode: SocketError.Success }
             ? exception.Message
             : $"{exception.Message} ({cause.Message})";
+        // Mask whole words only. Masking part of a longer word would garble the message and give the password away.
         foreach (var password in _passwords.Where(password => password.Length > 0))
-            reason = reason.Replace(password, "***", StringComparison.Ordinal);
+            reason = Regex.Replace(reason, $@"(?<!\w){Regex.Escape(password)}(?!\w)", "***");
         return new CliException(ExitCode.Failed, $"{Provider.Name} {summary}: {reason}", error: "Database");
     }
 }

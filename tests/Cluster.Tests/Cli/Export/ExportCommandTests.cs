@@ -283,7 +283,7 @@ public sealed class ExportCommandTests : IDisposable
 
         Assert.Contains("cart", run.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("owner", run.Text, StringComparison.Ordinal);
-        Assert.Contains("Skipped 1 held lock.", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Skipped 1 lock.", run.Error, StringComparison.Ordinal);
     }
 
     private static Task<CliRun> RunAsync(FakeServer[] servers, params string[] args) =>
