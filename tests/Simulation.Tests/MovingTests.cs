@@ -3,22 +3,22 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Seeds in which members come and go under load and faults. <c>AKKAKV_MOVING_SEEDS=n</c> runs n of them; <c>AKKAKV_MOVING_SEED=n</c> runs that
-/// one alone and prints its course of events.
+/// Runs seeds in which members join and leave under load and faults. <c>AKKAKV_MOVING_SEEDS=n</c> runs n seeds; <c>AKKAKV_MOVING_SEED=n</c>
+/// runs only seed n and prints its trace.
 /// </summary>
 public sealed class MovingTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 60;
 
     [Fact]
-    public void Every_seed_should_keep_the_promises_while_partitions_move() => Seeds.Run(
+    public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
         output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
         "put", "found", "ring changed", "partition pulled", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
         "asked by a newer ring", "read begun again", "promised and seen");
 
-    /// <summary>The checker takes no time-out on a day without faults.</summary>
+    /// <summary>The checker rejects any timeout in a run without faults.</summary>
     [Fact]
-    public void Ring_changes_alone_should_cost_no_request_its_time()
+    public void Ring_changes_alone_should_not_cause_timeouts()
     {
         for (var seed = 1; seed <= DefaultSeeds; seed++)
         {

@@ -3,14 +3,14 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Seeds by the thousand. <c>AKKAKV_SEEDS=n</c> runs n of them; <c>AKKAKV_SEED=n</c> runs that one alone and prints its course of events.
+/// Runs the simulation with many seeds. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 1_000;
 
     [Fact]
-    public void Every_seed_should_keep_the_promises() => Seeds.Run(
+    public void Every_seed_should_satisfy_the_model() => Seeds.Run(
         output, "AKKAKV_SEED", DefaultSeeds, (seed, trace) => Simulation.Run(seed, trace: trace),
         "put", "delete", "found", "not found", "siblings", "sloppy", "condition failed", "repetition known", "repetition known by reading",
         "coordinator lost", "digest equal", "delete of nothing", "RequestTimeout", "NotEnoughReplicas", "BadContext", "ClockOff", "expiring found", "expired",

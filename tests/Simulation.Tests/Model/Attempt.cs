@@ -3,18 +3,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A request as a client sent it to one node, and what that node's router made of it.</summary>
+/// <summary>A request that a client sent to one node, with the attempts and the response that it produced.</summary>
 internal sealed class Call
 {
     public required ClientRequest Request { get; init; }
 
-    /// <summary>The write, if it is one.</summary>
+    /// <summary>The write, or null for a read.</summary>
     public ClientWrite? Write { get; init; }
 
-    /// <summary>What the client has seen, where it sent a context.</summary>
+    /// <summary>The writes that the client's context covers. Empty without a context.</summary>
     public DotSet Floor { get; init; }
 
-    /// <summary>The context is of another key, or nobody's.</summary>
+    /// <summary>True if the context belongs to another key or is malformed.</summary>
     public bool HasWrongContext { get; init; }
 
     public string Key => Encoding.UTF8.GetString(Request.Key.Span);
@@ -23,7 +23,7 @@ internal sealed class Call
 
     public ClientReply? Reply { get; set; }
 
-    /// <summary>True if it was sent when nothing went wrong any more, or ever.</summary>
+    /// <summary>True if the request was sent while no faults were being injected.</summary>
     public bool IsOfQuietDay { get; set; }
 
     /// <summary>True once the client was told that nothing was written.</summary>
@@ -32,7 +32,7 @@ internal sealed class Call
     public override string ToString() => $"{Request.GetType().Name} {Key}{(Write is null ? "" : $" ({Write})")}";
 }
 
-/// <summary>A call in the hands of one coordinator.</summary>
+/// <summary>One coordinator's execution of a call.</summary>
 internal sealed class Attempt
 {
     public Attempt(Call call, ClientRequest request, SimNode node)
@@ -49,58 +49,59 @@ internal sealed class Attempt
 
     public SimNode Node { get; }
 
-    /// <summary>The ring that its coordinator goes by.</summary>
+    /// <summary>The coordinator's current ring.</summary>
     public Ring Ring => Node.Ring;
 
-    /// <summary>How often it has begun a step again because the owners had changed: what was asked before is not listened to.</summary>
+    /// <summary>Incremented when the attempt starts or restarts a step. Responses to earlier steps are ignored.</summary>
     public int Turn { get; set; }
 
     /// <summary>
-    /// The ring by which it began the step that it is at. Not the newest: a partition that is one with another since says it changed when that one did.
+    /// The ring epoch at which the current step began. This is not always the newest epoch, because a merged partition inherits the change
+    /// epoch of the partition that it was merged with.
     /// </summary>
     public long RingEpoch { get; set; }
 
     public int Partition => Ring.PartitionOf(Simulation.TokenOf(Call.Key));
 
-    /// <summary>Who answered its reads, and what each knew; null for one that has no copy.</summary>
+    /// <summary>The nodes that responded to its reads and the writes that each knew; null for a node without a record.</summary>
     public Dictionary<SimNode, DotSet?> Answers { get; } = [];
 
-    /// <summary>Who has acknowledged its write, as its coordinator knows.</summary>
+    /// <summary>The nodes whose write acknowledgments the coordinator has received.</summary>
     public HashSet<SimNode> Acknowledged { get; } = [];
 
-    /// <summary>Who got its write and held what that had not seen, and all that each knew.</summary>
+    /// <summary>The nodes that held versions that this write had not seen, and all writes that each knew.</summary>
     public Dictionary<SimNode, DotSet?> Unseen { get; } = [];
 
-    /// <summary>What must be seen by it, if only owners answer.</summary>
+    /// <summary>The writes that it must see if only owners respond.</summary>
     public DotSet Promised { get; set; }
 
-    /// <summary>What had been acknowledged when it began.</summary>
+    /// <summary>The writes that were acknowledged before it began.</summary>
     public IReadOnlyDictionary<LevelPromise, DotSet> Before { get; set; } = new Dictionary<LevelPromise, DotSet>();
 
-    /// <summary>What was acknowledged before its write began, and so must be superseded by it.</summary>
+    /// <summary>The writes that it must supersede, because they were acknowledged before the client first sent it.</summary>
     public DotSet Older { get; set; }
 
-    /// <summary>What its writer has seen, from the moment the replica was asked for a dot.</summary>
+    /// <summary>The writes that it had seen when it requested a dot.</summary>
     public DotSet Past { get; set; }
 
-    /// <summary>True from then on: what is read later does not count.</summary>
+    /// <summary>True once it has requested a dot. Later read responses are ignored.</summary>
     public bool HasAskedForDot { get; set; }
 
-    /// <summary>The question by which it asked for a dot last.</summary>
+    /// <summary>The request number of its latest dot request.</summary>
     public ulong? DotRequestNumber { get; set; }
 
-    /// <summary>The record that its own replica made for it last; null before.</summary>
+    /// <summary>The latest record that the local replica created for it, or null.</summary>
     public Record? Record { get; set; }
 
-    /// <summary>What that record knew; null before.</summary>
+    /// <summary>The causal history of that record, or null.</summary>
     public DotSet? Made { get; set; }
 
     public bool IsFinished { get; set; }
 
-    /// <summary>What the answers together know.</summary>
+    /// <summary>The union of the writes in all read responses.</summary>
     public DotSet Read => Answers.Values.Aggregate(DotSet.Empty, (all, some) => all.Union(some ?? DotSet.Empty));
 
-    /// <summary>Its write has met there what it had not seen.</summary>
+    /// <summary>Records that a node held versions that this write had not seen.</summary>
     public void Meets(SimNode at, DotSet? known) => Unseen[at] = Unseen.GetValueOrDefault(at) is { } before ? before.Union(known ?? DotSet.Empty) : known;
 
     public override string ToString() => $"{Call} at {Node}";

@@ -3,19 +3,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Judges every step that matters by the <see cref="KeyHistory"/>; throws <see cref="SimulationFault"/>.</summary>
+/// <summary>Checks each step against the <see cref="KeyHistory"/> model, and throws <see cref="SimulationFault"/> on a violation.</summary>
 internal sealed class Checker
 {
     private readonly Simulation _simulation;
     private readonly bool _looksInside;
     private readonly SortedDictionary<string, KeyHistory> _histories = new(StringComparer.Ordinal);
 
-    /// <summary>A checker of a run.</summary>
+    /// <summary>Creates the checker for a run.</summary>
     /// <param name="simulation">The run.</param>
-    /// <param name="looksInside">
-    /// False where only what clients are told and what is left in the end is judged, to prove that these checks find what they should
-    /// without the others.
-    /// </param>
+    /// <param name="looksInside">False to check only client responses and the final state, which proves that those checks find bugs without
+    /// the internal ones.</param>
     public Checker(Simulation simulation, bool looksInside)
     {
         _simulation = simulation;
@@ -24,12 +22,12 @@ internal sealed class Checker
 
     public bool LooksInside => _looksInside;
 
-    /// <summary>What was seen to happen, so that a test can tell that the simulation reaches what it is for.</summary>
+    /// <summary>Coverage counters, which let a test verify that the simulation reached the cases that it targets.</summary>
     public Dictionary<string, int> Sightings { get; } = [];
 
     public IEnumerable<KeyHistory> Histories => _histories.Values;
 
-    /// <summary>What an attempt's read asks of its coordinator's owners.</summary>
+    /// <summary>The quorum that an attempt's read requires, under its coordinator's ring.</summary>
     private static QuorumRequirement ReadLevelOf(Attempt attempt) =>
         LevelOf(attempt, attempt.Request is Get get ? get.R : Consistency.Default, attempt.Ring.Document.ReadQuorum);
 
@@ -42,7 +40,7 @@ internal sealed class Checker
     private static bool IsMet(QuorumRequirement level, Func<ReplicaId, bool> counts) =>
         level.Groups.All(group => group.Owners.Count(counts) >= group.Required);
 
-    /// <summary>Whether the owners that answered are as many as the level asks.</summary>
+    /// <summary>Whether enough owners responded to satisfy the consistency level.</summary>
     private bool IsMetByOwners(Attempt attempt) =>
         IsMet(ReadLevelOf(attempt), replica => attempt.Answers.ContainsKey(_simulation.NodeOf(replica)));
 
@@ -54,7 +52,7 @@ internal sealed class Checker
 
     public void Sight(string what) => Sightings[what] = Sightings.GetValueOrDefault(what) + 1;
 
-    /// <summary>A coordinator begins.</summary>
+    /// <summary>Called when a coordinator starts an attempt.</summary>
     public void Began(Attempt attempt)
     {
         var history = HistoryOf(attempt.Call.Key);
@@ -64,37 +62,37 @@ internal sealed class Checker
             attempt.Older = history.OlderThan(write, PromiseOf(attempt, LevelOf(attempt, request.W, attempt.Ring.Document.WriteQuorum)));
     }
 
-    /// <summary>A replica is about to give a write its dot: the vector it was given must be what the writer has seen.</summary>
-    /// <returns>What the writer has seen, but for what the replica itself holds.</returns>
+    /// <summary>Called before a replica assigns a dot. The request's version vector must match what the writer has seen.</summary>
+    /// <returns>The writes that the writer has seen, excluding those that only the replica holds.</returns>
     public DotSet AsksForDot(Attempt attempt, AssignDotRequest dotRequest)
     {
         var history = HistoryOf(attempt.Call.Key);
         attempt.HasAskedForDot = true;
         ClockModel.Stamps(attempt, dotRequest, history.IsLastWriteWins);
         if (attempt.Call.IsRefused)
-            throw new SimulationFault($"{attempt} is written after its client was told {Trace.Short(attempt.Call.Reply!)}.");
-        if (attempt.Call.HasWrongContext) throw new SimulationFault($"{attempt} is written with a context that is not of its key.");
+            throw new SimulationFault($"{attempt} was written after its client received {Trace.Short(attempt.Call.Reply!)}.");
+        if (attempt.Call.HasWrongContext) throw new SimulationFault($"{attempt} was written with an invalid context.");
         var past = attempt.Request.Context.IsEmpty ? attempt.Read : history.KnownTo(attempt.Request.Context);
         if (!_looksInside) return past;
-        history.Verify(dotRequest.Supersedes, past, $"The past of {attempt}");
+        history.Verify(dotRequest.Supersedes, past, $"The causal history of {attempt}");
 
         if (attempt.Request is not WriteRequest { Condition: var condition } || attempt.Answers.Count == 0) return past;
         if (history.Meets(condition, attempt.Read, Now(attempt)) == false && !Knows(history, attempt.Read, attempt.Call.Write!))
-            throw new SimulationFault($"{attempt} is written though {condition} does not hold: known are {history.Print(attempt.Read)}.");
+            throw new SimulationFault($"{attempt} was written although {condition} is false; known: {history.Print(attempt.Read)}.");
         if (IsMetByOwners(attempt)) Seen(attempt, history);
         return past;
     }
 
-    /// <summary>A record now lies in a replica's memory.</summary>
+    /// <summary>Called when a replica has applied a record in memory.</summary>
     public void Holds(SimNode node, string key, Record record, DotSet known)
     {
         if (_looksInside) HistoryOf(key).Verify(record, known, $"{node}'s record of {key}");
     }
 
-    /// <summary>A coordinator answers.</summary>
+    /// <summary>Called when a coordinator responds.</summary>
     public void Answers(Attempt attempt, ClientReply reply)
     {
-        if (attempt.IsFinished) throw new SimulationFault($"{attempt} is answered twice.");
+        if (attempt.IsFinished) throw new SimulationFault($"{attempt} received two responses.");
         attempt.IsFinished = true;
         var history = HistoryOf(attempt.Call.Key);
         switch (reply)
@@ -111,7 +109,8 @@ internal sealed class Checker
             case PreconditionFailed or VersionMismatch:
                 Sight("condition failed");
                 if (attempt.Request is WriteRequest { Condition: var condition } && history.Meets(condition, attempt.Read, Now(attempt)) == true)
-                    throw new SimulationFault($"{attempt} is told {Trace.Short(reply)}, though {condition} holds: known are {history.Print(attempt.Read)}.");
+                    throw new SimulationFault(
+                        $"{attempt} returned {Trace.Short(reply)}, although {condition} is true; known: {history.Print(attempt.Read)}.");
                 break;
             default:
                 Sight(reply.GetType().Name);
@@ -120,33 +119,36 @@ internal sealed class Checker
 
         if (reply is Found or NotFound) ClockModel.Judges(attempt, history);
         if (reply is RequestFailure and not RequestTimeout && attempt.Made is not null)
-            throw new SimulationFault($"{attempt} has its dot and is told {Trace.Short(reply)}.");
+            throw new SimulationFault($"{attempt} was assigned a dot but returned {Trace.Short(reply)}.");
     }
 
-    /// <summary>A client is answered by the node it sent its request to.</summary>
+    /// <summary>Called when a node responds to its client.</summary>
     public void Tells(Call call, ClientReply reply)
     {
         if (call.Reply is not null)
-            throw new SimulationFault($"{call} is answered twice: {Trace.Short(call.Reply!)}, then {Trace.Short(reply)}.");
+            throw new SimulationFault($"{call} received two responses: {Trace.Short(call.Reply!)}, then {Trace.Short(reply)}.");
         call.Reply = reply;
         if (call.IsRefused && call.Attempts.Any(attempt => attempt.Made is not null))
-            throw new SimulationFault($"The client of {call} is told {Trace.Short(reply)}, and it was written.");
+            throw new SimulationFault($"The client of {call} received {Trace.Short(reply)}, but the write was applied.");
         if (reply is not RequestFailure && call.HasWrongContext)
-            throw new SimulationFault($"{call} has a wrong context and is answered {Trace.Short(reply)}.");
+            throw new SimulationFault($"{call} has an invalid context but returned {Trace.Short(reply)}.");
         if (reply is Found or NotFound && !KnownBy(call.Key, reply).Holds(call.Floor))
             throw new SimulationFault(
-                $"{call} is answered below its floor: {Trace.Short(reply)} lacks {HistoryOf(call.Key).Print(call.Floor.Except(KnownBy(call.Key, reply)))}.");
+                $"{call} read older data than its context: {Trace.Short(reply)} lacks {HistoryOf(call.Key).Print(call.Floor.Except(KnownBy(call.Key, reply)))}.");
         if (reply is RequestFailure and not RequestTimeout) return;
         if (call.IsOfQuietDay && reply is RequestTimeout && !_simulation.IsScripted)
-            throw new SimulationFault($"{call} is told {Trace.Short(reply)} on a day without faults.");
+            throw new SimulationFault($"{call} returned {Trace.Short(reply)} in a run without faults.");
     }
 
-    /// <summary>After all faults have healed, before anybody has read: hints alone have made the owners equal, and are gone.</summary>
-    /// <param name="areWhole">True if no coordinator was lost with writes behind their answers: then every owner has everything.</param>
-    /// <param name="hasStrayCopies">True if copies lie where nobody has a hint for them.</param>
+    /// <summary>
+    /// After all faults have healed and before any read, checks that hinted handoff alone made the owners equal and left no hints.
+    /// </summary>
+    /// <param name="areWhole">True if no coordinator died while replicating an acknowledged write, so every owner must have every
+    /// write.</param>
+    /// <param name="hasStrayCopies">True if non-owners may hold copies that no hint refers to.</param>
     public void HandedOver(bool areWhole, bool hasStrayCopies)
     {
-        // Who has had a partition keeps it until the move is done, and longer.
+        // A previous owner keeps a partition until some time after the move completes.
         var hasMoved = _simulation.Nodes.Any(node => node.Ring.Epoch > 1);
         foreach (var node in _simulation.Nodes)
         {
@@ -158,7 +160,7 @@ internal sealed class Checker
             }
 
             var foreign = node.Disk.Rows.Keys.FirstOrDefault(key => !_simulation.OwnersOf(key).Contains(node));
-            if (!hasStrayCopies && !hasMoved && foreign is not null) throw new SimulationFault($"{node} holds a copy of {foreign} that nobody needs.");
+            if (!hasStrayCopies && !hasMoved && foreign is not null) throw new SimulationFault($"{node} holds a stray copy of {foreign}.");
         }
 
         if (!areWhole || hasMoved) return;
@@ -169,14 +171,15 @@ internal sealed class Checker
             {
                 var (row, first) = (owner.Disk.RowOf(key), owners[0].Disk.RowOf(key));
                 var lost = history.Acknowledged.Except(row?.Known ?? DotSet.Empty);
-                if (!lost.IsEmpty) throw new SimulationFault($"{owner} was not handed {history.Print(lost)} of {key}.");
+                if (!lost.IsEmpty) throw new SimulationFault($"Hinted handoff did not deliver {history.Print(lost)} of {key} to {owner}.");
                 if (row is null != first is null || (row is not null && row.Record.Hash([]) != first!.Record.Hash([])))
-                    throw new SimulationFault($"Hints left {key} different: {owners[0]} holds {first?.Record}, {owner} holds {row?.Record}.");
+                    throw new SimulationFault(
+                        $"{key} differs after hinted handoff: {owners[0]} holds {first?.Record}, {owner} holds {row?.Record}.");
             }
         }
     }
 
-    /// <summary>After all faults have healed and every key was read at R = all, twice.</summary>
+    /// <summary>After all faults have healed and every key was read twice at R = all, checks that the owners have converged.</summary>
     public void Converged(IReadOnlyDictionary<string, DotSet> lastReads)
     {
         foreach (var (key, history) in _histories)
@@ -189,7 +192,7 @@ internal sealed class Checker
                 var known = row?.Known ?? DotSet.Empty;
                 if (!known.Holds(history.Acknowledged))
                     throw new SimulationFault(
-                        $"Acknowledged and lost at {owner}: {history.Print(history.Acknowledged.Except(known))} of {key}.");
+                        $"{owner} lost acknowledged writes: {history.Print(history.Acknowledged.Except(known))} of {key}.");
                 if (row is null != rows[0].Row is null || (row is not null && row.Record.Hash([]) != rows[0].Row!.Record.Hash([])))
                     throw new SimulationFault($"{key} differs: {rows[0].Owner} holds {rows[0].Row?.Record}, {owner} holds {row?.Record}.");
                 var shown = row?.Record.Versions.Select(KeyHistory.TextOf).Where(text => text is not null).ToList() ?? [];
@@ -202,7 +205,7 @@ internal sealed class Checker
         }
     }
 
-    /// <summary>What an answer's context stands for.</summary>
+    /// <summary>The writes that a response's context covers.</summary>
     public DotSet KnownBy(string key, ClientReply reply) => HistoryOf(key).KnownTo(reply switch
     {
         Found found => found.Context,
@@ -216,19 +219,20 @@ internal sealed class Checker
 
     private static Func<SimNode, bool> IsOwner(Attempt attempt) => node => attempt.Ring.OwnerIdsOf(attempt.Partition).Contains(node.Id);
 
-    /// <summary>A read of R owners sees everything that was acknowledged at W before it began, where W + R > N.</summary>
+    /// <summary>Where W + R > N, a read of R owners must see every write that was acknowledged before the read began.</summary>
     private void Seen(Attempt attempt, KeyHistory history)
     {
-        // A move is over when no R of the old owners can answer by the older ring; fewer may, one that is cut off, to who asks for fewer.
+        // A move completes once no R of the old owners can respond under the old ring. An isolated old owner can still serve a read that
+        // requires fewer than R.
         var isLeft = _simulation.Ring.Epoch > attempt.Ring.Epoch
             && RingFence.ChangedIn(_simulation.Ring, attempt.Ring.RangeOf(attempt.Partition)) > attempt.Ring.Epoch;
         if (isLeft && ReadLevelOf(attempt).Groups.Any(group => group.Required < attempt.Ring.Quorums.Of(attempt.Ring.Document.ReadQuorum, group.Owners.Length))) return;
-        // While it was read again by a ring with fewer copies, "all" has become fewer.
+        // If the read restarted under a ring with fewer replicas, "all" now means fewer nodes.
         var promised = attempt.Promised.And(KeyHistory.PromisedTo(PromiseOf(attempt, ReadLevelOf(attempt)), attempt.Before));
         if (!promised.IsEmpty) Sight("promised and seen");
         if (!attempt.Read.Holds(promised))
             throw new SimulationFault(
-                $"{attempt} has not seen {history.Print(promised.Except(attempt.Read))}, acknowledged before it began.");
+                $"{attempt} missed {history.Print(promised.Except(attempt.Read))}, which was acknowledged before it began.");
     }
 
     private void Acknowledged(Attempt attempt, KeyHistory history, WriteDone done)
@@ -238,58 +242,65 @@ internal sealed class Checker
         if (attempt.Made is not { } made)
         {
             if (request is not Delete || !done.Context.IsEmpty) throw new SimulationFault($"{attempt} is acknowledged without a dot.");
-            // Nothing to delete: the same as a read that finds nothing.
+            // Deleting a missing key is checked like a read that finds nothing.
             Sight("delete of nothing");
             NothingThere(attempt, history);
             return;
         }
 
         Sight(request is Put ? "put" : "delete");
-        // An owner that has lost the partition since it took the write has handed it over.
+        // An owner that lost the partition after accepting the write has already transferred it.
         var durable = _simulation.Nodes.Where(node => (node.Disk.RowOf(attempt.Call.Key)?.Known ?? DotSet.Empty).Holds(made)
             || (attempt.Acknowledged.Contains(node) && !_simulation.OwnersOf(attempt.Call.Key).Contains(node))).ToList();
         var isMetByOwners = IsMet(level, replica => durable.Contains(_simulation.NodeOf(replica)));
         if (_looksInside && !isMetByOwners && (request.IsStrict || !IsMetByPlaces(attempt, level, durable)))
-            throw new SimulationFault($"{attempt} is acknowledged with W={request.W}, and {string.Join(' ', durable)} have it on disk.");
+            throw new SimulationFault(
+                $"{attempt} was acknowledged with W={request.W}, but only {string.Join(' ', durable)} have it on disk.");
         if (!isMetByOwners) Sight("acknowledged by stand-ins");
         if (!Knows(history, made, attempt.Call.Write!))
-            throw new SimulationFault($"{attempt} is acknowledged, and its record does not know it.");
+            throw new SimulationFault($"{attempt} was acknowledged, but its record does not include the write.");
         var isAnsweredByOwners = IsMet(level, replica => attempt.Acknowledged.Contains(_simulation.NodeOf(replica)));
         if (isAnsweredByOwners && !history.KeepsConcurrent && request.Condition.Kind == WriteConditionKind.None
             && (request.Context.IsEmpty || history.IsLastWriteWins))
             Replaces(attempt, history, made);
-        // What fewer owners hold than the level asks, readers of owners alone need not see yet.
+        // After a sloppy quorum, reads that reach only owners are not yet required to see the write.
         if (isMetByOwners) history.Acknowledge(PromiseOf(attempt, LevelOf(attempt, request.W, attempt.Ring.Document.WriteQuorum)), made);
         else history.AcknowledgeSloppily(made);
-        if (!done.Context.IsEmpty) history.NoteContext(attempt.Ring, done.Context, made, $"The answer to {attempt}");
+        if (!done.Context.IsEmpty) history.NoteContext(attempt.Ring, done.Context, made, $"The response to {attempt}");
         else if (!history.KeepsConcurrent || history.MaximalOf(made).Count == 1) throw new SimulationFault($"{attempt} is acknowledged without a context.");
         if (history.KeepsConcurrent && !done.Context.IsEmpty && history.CertainOf(made).DistinctBy(birth => birth.Write).Count() > 1)
-            throw new SimulationFault($"{attempt} is given a context of versions that its writer has not seen.");
-        history.NoteETag(done.ETag, made, $"The answer to {attempt}");
-        history.NoteVersion(done.Version, made, $"The answer to {attempt}");
+            throw new SimulationFault($"{attempt} returned a context that covers versions that its writer has not seen.");
+        history.NoteETag(done.ETag, made, $"The response to {attempt}");
+        history.NoteVersion(done.Version, made, $"The response to {attempt}");
     }
 
     /// <summary>
-    /// A write without a context, or where the last write wins, stands in the place of all that was acknowledged before it began, where its owners and
-    /// theirs must meet: whoever asks those that have it finds none of the older ones, unless something has superseded it that has not seen them.
+    /// A write without a context, or a last-write-wins write, must replace every write acknowledged before it began, provided that their
+    /// quorums intersect. The nodes that acknowledged it must show none of the older writes, unless it was itself superseded by a write
+    /// that had not seen them.
     /// </summary>
     private void Replaces(Attempt attempt, KeyHistory history, DotSet made)
     {
         var known = attempt.Acknowledged.Aggregate(made, (all, node) => all.Union(node.Disk.RowOf(attempt.Call.Key)?.Known ?? DotSet.Empty));
         var standing = history.MaximalOf(known);
-        // Where a write that has seen one copy has superseded it, readers are shown none of the others.
+        // If a later write superseded one copy of a retried write, readers see none of the other copies.
         if (history.CertainOf(known).All(birth => birth.Write != attempt.Call.Write)) return;
         if (!attempt.Older.IsEmpty) Sight("older replaced");
         var missed = attempt.Older.Except(known);
-        if (!missed.IsEmpty) throw new SimulationFault($"{attempt} is acknowledged, and has not replaced {history.Print(missed)}, acknowledged before it began.");
+        if (!missed.IsEmpty)
+            throw new SimulationFault(
+                $"{attempt} was acknowledged without replacing {history.Print(missed)}, which was acknowledged earlier.");
         if (standing.FirstOrDefault(birth => attempt.Older.Contains(birth.Place) && birth.Write != attempt.Call.Write) is { } beside)
-            throw new SimulationFault($"{attempt} is acknowledged beside {beside}, which was acknowledged before it began.");
+            throw new SimulationFault($"{attempt} was acknowledged as a sibling of {beside}, which was acknowledged earlier.");
     }
 
-    /// <summary>Whether each owner that the level counts has it or has a hint for it beside a copy, and as many nodes as that have it at all.</summary>
+    /// <summary>
+    /// Whether a sloppy quorum is met: each counted owner has the write or a fallback node holds a hinted copy for it, and the write is on
+    /// the required number of distinct nodes.
+    /// </summary>
     private bool IsMetByPlaces(Attempt attempt, QuorumRequirement level, List<SimNode> durable)
     {
-        // By the ring of the coordinator: a newer one may have made an owner of who stands in for another.
+        // Use the coordinator's ring, because a newer ring may have made a fallback node an owner.
         var isOwner = IsOwner(attempt);
         var standIns = durable.Where(node => !isOwner(node)).ToList();
         return IsMet(level, replica =>
@@ -300,19 +311,19 @@ internal sealed class Checker
     private void ShowsVersions(Attempt attempt, KeyHistory history, Found found)
     {
         Sight("found");
-        var whose = $"The answer to {attempt}";
+        var whose = $"The response to {attempt}";
         var known = attempt.Read;
         var isOwner = IsOwner(attempt);
         var strangers = attempt.Answers.Count(answer => answer.Value is not null && !isOwner(answer.Key));
         var isMetByOwners = IsMetByOwners(attempt);
         if (_looksInside && !isMetByOwners && strangers == 0)
-            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level asks.");
+            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level requires.");
         var required = ReadLevelOf(attempt).Groups.Max(group => group.Required);
         if (_looksInside && attempt.Answers.Keys.Count(isOwner) + strangers < required)
-            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, and {required} are required.");
+            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, but {required} are required.");
         if (_looksInside && found.IsSloppy != strangers > 0)
-            throw new SimulationFault($"{whose} is {(found.IsSloppy ? "" : "not ")}marked sloppy with {strangers} of no owner.");
-        if (found.IsSloppy && ((Get)attempt.Request).IsStrict) throw new SimulationFault($"{whose} is sloppy, and strict was asked.");
+            throw new SimulationFault($"{whose} is {(found.IsSloppy ? "" : "not ")}marked sloppy with {strangers} non-owner responses.");
+        if (found.IsSloppy && ((Get)attempt.Request).IsStrict) throw new SimulationFault($"{whose} is sloppy, but the read was strict.");
         if (strangers > 0) Sight("sloppy");
         if (isMetByOwners) Seen(attempt, history);
 
@@ -326,22 +337,23 @@ internal sealed class Checker
         {
             if (possible.All(birth => birth.ValueAt(now) != value))
                 throw new SimulationFault(
-                    $"{whose} shows '{value}', which is superseded, expired or was never there; known are {history.Print(known)}.");
+                    $"{whose} shows '{value}', which is superseded, expired or was never written; known: {history.Print(known)}.");
         }
 
         var decisive = history.DecisiveOf(known).ToList();
         var missing = decisive.Find(birth => !birth.IsDropped && birth.ValueAt(now) is { } value && !shown.Contains(value));
-        if (missing is not null) throw new SimulationFault($"{whose} lacks {missing}; known are {history.Print(known)}.");
+        if (missing is not null) throw new SimulationFault($"{whose} lacks {missing}; known: {history.Print(known)}.");
         if (decisive.Exists(birth => birth.ExpiresAt is not null)) Sight("expiring found");
         var deletes = found.Versions.Count(version => version.IsDeleted);
         if (history.IsLastWriteWins)
         {
-            if (found.Versions.Length != 1) throw new SimulationFault($"{whose} shows siblings though the last write wins: {Trace.Short(found)}.");
+            if (found.Versions.Length != 1)
+                throw new SimulationFault($"{whose} shows siblings under last-write-wins: {Trace.Short(found)}.");
             if (history.MaximalOf(known).Count > 1) Sight("last write won");
         }
         else if (deletes < DeletesIn(decisive, now) || deletes > DeletesIn(possible, now, withDropped: true))
         {
-            throw new SimulationFault($"{whose} shows {deletes} deletes; known are {history.Print(known)}.");
+            throw new SimulationFault($"{whose} shows {deletes} deletes; known: {history.Print(known)}.");
         }
 
         history.NoteContext(attempt.Ring, found.Context, known, whose);
@@ -353,22 +365,23 @@ internal sealed class Checker
     {
         Sight("not found");
         NothingThere(attempt, history);
-        var whose = $"The answer to {attempt}";
+        var whose = $"The response to {attempt}";
         if (!none.Context.IsEmpty) history.NoteContext(attempt.Ring, none.Context, attempt.Read, whose);
-        else if (!attempt.Read.IsEmpty) throw new SimulationFault($"{whose} has no context; known are {history.Print(attempt.Read)}.");
+        else if (!attempt.Read.IsEmpty) throw new SimulationFault($"{whose} has no context; known: {history.Print(attempt.Read)}.");
     }
 
-    /// <summary>That there is nothing is said by R owners, and only where nothing known has a value.</summary>
+    /// <summary>"Not found" requires responses from R owners, none of which knows a live value.</summary>
     private void NothingThere(Attempt attempt, KeyHistory history)
     {
         if (_looksInside && !IsMetByOwners(attempt))
-            throw new SimulationFault($"{attempt}: nothing found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level asks.");
+            throw new SimulationFault(
+                $"{attempt}: nothing found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level requires.");
         Seen(attempt, history);
         var decisive = history.DecisiveOf(attempt.Read).ToList();
-        // To delete nothing is to know nothing; what has expired is deleted by a tombstone like anything else.
+        // A delete may be skipped only if no write is known. An expired value needs a tombstone like any other.
         var value = decisive.Find(birth => attempt.Request is Delete || (!birth.IsDropped && birth.ValueAt(Now(attempt)) is not null));
         if (decisive.Exists(birth => birth.ExpiresAt is not null)) Sight("expired");
-        if (value is not null) throw new SimulationFault($"{attempt}: nothing found, though {value} is there.");
+        if (value is not null) throw new SimulationFault($"{attempt}: nothing found, although {value} exists.");
     }
 
     private static DateTimeOffset Now(Attempt attempt) => attempt.Node.Time.GetUtcNow();

@@ -3,37 +3,38 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What a node may do by its clock, judged by the true clocks: where it has heard peers, and none of them jumped lately, it could know.
+/// Checks a node's use of its clock against the true clocks. A node is expected to detect its own skew if it has heard from peers and none
+/// of their clocks jumped recently.
 /// </summary>
 internal static class ClockModel
 {
-    /// <summary>The tolerance, and as much as the slowest message makes a clock look late.</summary>
+    /// <summary>The permitted skew, plus the apparent skew caused by the slowest message.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(1_500);
 
-    /// <summary>What a clock said before it fell back counts for so long.</summary>
+    /// <summary>How long a clock reading from before a backward jump still counts.</summary>
     private const long MemoryMicroseconds = 6_000_000;
 
-    /// <summary>A write that is about to get its dot.</summary>
+    /// <summary>Checks a write that is about to be assigned a dot.</summary>
     public static void Stamps(Attempt attempt, AssignDotRequest dotRequest, bool isLastWriteWins)
     {
         var timeToLive = (attempt.Request as Put)?.TimeToLive;
         var expected = timeToLive is { } time ? attempt.Node.Time.GetUtcNow().ToUnixTimeMilliseconds() + (long)time.TotalMilliseconds : (long?)null;
         if (dotRequest.ExpiresAtUnixMilliseconds != expected)
-            throw new SimulationFault($"{attempt} is to expire at {dotRequest.ExpiresAtUnixMilliseconds}, not at {expected}.");
+            throw new SimulationFault($"{attempt} expires at {dotRequest.ExpiresAtUnixMilliseconds}; expected {expected}.");
         if (LeadOf(attempt.Node) is not { } lead) return;
         if ((isLastWriteWins && lead > Tolerance) || (timeToLive is not null && lead.Duration() > Tolerance))
-            throw new SimulationFault($"{attempt} is stamped by a clock that is {lead} ahead.");
+            throw new SimulationFault($"{attempt} was timestamped by a clock that is {lead} ahead.");
     }
 
-    /// <summary>A read that is answered.</summary>
+    /// <summary>Checks a read response.</summary>
     public static void Judges(Attempt attempt, KeyHistory history)
     {
         if (LeadOf(attempt.Node) is not { } lead || lead.Duration() <= Tolerance) return;
         if (history.DecisiveOf(attempt.Read).FirstOrDefault(birth => birth.ExpiresAt is not null && !birth.IsDropped) is { } expiring)
-            throw new SimulationFault($"{attempt} judges the expiry of {expiring} by a clock that is {lead} ahead.");
+            throw new SimulationFault($"{attempt} evaluated the expiry of {expiring} with a clock that is {lead} ahead.");
     }
 
-    /// <summary>A value is about to be dropped: an hour after its expiry, by the clock that is right.</summary>
+    /// <summary>Checks that a value is dropped no earlier than an hour after it expired, by the true clock.</summary>
     public static void Drops(SimNode node, KeyHistory history, Record before, Record after)
     {
         var now = node.Time.GetUtcNow() - node.Time.Lead;

@@ -1,8 +1,8 @@
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A set of writes of one key, by their place in its history. Immutable. It is what vectors compress, kept uncompressed, so that the model
-/// shares no code with what it judges.
+/// An immutable set of one key's writes, identified by their index in its history. It is the uncompressed form of a version vector, so the
+/// model shares no code with the implementation that it checks.
 /// </summary>
 internal readonly struct DotSet : IEquatable<DotSet>
 {

@@ -3,36 +3,36 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A version as it was born: one effect of one write of a client.</summary>
-/// <param name="Place">Its place in the key's history.</param>
+/// <summary>The creation of one version by a client's write.</summary>
+/// <param name="Place">Its index in the key's history.</param>
 /// <param name="Dot">Its dot.</param>
-/// <param name="Past">Everything its writer had seen: what it supersedes.</param>
-/// <param name="Write">The client's write; a write sent twice may be born twice.</param>
-/// <param name="IsRetry">Whether it was marked as sent before.</param>
-/// <param name="Stamp">By the hybrid clock of its replica.</param>
-/// <param name="ExpiresAt">Milliseconds since 1970; null if never.</param>
+/// <param name="Past">The writes that its writer had seen, which it supersedes.</param>
+/// <param name="Write">The client's write. A retried write may create more than one version.</param>
+/// <param name="IsRetry">Whether the write was marked as a retry.</param>
+/// <param name="Stamp">The timestamp from its replica's hybrid logical clock.</param>
+/// <param name="ExpiresAt">The expiry in Unix milliseconds, or null for none.</param>
 internal sealed record Birth(int Place, Dot Dot, DotSet Past, ClientWrite Write, bool IsRetry, HybridTimestamp Stamp, long? ExpiresAt)
 {
-    /// <summary>True once a replica has dropped its value, long expired: from there nobody is shown it, by whatever clock.</summary>
+    /// <summary>True once a replica has dropped the expired value. That replica never returns it again, whatever its clock says.</summary>
     public bool IsDropped { get; set; }
 
-    /// <summary>What a reader finds at that moment; null for nothing.</summary>
+    /// <summary>The value that a reader sees at the given time, or null.</summary>
     public string? ValueAt(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt ? null : Write.Value;
 
     public override string ToString() => $"{Write} {Dot}{(IsRetry ? " (repeated)" : "")}";
 }
 
-/// <summary>Something a client wanted written, however often it was sent.</summary>
-/// <param name="Number">Of all writes of the run.</param>
-/// <param name="Value">Null for a delete; no two writes have the same.</param>
+/// <summary>One logical write by a client, however often it is retried.</summary>
+/// <param name="Number">Unique within the run.</param>
+/// <param name="Value">A unique value, or null for a delete.</param>
 internal sealed record ClientWrite(int Number, string? Value)
 {
     public override string ToString() => Value ?? $"delete {Number}";
 }
 
 /// <summary>
-/// Everything that ever happened to one key, and what follows from it for whoever knows a part of it. Causality is kept as sets of writes,
-/// never as vectors.
+/// The full history of one key, and what a node that knows part of it must return. Causality is tracked as sets of writes, never as version
+/// vectors.
 /// </summary>
 internal sealed class KeyHistory
 {
@@ -57,7 +57,7 @@ internal sealed class KeyHistory
 
     public IReadOnlyList<Birth> Births => _births;
 
-    /// <summary>Everything acknowledged at any level.</summary>
+    /// <summary>All writes acknowledged at any consistency level.</summary>
     public DotSet Acknowledged => _acknowledged.Values.Aggregate(_acknowledgedSloppily, (all, some) => all.Union(some));
 
     public Birth? BirthOf(Dot dot) => _byDot.GetValueOrDefault(dot);
@@ -66,36 +66,36 @@ internal sealed class KeyHistory
     {
         var dot = version.Dot;
         if (_byDot.TryGetValue(dot, out var first))
-            throw new SimulationFault($"The dot {dot} of {first.Write} was given again, to {write}.");
-        if (dot.Counter == 0) throw new SimulationFault($"The dot {dot} counts from 0.");
+            throw new SimulationFault($"The dot {dot} of {first.Write} was assigned again, to {write}.");
+        if (dot.Counter == 0) throw new SimulationFault($"The dot {dot} has a counter of 0.");
         if (!isRetry && _births.Exists(other => !other.IsRetry && ReferenceEquals(other.Write, write)))
-            throw new SimulationFault($"{write} got a second dot, {dot}, and is not marked as repeated.");
+            throw new SimulationFault($"{write} got a second dot, {dot}, but is not marked as a retry.");
         var birth = new Birth(_births.Count, dot, past, write, isRetry, version.Timestamp, version.ExpiresAtUnixMilliseconds);
         _births.Add(birth);
         _byDot.Add(dot, birth);
         return birth;
     }
 
-    /// <summary>A write was acknowledged at level W, and with it everything that its record had seen.</summary>
+    /// <summary>Records that a write, and with it its whole causal history, was acknowledged at a consistency level.</summary>
     public void Acknowledge(LevelPromise level, DotSet known) => _acknowledged[level] = _acknowledged.GetValueOrDefault(level).Union(known);
 
-    /// <summary>A write was acknowledged with the help of nodes that are no owners.</summary>
+    /// <summary>Records that a write was acknowledged by a sloppy quorum.</summary>
     public void AcknowledgeSloppily(DotSet known) => _acknowledgedSloppily = _acknowledgedSloppily.Union(known);
 
-    /// <summary>What was acknowledged until now, by level.</summary>
+    /// <summary>The writes acknowledged so far, by consistency level.</summary>
     public IReadOnlyDictionary<LevelPromise, DotSet> AcknowledgedByLevel() => new Dictionary<LevelPromise, DotSet>(_acknowledged);
 
-    /// <summary>What of all that a read must have seen, if only owners answer it.</summary>
+    /// <summary>The acknowledged writes that a read must see if only owners respond.</summary>
     public static DotSet PromisedTo(LevelPromise level, IReadOnlyDictionary<LevelPromise, DotSet> acknowledged) => acknowledged.Where(pair => pair.Key.Meets(level))
         .Aggregate(DotSet.Empty, (all, pair) => all.Union(pair.Value));
 
-    /// <summary>A client sends a write, for the first time or again.</summary>
+    /// <summary>Records that a client sent or retried a write.</summary>
     public void Sent(ClientWrite write) => _older.TryAdd(write, new(_acknowledged));
 
-    /// <summary>What was acknowledged when a client first sent a write, as far as the owners of both must meet.</summary>
+    /// <summary>The writes acknowledged before the client first sent this write, whose quorums must intersect with its quorum.</summary>
     public DotSet OlderThan(ClientWrite write, LevelPromise level) => PromisedTo(level, _older[write]);
 
-    /// <summary>What nothing known supersedes.</summary>
+    /// <summary>The known versions that no known write supersedes.</summary>
     public IReadOnlyList<Birth> MaximalOf(DotSet known)
     {
         var superseded = known.Places().Aggregate(DotSet.Empty, (all, place) => all.Union(_births[place].Past));
@@ -103,8 +103,8 @@ internal sealed class KeyHistory
     }
 
     /// <summary>
-    /// The maximal ones without those of which a repeated copy is superseded: these may be shown or not, by what the replicas happened to
-    /// meet, until all have met.
+    /// The maximal versions, excluding writes that have a superseded retry. Until the replicas converge, those may or may not be visible,
+    /// depending on the order of merges.
     /// </summary>
     public IReadOnlyList<Birth> CertainOf(DotSet known)
     {
@@ -114,14 +114,14 @@ internal sealed class KeyHistory
         return [.. maximal.Where(birth => !repeated.Contains(birth.Write))];
     }
 
-    /// <summary>The certain ones, each write under the dot that readers are shown, its lowest.</summary>
+    /// <summary>The certain versions, each write under its lowest dot, which is the one that readers see.</summary>
     public IEnumerable<Birth> LowestOf(DotSet known) => CertainOf(known).GroupBy(birth => birth.Write).Select(copies => copies.MinBy(birth => birth.Dot)!);
 
-    /// <summary>What a reader is shown where the last write wins; null where it is not certain.</summary>
+    /// <summary>The version that a reader sees under last-write-wins, or null if that is uncertain.</summary>
     public Birth? WinnerOf(DotSet known) =>
         CertainOf(known).Count < MaximalOf(known).Count ? null : LowestOf(known).MaxBy(birth => (birth.Stamp, birth.Dot));
 
-    /// <summary>What decides whether a reader finds anything.</summary>
+    /// <summary>The versions that determine the result of a read.</summary>
     public IEnumerable<Birth> DecisiveOf(DotSet known) => !IsLastWriteWins ? LowestOf(known) : WinnerOf(known) is { } winner ? [winner] : [];
 
     /// <summary>A vector must cover exactly the known writes.</summary>
@@ -132,13 +132,13 @@ internal sealed class KeyHistory
             if (vector.Covers(birth.Dot) != known.Contains(birth.Place))
                 throw new SimulationFault(
                     $"{whose}: the vector {vector} {(vector.Covers(birth.Dot) ? "covers" : "does not cover")} {birth}; "
-                    + $"known are {Print(known)}.");
+                    + $"known: {Print(known)}.");
         }
 
         foreach (var entry in vector.Entries)
         {
             if (!_byDot.ContainsKey(new Dot(entry.Actor, entry.Counter)))
-                throw new SimulationFault($"{whose}: the vector {vector} speaks of writes of {entry.Actor} that never were.");
+                throw new SimulationFault($"{whose}: the vector {vector} covers nonexistent writes by {entry.Actor}.");
         }
     }
 
@@ -152,41 +152,41 @@ internal sealed class KeyHistory
             if (!_byDot.TryGetValue(sibling.Dot, out var birth))
                 throw new SimulationFault($"{whose} holds {sibling.Dot}, which was never written.");
             if (!maximal.Contains(birth))
-                throw new SimulationFault($"{whose} holds {birth}, which is superseded; known are {Print(known)}.");
+                throw new SimulationFault($"{whose} holds {birth}, which is superseded; known: {Print(known)}.");
             if (sibling.DroppedValueHash is null && TextOf(sibling) != birth.Write.Value)
                 throw new SimulationFault($"{whose} holds '{TextOf(sibling)}' under the dot of {birth}.");
         }
 
         var lost = CertainOf(known).FirstOrDefault(birth => record.Siblings.All(sibling => sibling.Dot != birth.Dot));
-        if (lost is not null) throw new SimulationFault($"{whose} lacks {lost}, which nothing known supersedes; known are {Print(known)}.");
+        if (lost is not null) throw new SimulationFault($"{whose} lacks {lost}, which is not superseded; known: {Print(known)}.");
     }
 
-    /// <summary>A context must stand for exactly what was known where it was given.</summary>
+    /// <summary>A context must cover exactly the writes that were known when it was issued.</summary>
     public void NoteContext(Ring ring, ReadOnlyMemory<byte> context, DotSet known, string whose)
     {
         if (ring.Seal.Open(context, Token.Of(Encoding.UTF8.GetBytes(Key)), out var opened) != ContextVerdict.Genuine)
-            throw new SimulationFault($"{whose} gave a context that does not open.");
+            throw new SimulationFault($"{whose} has a context that fails verification.");
         Verify(opened.Vector, known, whose);
         _contexts[Convert.ToHexString(context.Span)] = known;
     }
 
-    /// <summary>What a context stands for.</summary>
+    /// <summary>The writes that a context covers.</summary>
     public DotSet KnownTo(ReadOnlyMemory<byte> context) => context.IsEmpty ? DotSet.Empty : _contexts[Convert.ToHexString(context.Span)];
 
-    /// <summary>One ETag, one set of versions shown; and where that is certain, one set, one ETag.</summary>
+    /// <summary>An ETag must always identify the same set of visible versions. Skipped if that set is uncertain.</summary>
     public void NoteETag(string etag, DotSet known, string whose)
     {
         if (ShownOf(known) is not { } shown) return;
         Note(_etags, etag, shown, $"{whose}: the ETag {etag}");
     }
 
-    /// <summary>One printed version, one set of known writes.</summary>
+    /// <summary>A version string must always identify the same set of known writes.</summary>
     public void NoteVersion(string version, DotSet known, string whose) =>
         Note(_versions, version, known, $"{whose}: the version {version}");
 
     /// <summary>
-    /// Whether a condition holds where so much is known; null if that cannot be told. Nothing but "does not exist" holds of a key without
-    /// a value, however well its ETag is known.
+    /// Whether a condition holds given the known writes, or null if that is uncertain. A key without a value satisfies only "does not
+    /// exist", even if the ETag matches.
     /// </summary>
     public bool? Meets(WriteCondition condition, DotSet known, DateTimeOffset now)
     {
@@ -214,7 +214,7 @@ internal sealed class KeyHistory
     public static string? TextOf(Sibling sibling) =>
         sibling.IsTombstone || sibling.DroppedValueHash is not null ? null : Encoding.UTF8.GetString(sibling.Value.Span);
 
-    /// <summary>What a reader is shown, a write that took effect twice under its lower dot; null where it is not certain.</summary>
+    /// <summary>The versions that a reader sees, or null if that is uncertain. A write applied twice appears under its lower dot.</summary>
     private DotSet? ShownOf(DotSet known)
     {
         if (known.IsEmpty) return DotSet.Empty;
@@ -226,7 +226,7 @@ internal sealed class KeyHistory
     private void Note(Dictionary<string, DotSet> notes, string text, DotSet known, string what)
     {
         if (notes.TryGetValue(text, out var before) && !before.Equals(known))
-            throw new SimulationFault($"{what} stands for {Print(known)}, and stood for {Print(before)}.");
+            throw new SimulationFault($"{what} identifies {Print(known)}, but previously identified {Print(before)}.");
         notes[text] = known;
     }
 }

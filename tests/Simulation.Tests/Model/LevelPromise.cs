@@ -4,15 +4,15 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What a level promises of the nodes that answered, in a form that does not lean on how the product counts: so many at least of a set of
-/// owners, for each set that the level names and for all of them together. Owners are meant by their places in the partition's list: a
-/// partition that has moved keeps what was promised before, though other nodes have the places.
+/// What a consistency level guarantees about the responding nodes, independent of the product's quorum counting: a minimum number from each
+/// set of owners that the level names, and from their union. Owners are identified by position in the preference list, so a guarantee
+/// survives a partition move.
 /// </summary>
 internal sealed record LevelPromise(string Text, ImmutableArray<(ImmutableHashSet<int> Owners, int Least)> Sets)
 {
-    /// <summary>What a level promises.</summary>
-    /// <param name="level">The level, of one list of owners.</param>
-    /// <param name="owners">That list.</param>
+    /// <summary>Returns the guarantee of a consistency level.</summary>
+    /// <param name="level">The quorum requirement for one partition.</param>
+    /// <param name="owners">That partition's owners.</param>
     public static LevelPromise Of(QuorumRequirement level, ImmutableArray<ReplicaId> owners)
     {
         var sets = level.Groups.Select(group => (Owners: group.Owners.Select(owner => owners.IndexOf(owner)).ToImmutableHashSet(), Least: group.Required)).ToList();
@@ -20,7 +20,7 @@ internal sealed record LevelPromise(string Text, ImmutableArray<(ImmutableHashSe
         return new LevelPromise(string.Join(';', sets.Select(set => $"{set.Least} of {string.Join(' ', set.Owners.Order())}")), [.. sets]);
     }
 
-    /// <summary>True if some node is among those of both, whichever they are.</summary>
+    /// <summary>True if any two quorums that satisfy the two levels must intersect.</summary>
     public bool Meets(LevelPromise other) => Sets.Any(one => other.Sets.Any(two => one.Least + two.Least > one.Owners.Union(two.Owners).Count));
 
     public bool Equals(LevelPromise? other) => other is not null && Text == other.Text;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What the model does not allow has happened.</summary>
+/// <summary>Thrown when a run violates the model.</summary>
 internal sealed class SimulationFault : Exception
 {
     public SimulationFault(string message)

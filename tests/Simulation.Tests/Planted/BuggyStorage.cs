@@ -2,10 +2,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The run's planted bug, in what lies around a replica: what it is asked, and what becomes of what it writes.</summary>
+/// <summary>Injects the run's planted bug by altering a replica's requests or disk writes.</summary>
 internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
 {
-    /// <summary>What was there before batches that are readable and not durable, in their order.</summary>
+    /// <summary>The previous rows of each batch that is readable but not yet durable, in commit order.</summary>
     private readonly Queue<List<KeyValuePair<byte[], Row?>>> _early = new();
 
     public override void Crash()
@@ -65,7 +65,7 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
         }
     }
 
-    /// <summary>Makes rows readable at once, and durable later.</summary>
+    /// <summary>Makes rows readable immediately and durable later.</summary>
     private void Show(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced)
     {
         _early.Enqueue([.. rows.DistinctBy(row => row.Key, RowKeyComparer.Instance).Select(row => new KeyValuePair<byte[], Row?>(row.Key, Node.Disk.RowOf(row.Key)))]);
@@ -77,7 +77,7 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
         });
     }
 
-    /// <summary>True for the record of a strong key that promises something new, and accepts nothing.</summary>
+    /// <summary>True for a strong key's record that promises a new ballot without accepting a value.</summary>
     private static bool IsPromise(KeyValuePair<byte[], Row?> row) =>
         row.Value is { } value && RegisterCodec.BallotsOf(value.Value) is var (promised, accepted) && promised != RegisterRecord.Next(accepted);
 

@@ -1,29 +1,29 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Faults put in on purpose, to prove that the checker finds them.</summary>
+/// <summary>Bugs that are injected deliberately, to prove that the checker finds them.</summary>
 internal enum PlantedBug
 {
     None,
 
-    /// <summary>A replica acknowledges writes that it did not keep.</summary>
+    /// <summary>A replica acknowledges writes that it did not store.</summary>
     AcknowledgedAndDropped,
 
     /// <summary>A replica acknowledges writes before they are synced.</summary>
     AcknowledgedBeforeSync,
 
-    /// <summary>A replica acknowledges at once what it holds already, though that may still be on its way to the disk.</summary>
+    /// <summary>A replica immediately acknowledges a record that it already holds, even if that record is not synced yet.</summary>
     AcknowledgedByUnsynced,
 
-    /// <summary>A disk loses rows, no epoch is raised, and the counters are used again.</summary>
+    /// <summary>A disk loses rows and dot counters are reused without a new dot epoch.</summary>
     DotForgotten,
 
-    /// <summary>A start after a crash goes on in the old epoch.</summary>
+    /// <summary>A node keeps its old dot epoch after a crash.</summary>
     EpochNotRaisedAfterCrash,
 
-    /// <summary>Of concurrent siblings the latest is kept.</summary>
+    /// <summary>Only the latest of several concurrent siblings is kept.</summary>
     SiblingsDropped,
 
-    /// <summary>Where an owner is away, a node that is no owner says "nothing" in its name.</summary>
+    /// <summary>A fallback node responds "not found" on behalf of an unreachable owner.</summary>
     FallbackSpeaksForOwner,
 
     /// <summary>A write without a context does not supersede what its replica holds.</summary>
@@ -32,59 +32,64 @@ internal enum PlantedBug
     /// <summary>A write with a context supersedes all that its replica holds, seen or not.</summary>
     ContextSupersedesAll,
 
-    /// <summary>A put without a context supersedes all that its replica holds where it is to keep that.</summary>
+    /// <summary>A put without a context supersedes all of its replica's versions under the keep-concurrent policy.</summary>
     PutEndsWhatItHasNotSeen,
 
-    /// <summary>The router gives a repeated write a new id.</summary>
+    /// <summary>The router gives a retried write a new write ID.</summary>
     RetryAsNewWrite,
 
-    /// <summary>The router does not mark a write as repeated that a lost owner may have done.</summary>
+    /// <summary>The router does not mark a write as a retry, although a lost owner may have applied it.</summary>
     RetryNotMarked,
 
     /// <summary>The router drops the context of a read.</summary>
     FloorIgnored,
 
-    /// <summary>Coordinators stamp and judge by their clocks, however wrong these are.</summary>
+    /// <summary>Coordinators assign timestamps and evaluate expiry regardless of clock skew.</summary>
     ClockIgnored,
 
-    /// <summary>Compaction drops expired values by a clock that nobody has checked.</summary>
+    /// <summary>Compaction drops expired values without checking for clock skew.</summary>
     CompactionTrustsItsClock,
 
-    /// <summary>Compaction drops what has expired as a whole, so that what it superseded comes back.</summary>
+    /// <summary>Compaction drops whole expired records, which resurrects the versions that they superseded.</summary>
     ShellDropped,
 
-    /// <summary>One node does not know where the last write wins.</summary>
+    /// <summary>One node ignores the last-write-wins policy.</summary>
     PolicyForgotten,
 
-    /// <summary>A hint goes when its target has acknowledged some version, whichever.</summary>
+    /// <summary>A hint is removed when its target acknowledges any version of the key.</summary>
     HintRemovedForAnotherVersion,
 
-    /// <summary>Where there is no space for more hints, those of a partition are dropped, and no range is kept in their place.</summary>
+    /// <summary>When hint storage is full, a partition's hints are dropped instead of being collapsed into a range.</summary>
     HintsDroppedWhenFull,
 
-    /// <summary>A coordinator that keeps hints beside its own record forgets to.</summary>
+    /// <summary>A coordinator does not store the hints that belong with its local record.</summary>
     CoordinatorKeepsNoHint,
 
-    /// <summary>A replica does not tell what a write that it takes has not seen.</summary>
+    /// <summary>A replica does not report versions that an incoming write has not seen.</summary>
     UnseenNotTold,
 
-    /// <summary>A node that was away has caught up as soon as anybody has told what it holds for it. <see cref="HintScenarios"/> looks for it.</summary>
+    /// <summary>
+    /// A restarted node considers itself caught up after the first hint report from any peer. Covered by <see cref="HintScenarios"/>.
+    /// </summary>
     CaughtUpTooEarly,
 
-    /// <summary>Replicas take requests that were made by an older ring.</summary>
+    /// <summary>Replicas accept requests that were routed under an older ring.</summary>
     MoveFenceIgnored,
 
     /// <summary>
-    /// Owners let a partition be pulled before they go by the ring with the move. Rare by chance, so <see cref="MoveScenarios"/> looks for it.
+    /// Owners stream a partition before adopting the ring that moves it. Random runs rarely expose this, so <see cref="MoveScenarios"/>
+    /// covers it.
     /// </summary>
     MovePulledBeforeFence,
 
-    /// <summary>Replicas tell what they promise for a strong key before it is synced. This one and the next ones are for <see cref="StrongBug"/>.</summary>
+    /// <summary>
+    /// Replicas send a strong key's promise before it is synced. This and the following bugs are used by <see cref="StrongBug"/>.
+    /// </summary>
     PromiseToldBeforeSync,
 
-    /// <summary>Replicas consent to the record of a strong key before it is synced.</summary>
+    /// <summary>Replicas acknowledge a strong key's accepted value before it is synced.</summary>
     ConsentToldBeforeSync,
 
-    /// <summary>Replicas show readers what is not synced.</summary>
+    /// <summary>Replicas expose unsynced data to readers.</summary>
     ShownBeforeSync,
 }

@@ -2,12 +2,12 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Each planted bug must be found within a few hundred seeds, or the checker is worth nothing.</summary>
+/// <summary>Validates the checker: it must find each planted bug within a bounded number of seeds.</summary>
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedLimit = 2_000;
 
-    /// <summary>Those with moves that come before it cost a minute, and find nothing.</summary>
+    /// <summary>Earlier seeds take a minute and do not expose the partition move bug.</summary>
     private const int FirstMovingSeed = 1_700;
 
     public static TheoryData<string> Bugs =>
@@ -18,8 +18,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void Checker_should_find(string bug) => Find(bug, looksInside: true);
 
     /// <summary>
-    /// What a put has not seen only its replica knows: a reader takes what it ended for superseded. And of what was acknowledged too early by a
-    /// moment, only a crash in just that moment would take anything away.
+    /// Excludes two bugs that clients cannot detect. Only the replica knows which versions a put had not seen, so readers assume that those
+    /// were superseded. A slightly early acknowledgment loses data only if a crash hits that exact moment.
     /// </summary>
     public static TheoryData<string> BugsSeenFromOutside =>
     [
@@ -30,7 +30,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BugsSeenFromOutside))]
-    public void What_clients_see_and_what_is_left_should_give_away(string bug) => Find(bug, looksInside: false);
+    public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
     [Fact]
     public void Checker_should_find_while_partitions_move() => Find(nameof(PlantedBug.MoveFenceIgnored), looksInside: true);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>All randomness of a run: one seed, one order of questions, one course of events.</summary>
+/// <summary>The only source of randomness in a run. The same seed and the same sequence of calls produce the same events.</summary>
 internal sealed class Chance
 {
     private readonly Random _random;
@@ -9,7 +9,7 @@ internal sealed class Chance
 
     public bool Of(double probability) => probability > 0 && _random.NextDouble() < probability;
 
-    /// <summary>From <paramref name="least"/> to <paramref name="most"/>, both possible.</summary>
+    /// <summary>Returns a number from <paramref name="least"/> to <paramref name="most"/>, inclusive.</summary>
     public int Between(int least, int most) => _random.Next(least, most + 1);
 
     public T OneOf<T>(IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];

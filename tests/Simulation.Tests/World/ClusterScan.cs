@@ -12,7 +12,7 @@ internal static class ClusterScan
     {
         var seen = new SortedDictionary<string, List<string>>(StringComparer.Ordinal);
         var limit = simulation.Chance.Between(1, 3);
-        // Half of the listings want all keys.
+        // Half of the scans have no prefix.
         var prefix = simulation.Chance.Between(0, 1) == 0 ? "" : simulation.Chance.OneOf(simulation.Keys);
         ReadOnlyMemory<byte> cursor = default;
         do
@@ -35,11 +35,11 @@ internal static class ClusterScan
             var owner = simulation.OwnersOf(key)[0];
             var held = owner.Disk.RowOf(key)?.Record.Resolve(simulation.PolicyOf(key));
             var shown = seen.GetValueOrDefault(key) ?? [];
-            // What expires about now may be shown or not: the scan took time, and each node has a clock of its own.
+            // A value that expires around now may or may not appear: the scan takes time, and each node has its own clock.
             var now = owner.Time.GetUtcNow();
             if (ValuesAt(now + _slack).Except(shown).Any() || shown.Except(ValuesAt(now - _slack)).Any())
                 throw new SimulationFault(
-                    $"A scan shows {string.Join(' ', shown)} for {key}, its owners hold {held}.");
+                    $"A scan shows {string.Join(' ', shown)} for {key}, but its owners hold {held}.");
 
             IEnumerable<string> ValuesAt(DateTimeOffset time) => (held?.Versions ?? []).Where(version => !version.IsDeletedAt(time)).Select(KeyHistory.TextOf).OfType<string>();
         }
@@ -51,7 +51,7 @@ internal static class ClusterScan
         var coordinator = Routing.CoordinatorOf(simulation.Ring, Routing.TokenOf(scan)!.Value, scan, node.Id, _ => true, _ => false)!.Value;
         ClientReply? answer = null;
         simulation.NodeOf(coordinator).Coordinate(scan, remainingMilliseconds: 1000, reply => answer = reply);
-        simulation.RunUntil(() => answer is not null, "a scan was answered");
-        return answer as ScanPage ?? throw new SimulationFault($"All is well, and a scan is answered {answer}.");
+        simulation.RunUntil(() => answer is not null, "a scan completed");
+        return answer as ScanPage ?? throw new SimulationFault($"A scan of a healthy cluster returned {answer}.");
     }
 }

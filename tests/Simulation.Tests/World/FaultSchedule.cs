@@ -3,12 +3,14 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Lets the <see cref="Faults"/> of a run happen, and mends everything at its end.</summary>
+/// <summary>Injects a run's <see cref="Faults"/>, and heals them all at the end.</summary>
 internal sealed class FaultSchedule
 {
     private readonly Simulation _simulation;
 
-    /// <summary>Who is not trusted by whom, though the way is whole: one that stood still, for a while after it goes on.</summary>
+    /// <summary>
+    /// Nodes that a peer suspects although the link is healthy. A paused node stays suspected for a while after it resumes.
+    /// </summary>
     private readonly HashSet<(SimNode By, SimNode Node)> _doubted = [];
     private bool _isOver;
 
@@ -39,7 +41,7 @@ internal sealed class FaultSchedule
         if (!faults.AreNone) Every(20, () => Notice(chance: 0.5));
     }
 
-    /// <summary>Everything is up, every link is whole, and everybody knows it.</summary>
+    /// <summary>Starts every node, heals every link and updates every node's view of its peers.</summary>
     public void End()
     {
         _isOver = true;
@@ -52,7 +54,7 @@ internal sealed class FaultSchedule
         foreach (var node in Nodes) node.Resume();
         foreach (var node in Nodes.Where(node => !node.IsUp)) node.Start();
         Notice(chance: 1);
-        // Purges are over, and what is deleted is mended again like anything else.
+        // Close all purges, so that tombstones are repaired like other records again.
         foreach (var purges in Nodes.Select(node => node.Replica.Purges))
         {
             foreach (var (range, state) in purges.Current.Parts) purges.Close(range, state.Number, state.Id);
@@ -62,7 +64,7 @@ internal sealed class FaultSchedule
         ExchangeClocks();
     }
 
-    /// <summary>Everybody tells everybody their clocks, for as long as an older word may count.</summary>
+    /// <summary>Exchanges heartbeats until all older clock readings have aged out.</summary>
     public void ExchangeClocks()
     {
         for (var round = 0; round < 5; round++) _simulation.Events.After(round * 1_500_000, Heartbeat);
@@ -100,7 +102,7 @@ internal sealed class FaultSchedule
         });
     }
 
-    /// <summary>Nodes learn who can be reached: late, and not all of them.</summary>
+    /// <summary>Updates each node's view of which peers are reachable, with random delays.</summary>
     private void Notice(double chance)
     {
         foreach (var node in Nodes)
@@ -141,8 +143,8 @@ internal sealed class FaultSchedule
     }
 
     /// <summary>
-    /// A process stands still. Each of the others notices by itself, or does not, and trusts it again by itself, some time after it goes on: the lane may
-    /// have stayed open all the while.
+    /// Pauses a process. Each peer independently may or may not suspect it, and clears the suspicion some time after it resumes. The lane
+    /// may stay open throughout.
     /// </summary>
     private void Pause()
     {
@@ -188,7 +190,7 @@ internal sealed class FaultSchedule
         if (keys.Count == 0) return;
         var key = Chance.OneOf(keys);
         var range = _simulation.Ring.RangeOf(_simulation.Ring.PartitionOf(Simulation.TokenOf(key)));
-        // As a purge finds out first: everybody can be asked, and nobody but owners has a copy.
+        // The preconditions of a real purge: every node is up, and only owners hold a copy.
         var owners = _simulation.OwnersOf(key);
         if (!Nodes.All(node => node.IsUp && (owners.Contains(node) || !node.Disk.Rows.Keys.Any(held => range.Contains(Simulation.TokenOf(held)))))) return;
         var number = Nodes.Max(node => node.Replica.Purges.Of(range).Number) + 1;

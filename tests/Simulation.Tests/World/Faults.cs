@@ -1,12 +1,12 @@
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What may go wrong in a run, and how often. Each seed draws its own mixture, with most kinds off (swarm testing: Groce et al., 2012),
-/// because faults that are always on together hide what a few of them do.
+/// The faults of a run and their frequencies. Each seed draws its own mix with most kinds disabled (swarm testing: Groce et al., 2012),
+/// because enabling every fault at once hides bugs that only a few of them expose.
 /// </summary>
 internal sealed record Faults
 {
-    /// <summary>Nothing goes wrong, and nobody is in a hurry.</summary>
+    /// <summary>No faults.</summary>
     public static Faults None { get; } = new();
 
     public double LossChance { get; init; }
@@ -16,7 +16,7 @@ internal sealed record Faults
 
     public double DuplicateChance { get; init; }
 
-    /// <summary>Chance of a message to take up to <see cref="SlowMicroseconds"/>.</summary>
+    /// <summary>The probability that a message takes up to <see cref="SlowMicroseconds"/>.</summary>
     public double SlowChance { get; init; }
 
     /// <summary>Added to the delay of every message between nodes.</summary>
@@ -26,16 +26,16 @@ internal sealed record Faults
 
     public int SyncMicroseconds { get; init; } = 1_000;
 
-    /// <summary>Chance of a sync to take up to 200 ms.</summary>
+    /// <summary>The probability that an fsync takes up to 200 ms.</summary>
     public double SlowSyncChance { get; init; }
 
-    /// <summary>Chance of a row not to be in memory.</summary>
+    /// <summary>The probability that a row must be read from disk.</summary>
     public double OnDiskChance { get; init; }
 
-    /// <summary>Chance of a replica to refuse what it is asked.</summary>
+    /// <summary>The probability that a replica rejects a request.</summary>
     public double RefusalChance { get; init; }
 
-    /// <summary>Mean time between links being cut, one way; 0 for never. So with all that follow.</summary>
+    /// <summary>The mean interval between link failures, or 0 for none. The intervals below work the same way.</summary>
     public int CutEveryMilliseconds { get; init; }
 
     public int IsolationEveryMilliseconds { get; init; }
@@ -44,35 +44,37 @@ internal sealed record Faults
 
     public int CleanStopEveryMilliseconds { get; init; }
 
-    /// <summary>A node believes for a while that it cannot reach another, for no reason.</summary>
+    /// <summary>A node wrongly suspects a peer for a while.</summary>
     public int SuspicionEveryMilliseconds { get; init; }
 
     public int ClockJumpEveryMilliseconds { get; init; }
 
-    /// <summary>One clock only jumps, and then by hours and years as well.</summary>
+    /// <summary>Only one clock jumps, but by up to a year.</summary>
     public bool IsOneClockWrong { get; init; }
 
-    /// <summary>A process stands still for one to five seconds, and goes on where it was.</summary>
+    /// <summary>A process pauses for one to five seconds, then resumes.</summary>
     public int PauseEveryMilliseconds { get; init; }
 
-    /// <summary>Some clocks are behind from the beginning, by so much at most: less than is tolerated.</summary>
+    /// <summary>The maximum initial lag of some clocks, which is within the permitted skew.</summary>
     public int ClockLagMilliseconds { get; init; }
 
     public int CompactEveryMilliseconds { get; init; }
 
-    /// <summary>A record comes to lie on a node that is no owner.</summary>
+    /// <summary>A record is copied to a node that does not own it.</summary>
     public int StrayCopyEveryMilliseconds { get; init; }
 
-    /// <summary>Members come and go, and partitions move.</summary>
+    /// <summary>Members join and leave, and partitions move.</summary>
     public int RingChangeEveryMilliseconds { get; init; }
 
-    /// <summary>A purge of a partition begins, finds nothing to remove, and never ends.</summary>
+    /// <summary>A purge of a partition starts, finds nothing to remove, and stays open.</summary>
     public int PurgeEveryMilliseconds { get; init; }
 
-    /// <summary>Beyond it a node's hints become ranges; each takes about 100 bytes, and as many with a copy.</summary>
+    /// <summary>
+    /// The size above which a node collapses hints into ranges. A hint takes about 100 bytes, and its copy as much again.
+    /// </summary>
     public long HintLimitBytes { get; init; } = long.MaxValue;
 
-    /// <summary>True if nothing goes wrong; members may come and go.</summary>
+    /// <summary>True if no faults are enabled. Ring changes do not count as faults.</summary>
     public bool AreNone => this with { RingChangeEveryMilliseconds = 0 } == None;
 
     public static Faults Draw(Chance chance)

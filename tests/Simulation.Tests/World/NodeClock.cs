@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The clocks of one node over virtual time: a monotonic one that is right, and a physical one that may be anywhere.</summary>
+/// <summary>A node's clocks in virtual time: an accurate monotonic clock, and a physical clock with arbitrary skew.</summary>
 internal sealed class NodeClock : TimeProvider
 {
     private static readonly DateTimeOffset Beginning = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -19,7 +19,7 @@ internal sealed class NodeClock : TimeProvider
         }
     }
 
-    /// <summary>When it jumped last, in virtual microseconds; long ago if never.</summary>
+    /// <summary>The virtual time of the last jump, in microseconds; far in the past if there was none.</summary>
     public long JumpedAt { get; private set; } = long.MinValue / 2;
 
     public override long TimestampFrequency => 1_000_000;

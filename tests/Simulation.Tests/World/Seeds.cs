@@ -4,20 +4,21 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Runs a random test from many seeds. Its variable, such as <c>AKKAKV_STRONG_SEED=n</c>, runs one alone and prints its course of events. With an S at
-/// its end, as <c>AKKAKV_STRONG_SEEDS=n</c>, it asks for another number of seeds. <c>AKKAKV_FIRST_SEED=n</c> begins there and not at 1.
+/// Runs a randomized test with many seeds. The test's environment variable, such as <c>AKKAKV_STRONG_SEED=n</c>, runs only that seed and
+/// prints its trace. The plural form, <c>AKKAKV_STRONG_SEEDS=n</c>, sets the number of seeds. <c>AKKAKV_FIRST_SEED=n</c> sets the first
+/// seed, which defaults to 1.
 /// </summary>
 internal static class Seeds
 {
-    /// <summary>After so many seeds that fail the rest is left out.</summary>
+    /// <summary>The run stops after this many seeds have failed.</summary>
     private const int FaultLimit = 10;
 
-    /// <summary>Runs all seeds, and tells of all that fail.</summary>
-    /// <param name="output">Gets what the seeds have met.</param>
-    /// <param name="variable">The variable that runs one alone.</param>
-    /// <param name="count">How many, unless a variable says another number.</param>
-    /// <param name="run">Runs one, prints its course of events if there is a printer, and returns what it has met, each with how often.</param>
-    /// <param name="expected">What the seeds must have met.</param>
+    /// <summary>Runs the seeds and reports those that fail.</summary>
+    /// <param name="output">Receives the coverage counters.</param>
+    /// <param name="variable">The environment variable that selects a single seed.</param>
+    /// <param name="count">The default number of seeds.</param>
+    /// <param name="run">Runs one seed, writes its trace to the callback if there is one, and returns its coverage counters.</param>
+    /// <param name="expected">The coverage counters that must be nonzero.</param>
     public static void Run(
         ITestOutputHelper output, string variable, int count, Func<int, Action<string>?, IReadOnlyDictionary<string, int>> run, params string[] expected)
     {
@@ -43,15 +44,15 @@ internal static class Seeds
         }
 
         foreach (var (what, times) in sightings) output.WriteLine($"{times,9:N0} {what}");
-        if (faults.Count > 0) throw new SimulationFault($"{string.Join('\n', faults)}\n({variable}=n shows how it came to that.)");
-        Assert.All(expected, what => Assert.True(sightings.GetValueOrDefault(what) > 0, $"The seeds never came to: {what}."));
+        if (faults.Count > 0) throw new SimulationFault($"{string.Join('\n', faults)}\nSet {variable}=n to print the trace of seed n.");
+        Assert.All(expected, what => Assert.True(sightings.GetValueOrDefault(what) > 0, $"No seed covered: {what}."));
     }
 
-    /// <summary>Runs seeds with a planted mistake until one fails. If none does, the checker is worth nothing, and the test fails.</summary>
-    /// <param name="output">Gets the seed that failed.</param>
-    /// <param name="mistake">The mistake, for people.</param>
-    /// <param name="seeds">The first seed, and the last.</param>
-    /// <param name="run">Runs one with the mistake.</param>
+    /// <summary>Runs seeds with a planted bug until one fails. The test fails if no seed detects the bug.</summary>
+    /// <param name="output">Receives the seed that failed.</param>
+    /// <param name="mistake">The bug's display name.</param>
+    /// <param name="seeds">The first and last seed.</param>
+    /// <param name="run">Runs one seed with the bug.</param>
     public static void Find(ITestOutputHelper output, string mistake, (int First, int Last) seeds, Action<int> run)
     {
         for (var seed = seeds.First; seed <= seeds.Last; seed++)
@@ -67,10 +68,10 @@ internal static class Seeds
             }
         }
 
-        Assert.Fail($"The seeds {seeds.First} to {seeds.Last} ran with the mistake {mistake}, and nobody noticed.");
+        Assert.Fail($"Seeds {seeds.First} to {seeds.Last} did not detect the planted bug {mistake}.");
     }
 
-    /// <summary>The number in a variable of the environment; null if there is none.</summary>
+    /// <summary>The number in an environment variable, or null if there is none.</summary>
     public static int? Number(string variable) =>
         int.TryParse(Environment.GetEnvironmentVariable(variable), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

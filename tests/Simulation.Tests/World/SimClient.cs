@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A client: one request after the other, at any node; it keeps what it was told of each key, sometimes for long, and sends a write
-/// whose fate it does not know again, at another node.
+/// A client that sends one request at a time to random nodes. It remembers each key's contexts, sometimes uses stale ones, and retries
+/// writes with an unknown outcome on a randomly chosen node.
 /// </summary>
 internal sealed class SimClient
 {
@@ -34,7 +34,7 @@ internal sealed class SimClient
             return;
         }
 
-        // Where processes stand still for seconds, clients go on for as long.
+        // When processes pause for seconds, slow the client down so that the workload outlasts the pauses.
         var pause = _simulation.Faults.PauseEveryMilliseconds > 0 ? 300_000 : 30_000;
         _simulation.Events.After(Chance.Between(0, pause), () => Send(Draw(), Chance.OneOf(_simulation.Nodes), Chance.Between(0, 3)));
     }
@@ -123,7 +123,7 @@ internal sealed class SimClient
         return new Call { Request = request, Write = write, Floor = floor, HasWrongContext = isWrong };
     }
 
-    /// <summary>Most often the last that the client was told of the key, else something older, or what another client was told.</summary>
+    /// <summary>Usually the latest response that the client received for the key, otherwise a random one.</summary>
     private Told? Remembered(string key)
     {
         if (!_told.TryGetValue(key, out var told) || told.Count == 0) return null;

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// The real <see cref="StrayCopies"/> over a simulated disk: ranges of hints where there are too many, and how they are settled. What is given is
-/// pushed as it is; whom it is given to merges it.
+/// Runs the real <see cref="StrayCopies"/> on a simulated disk, to collapse excess hints into ranges and replay them. In place of a Merkle
+/// exchange, all rows are pushed and the receiver merges them.
 /// </summary>
 internal sealed class SimCopies : IPartitionExchange
 {
@@ -28,15 +28,15 @@ internal sealed class SimCopies : IPartitionExchange
 
     private HintIndex Hints => _node.Replica.Hints;
 
-    /// <summary>A partition of which this member holds rows though it has lost it, and nobody has a hint for them; null for none.</summary>
+    /// <summary>A partition that this member no longer owns but still holds unhinted rows of, or null.</summary>
     public int? LeftOver => _node.Ring.Epoch == 1 || _node.Ring.MemberOf(_node.Id) is null ? null : _node.Disk.Rows.Keys
         .Select(Simulation.TokenOf).Where(token => !Hints.IsHinted(token)).Select(token => (int?)_node.Ring.PartitionOf(token))
         .FirstOrDefault(partition => !_node.Ring.WriterIdsOf(partition!.Value).Contains(_node.Id));
 
-    /// <summary>Gives its owners what this node holds of a partition, and removes it.</summary>
+    /// <summary>Sends this node's rows of a partition to its owners, then removes them.</summary>
     public Task<ReplicaRefusal?> HandOffAsync(int partition) => _copies.HandOffAsync(_node.Ring, partition, default);
 
-    /// <summary>Makes a range of some hints, if there are too many.</summary>
+    /// <summary>Collapses some hints into a range if there are too many.</summary>
     public async Task CollapseAsync()
     {
         if (Simulation.Bug == PlantedBug.HintsDroppedWhenFull && Hints.Largest(_node.Ring.Document.Partitions.Length) is var (target, partition))
@@ -53,7 +53,7 @@ internal sealed class SimCopies : IPartitionExchange
         }
     }
 
-    /// <summary>Settles what there are ranges of; null if none is left.</summary>
+    /// <summary>Replays the hinted ranges for a target. Returns null if none remain.</summary>
     public async Task<ReplicaRefusal?> SettleRangesAsync(ReplicaId target)
     {
         if (Hints.RangesOf(target).Count == 0) return null;

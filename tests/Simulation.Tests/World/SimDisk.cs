@@ -5,9 +5,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A row on disk; of a record also what the model knows to have happened to it.</summary>
+/// <summary>A row on disk, with the model's causal history if it is a record.</summary>
 /// <param name="value">Its bytes.</param>
-/// <param name="known">The dots in its causal history, followed by the model alone.</param>
+/// <param name="known">The dots in its causal history, which only the model tracks.</param>
 internal sealed class Row(byte[] value, DotSet known)
 {
     private Record? _record;
@@ -19,7 +19,7 @@ internal sealed class Row(byte[] value, DotSet known)
     public Record Record => _record ??= RecordCodec.Decode(Value);
 }
 
-/// <summary>What a node has on disk: it survives the process.</summary>
+/// <summary>A node's persistent state, which survives restarts.</summary>
 internal sealed class SimDisk
 {
     private static readonly Comparer<byte[]> ByBytes = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
@@ -30,24 +30,24 @@ internal sealed class SimDisk
 
     public uint Epoch { get; set; } = 1;
 
-    /// <summary>The purge numbers, as they are kept; null before the first purge.</summary>
+    /// <summary>The serialized purge numbers, or null before the first purge.</summary>
     public byte[]? Purges { get; set; }
 
-    /// <summary>The newest decided ring that the node has been told of.</summary>
+    /// <summary>The newest committed ring that the node has received.</summary>
     public Ring? Ring { get; set; }
 
-    /// <summary>The moves of which everything was pulled, by partition and the epoch in which they began.</summary>
+    /// <summary>The fully streamed moves, by partition and starting epoch.</summary>
     public HashSet<(int Partition, long Epoch)> Pulled { get; } = [];
 
     public bool IsCleanlyStopped { get; set; } = true;
 
-    /// <summary>Set by a scenario: nothing is synced while it stands.</summary>
+    /// <summary>Set by a scenario to block all fsyncs.</summary>
     public bool IsStalled { get; set; }
 
-    /// <summary>How long a read takes; a scenario makes one disk gray, and then nothing is in memory.</summary>
+    /// <summary>The read latency. A scenario sets it to simulate a gray failure, in which every read goes to disk.</summary>
     public int ReadMicroseconds { get; set; }
 
-    /// <summary>All rows in their order, hints behind the records.</summary>
+    /// <summary>All rows in key order. Hints sort after records.</summary>
     public IEnumerable<KeyValuePair<byte[], Row>> All => _rows;
 
     /// <summary>The records, by their keys.</summary>
@@ -55,13 +55,13 @@ internal sealed class SimDisk
         _rows.Where(row => RowKey.IsRecord(row.Key)).ToDictionary(row => Encoding.UTF8.GetString(RowKey.KeyOf(row.Key).Span), row => row.Value),
         StringComparer.Ordinal);
 
-    /// <summary>The single hints, by their rows.</summary>
+    /// <summary>The individual hints, by row key.</summary>
     public IReadOnlyDictionary<byte[], HintValue> Hints => new SortedDictionary<byte[], HintValue>(
         HintRows.Where(hint => !hint.Key.IsEmpty).ToDictionary(
             hint => hint.Row.Key, hint => HintRow.TryReadValue(hint.Row.Value.Value, out var value) ? value : throw new InvalidDataException("It is no hint.")),
         ByBytes);
 
-    /// <summary>Ranges of hints, by their targets.</summary>
+    /// <summary>The hinted ranges and their targets.</summary>
     public IReadOnlyCollection<(ReplicaId Target, HintedRange Range)> HintRanges =>
     [
         .. HintRows.Where(hint => hint.Key.IsEmpty).Select(hint => HintRow.TryReadRange(hint.Row.Value.Value, out var last, out var at)
@@ -82,7 +82,10 @@ internal sealed class SimDisk
 
     public Row? RowOf(byte[] rowKey) => _rows.GetValueOrDefault(rowKey);
 
-    /// <summary>What a record knows that was read from here, by its very bytes: the row may have changed since. Null for one that was not.</summary>
+    /// <summary>
+    /// The causal history of a record that was read from this disk, or null for any other record. The lookup is by array identity, because
+    /// the row may have changed since.
+    /// </summary>
     public DotSet? KnownTo(ReadOnlyMemory<byte> record) =>
         MemoryMarshal.TryGetArray(record, out var bytes) && bytes.Array is { Length: > 0 } array && _read.TryGetValue(array, out var row) ? row.Known : null;
 
@@ -95,6 +98,6 @@ internal sealed class SimDisk
         if (!rowKey.AsSpan().StartsWith(RowKey.End)) _records = null;
     }
 
-    /// <summary>Loses a record, and nobody notices.</summary>
+    /// <summary>Silently loses a record.</summary>
     public void Lose(string key) => Write(RowKey.Of(Encoding.UTF8.GetBytes(key)), null);
 }

@@ -3,8 +3,8 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// The store of one process over a <see cref="SimDisk"/>: a batch is durable and readable after a sync that takes time, wholly or not at all; a
-/// crash takes the rest. Whether memory knows of a row is up to chance.
+/// One process's storage engine on a <see cref="SimDisk"/>. A batch becomes durable and readable atomically after a simulated fsync, and a
+/// crash loses unsynced batches. Whether a row is in memory is random.
 /// </summary>
 internal sealed class SimEngine(SimNode node) : IStorageEngine
 {
@@ -21,9 +21,9 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
 
     private Simulation Simulation => node.Simulation;
 
-    /// <summary>The rows of a batch; null for one that is removed.</summary>
+    /// <summary>The rows of a batch, with null for a deleted row.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="known">What the record in a row knows.</param>
+    /// <param name="known">Returns the causal history of a row's record.</param>
     public static IReadOnlyList<KeyValuePair<byte[], Row?>> RowsOf(WriteBatch batch, Func<byte[], DotSet> known)
     {
         var changes = new List<KeyValuePair<byte[], Row?>>(batch.Count);
@@ -37,10 +37,10 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
         return changes;
     }
 
-    /// <summary>Writes rows behind all that is written already, together with what else waits.</summary>
+    /// <summary>Appends rows after all earlier writes, as part of the next group commit.</summary>
     public void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced) => Log(() => Persist(rows), synced);
 
-    /// <summary>Begins a sync if something waits for one; also to be called after a stall of the disk.</summary>
+    /// <summary>Starts an fsync if writes are waiting. Also call this after a disk stall ends.</summary>
     public void Sync()
     {
         if (_waiting.Count == 0 || _syncing.Count > 0 || node.Disk.IsStalled) return;
@@ -55,13 +55,13 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
         });
     }
 
-    /// <summary>The process ends: of what was being synced the first batches may have reached the disk.</summary>
+    /// <summary>Simulates a crash: a random prefix of the batches being synced reaches the disk.</summary>
     public void Crash()
     {
         foreach (var (persist, _) in _syncing.Take(Simulation.Chance.Between(0, _syncing.Count))) persist();
     }
 
-    /// <summary>Everything that was accepted is on disk.</summary>
+    /// <summary>Persists all accepted writes.</summary>
     public void Close()
     {
         foreach (var (persist, _) in _syncing.Concat(_waiting)) persist();

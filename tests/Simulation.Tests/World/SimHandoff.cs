@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What the handoff actor does, for one process of a node: has the real <see cref="Handoff"/> hand over what the node holds for others that it
-/// can reach, and tries again; and tells whom the real <see cref="HintReports"/> says.
+/// Replaces the handoff actor for one process. It runs and retries the real <see cref="Handoff"/> to replay hints to reachable targets, and
+/// sends the reports that the real <see cref="HintReports"/> produces.
 /// </summary>
-/// <remarks>All of it runs within the events of the simulation: what is waited for completes where an event says so.</remarks>
+/// <remarks>Everything runs inside simulation events: an awaited task continues in the event that completes it.</remarks>
 internal sealed class SimHandoff : IHintSide, IRateLimiter
 {
     private const long TickMicroseconds = 20_000;
@@ -21,11 +21,11 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private readonly HashSet<ReplicaId> _running = [];
     private readonly StoredHints _hints;
 
-    /// <summary>What was sent and is not answered yet.</summary>
+    /// <summary>The requests in flight.</summary>
     private readonly Dictionary<ulong, Action<ReplicaReply>> _questions = [];
     private ulong _lastQuestion;
 
-    /// <summary>The hints by which it was told last; -1 where somebody is to be told again.</summary>
+    /// <summary>The hint index version last reported, or -1 if a report must be resent.</summary>
     private long _reportedVersion = -1;
     private bool _isTicking;
     private bool _isCollapsing;
@@ -51,7 +51,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    /// <summary>True if nothing lies here but what this node owns.</summary>
+    /// <summary>True if this node holds only data that it owns.</summary>
     public bool HoldsOnlyItsOwn => !Simulation.HandsOver || (LeftOver is null && _replica.Hints.Targets.Count == 0);
 
     public override string ToString() =>
@@ -59,14 +59,14 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     private int? LeftOver => Simulation.HandsOver ? _copies.LeftOver : null;
 
-    /// <summary>The lane to another is open anew.</summary>
+    /// <summary>Called when the lane to a peer opens or reopens.</summary>
     public void Opened(ReplicaId other)
     {
         _reports.Opened(other);
         Report();
     }
 
-    /// <summary>Ticks while there is something to hand over to somebody who can be reached, or to tell.</summary>
+    /// <summary>Keeps ticking while there is data to hand off to a reachable node, or a report to send.</summary>
     public void LookAfter()
     {
         if (_isTicking || (!IsFull && !Served.Any() && LeftOver is null && !(Simulation.TellsHints && _reportedVersion != _replica.Hints.Version))) return;
@@ -100,14 +100,14 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         }
     }
 
-    /// <summary>A page of few, so that there are several.</summary>
+    /// <summary>Uses tiny pages to exercise paging.</summary>
     Task<HintPage> IHintSide.ReadAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld, CancellationToken cancellation) =>
         _hints.ReadAsync(from, until, Math.Min(limitRows, 2), limitBytes, isWithheld, cancellation);
 
     public Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation) => AskOwnAsync(settle);
 
-    /// <summary>Asks this node's replica.</summary>
+    /// <summary>Sends a request to the local replica.</summary>
     public Task<ReplicaReply> AskOwnAsync(ReplicaRequest request)
     {
         var answer = new TaskCompletionSource<ReplicaReply>();
@@ -117,7 +117,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
-    /// <summary>What is held for one that has left the ring goes to others.</summary>
+    /// <summary>Hints for a node that has left the ring go to the current owners.</summary>
     private bool CanBeServed(ReplicaId target) => _node.Ring.MemberOf(target) is null || _node.IsReachable(target);
 
     private IEnumerable<ReplicaId> Served => Simulation.HandsOver ? _replica.Hints.Targets.Where(CanBeServed) : [];
@@ -153,7 +153,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         LookAfter();
     }
 
-    /// <summary>Sends what is handed over.</summary>
+    /// <summary>Sends a batch of records to a peer.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId peer, ReplicaRequest request, CancellationToken cancellation)
     {
         var answer = new TaskCompletionSource<ReplicaReply>();
@@ -163,7 +163,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         return answer.Task;
     }
 
-    /// <summary>A peer has answered.</summary>
+    /// <summary>Handles a peer's response.</summary>
     public void Answered(ulong number, ReplicaReply reply)
     {
         if (_questions.Remove(number, out var take)) take(reply);

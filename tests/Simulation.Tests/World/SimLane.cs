@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Who of a simulated node has asked, by the mark in the number.</summary>
+/// <summary>The component that sent a request, as encoded in the request number.</summary>
 internal enum SimAsker
 {
     Router = 0,
@@ -10,32 +10,32 @@ internal enum SimAsker
     Handoff = 2,
 }
 
-/// <summary>What the model knows of a message that is on its way: it travels beside the frames.</summary>
+/// <summary>The model's metadata for a message in flight, which is passed outside the frames.</summary>
 internal sealed class Sent
 {
-    /// <summary>The client's request that is sent on; null for any other message.</summary>
+    /// <summary>The forwarded client request, or null for other messages.</summary>
     public Call? Call { get; init; }
 
-    /// <summary>For whom a replica is asked; null if for nobody.</summary>
+    /// <summary>The attempt that a replica request belongs to, or null.</summary>
     public Attempt? Attempt { get; init; }
 
-    /// <summary>The turn of the attempt in which that was.</summary>
+    /// <summary>The attempt's <see cref="Attempt.Turn"/> when the request was sent.</summary>
     public int Turn { get; init; }
 
-    /// <summary>What each record in the message knows.</summary>
+    /// <summary>The causal history of each record in the message.</summary>
     public IReadOnlyList<DotSet> Known { get; init; } = [];
 
-    /// <summary>What the record in the answer knows; null for none.</summary>
+    /// <summary>The causal history of the record in the response, or null.</summary>
     public DotSet? Answered { get; set; }
 }
 
 /// <summary>
-/// One node's end of the lane to another: the real <see cref="LaneProtocol"/>, whose frames go as bytes over the <see cref="SimNetwork"/>. Loses single
-/// messages too, which real lanes do not.
+/// One node's end of a lane. It runs the real <see cref="LaneProtocol"/> and sends serialized frames over the <see cref="SimNetwork"/>.
+/// Unlike a real lane, it can also lose individual messages.
 /// </summary>
 internal sealed class SimLane : ILanePort
 {
-    /// <summary>So small that records go in pieces.</summary>
+    /// <summary>Small enough that records are split across frames.</summary>
     private static readonly LaneSettings Settings = new() { FrameBytes = LaneSettings.MinimumFrameBytes, FrameItems = 4 };
 
     private readonly SimNode _node;
@@ -44,9 +44,9 @@ internal sealed class SimLane : ILanePort
     private ulong _sessionFromThere;
     private bool _isFetchingRing;
 
-    /// <summary>An end of a lane.</summary>
-    /// <param name="node">Whose end it is.</param>
-    /// <param name="peer">The other one.</param>
+    /// <summary>Creates one end of a lane.</summary>
+    /// <param name="node">The local node.</param>
+    /// <param name="peer">The remote node.</param>
     public SimLane(SimNode node, SimNode peer)
     {
         (_node, _peer) = (node, peer);
@@ -57,7 +57,7 @@ internal sealed class SimLane : ILanePort
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    /// <summary>Sends a request; a refusal of this side is its answer.</summary>
+    /// <summary>Sends a request. A local rejection is delivered as its response.</summary>
     public void Ask(SimAsker caller, ulong number, IProtocolMessage request, long deadline, long ringEpoch, Sent sent)
     {
         number |= SenderMark.Of((int)caller, (byte)_node.Incarnation);
@@ -68,7 +68,7 @@ internal sealed class SimLane : ILanePort
             _node.Later(10, () => ((ILanePort)this).TryDeliverResponse(new WorkResponse(number, refusal)));
     }
 
-    /// <summary>A frame or acknowledgement has come.</summary>
+    /// <summary>Handles an incoming frame or acknowledgment.</summary>
     public void Received(IProtocolMessage message)
     {
         if (message is LaneAck ack)
@@ -80,14 +80,14 @@ internal sealed class SimLane : ILanePort
         var frame = (LaneFrame)message;
         if (frame.Session != SessionOf(_peer, _node)) return;
         if (frame.Session != _sessionFromThere) _lane.OpenInbound(_sessionFromThere = frame.Session);
-        // The lane may have to answer by itself.
+        // The lane may need to send a response of its own.
         Open();
         _node.Hear(_peer, frame.PhysicalMilliseconds);
         _node.Clock.Observe(frame.Clock);
         if (_lane.Received(frame) is { } answer) Simulation.Network.Carry(_node, _peer, answer);
     }
 
-    /// <summary>A newer ring is at hand.</summary>
+    /// <summary>Called when the node adopts a newer ring.</summary>
     public void UseRing() => _lane.UseRing();
 
     void ILanePort.ToStore(ReplicaWork work)
@@ -112,7 +112,7 @@ internal sealed class SimLane : ILanePort
     {
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{_peer} -> {_node} {Trace.Short(answer.Message)}");
         var caller = SenderMark.SenderOf(answer.Number);
-        // One to an earlier process fits nothing.
+        // Ignore responses addressed to an earlier incarnation.
         if (!SenderMark.IsOf(answer.Number, SenderMark.Of(caller, (byte)_node.Incarnation))) return true;
         _node.Answered((SimAsker)caller, SenderMark.CountOf(answer.Number), _peer, _node.Sent[answer.Number], answer.Message);
         return true;
@@ -144,7 +144,7 @@ internal sealed class SimLane : ILanePort
 
     void ILanePort.Report(string what, Exception? failure) => throw (failure is null ? new SimulationFault($"{_node}: {what}") : new SimulationFault($"{_node}: {what}", failure));
 
-    /// <summary>Of one process with one process: what others of them sent is not taken.</summary>
+    /// <summary>A session belongs to one pair of incarnations, so frames from other incarnations are ignored.</summary>
     private static ulong SessionOf(SimNode from, SimNode to) => ((ulong)from.Incarnation << 32) + (ulong)to.Incarnation + 1;
 
     private void Open()

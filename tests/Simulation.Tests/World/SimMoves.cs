@@ -4,12 +4,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What has the ring changed and moves partitions: the real <see cref="RingChange"/> and <see cref="RingMoves"/>, by reports that may be late.
+/// Changes the ring and moves partitions, using the real <see cref="RingChange"/> and <see cref="RingMoves"/> with progress reports that
+/// may be stale.
 /// </summary>
 /// <remarks>
-/// A ring is decided at once, as <see cref="RingDecisionTests"/> show that it is; the nodes take it one after the other, by themselves or when
-/// a message of one that has it reaches them. New owners pull key by key from the real sources, over the network, again and again until they
-/// have everything.
+/// A ring is committed instantly; <see cref="RingDecisionTests"/> covers the consensus. Each node adopts it after a delay, or when it
+/// receives a message from a node that has it. New owners stream keys one at a time from the real sources over the network, and retry until
+/// they have them all.
 /// </remarks>
 internal sealed class SimMoves
 {
@@ -18,22 +19,22 @@ internal sealed class SimMoves
 
     public SimMoves(Simulation simulation) => _simulation = simulation;
 
-    /// <summary>Pulls a partition to a node in the place of a <see cref="PullRun"/>; null for none.</summary>
+    /// <summary>If set, replaces <see cref="PullRun"/> for streaming a partition to a node.</summary>
     public Action<SimNode, int, long, IReadOnlyList<SimNode>>? PullWith { get; set; }
 
-    /// <summary>Stores what another node hands over, in the place of <see cref="SimStorage"/>; null for none.</summary>
+    /// <summary>If set, replaces <see cref="SimStorage"/> for storing records that a peer pushes.</summary>
     public Action<SimNode, RecordPush, long, Action<ReplicaReply>>? StoreWith { get; set; }
 
     /// <summary>Whether a node has compared its partitions, as it must before keys become strong.</summary>
     public Func<SimNode, bool> IsCompared { get; set; } = _ => true;
 
-    /// <summary>The most edits that one change of the ring has.</summary>
+    /// <summary>The maximum number of edits in one ring change.</summary>
     public int EditsAtOnce { get; set; } = 1;
 
-    /// <summary>Chance of a change to replace as many members as it may.</summary>
+    /// <summary>The probability that a change replaces as many members as allowed.</summary>
     public double ReplaceChance { get; set; }
 
-    /// <summary>Nodes that are told of no ring. They learn of them where their requests are refused, or from those who ask them.</summary>
+    /// <summary>Nodes that are not sent new rings. They learn of them only from rejected requests and from incoming requests.</summary>
     public IReadOnlyCollection<SimNode> Uninformed { get; set; } = [];
 
     private Chance Chance => _simulation.Chance;
@@ -42,7 +43,7 @@ internal sealed class SimMoves
 
     public bool IsSettled => !_simulation.Ring.IsMoving && Document.PartitionsWanted == 0 && Document.Members.All(member => member.State is RingMemberState.Member or RingMemberState.Removed);
 
-    /// <summary>Some change, if it can be.</summary>
+    /// <summary>Makes a random ring change, if it is valid.</summary>
     public void Edit()
     {
         var spares = new Queue<SimNode>(_simulation.Nodes.Where(node => _simulation.Ring.StateOf(node.Id) is null));
@@ -55,11 +56,11 @@ internal sealed class SimMoves
         }
         catch (RingChangeException)
         {
-            // Too few would be left; or partitions move, or are as few or many as they may be.
+            // Too few members would remain, moves are in progress, or the partition count is at its limit.
         }
     }
 
-    /// <summary>An edit is committed; everybody goes by it, and its moves come to their end.</summary>
+    /// <summary>Commits an edit, and runs until every node has adopted it and its moves are complete.</summary>
     public void Complete(RingEdit edit)
     {
         Decide(RingChange.Apply(Document, [edit]));
@@ -67,7 +68,7 @@ internal sealed class SimMoves
         _simulation.RunUntilQuiet();
     }
 
-    /// <summary>The next step, if one is due.</summary>
+    /// <summary>Advances the moves by one step, if one is due.</summary>
     public void Step()
     {
         foreach (var node in _simulation.Nodes.Where(node => node.IsUp && Chance.Of(0.8)))
@@ -79,7 +80,7 @@ internal sealed class SimMoves
         if (RingMoves.Next(Document, _reports) is { } next) Decide(next);
     }
 
-    /// <summary>A ring is decided, and nodes learn of it late.</summary>
+    /// <summary>Commits a ring, which the nodes receive after a delay.</summary>
     public void Decide(RingDocument document)
     {
         var ring = new Ring(document);
@@ -99,7 +100,7 @@ internal sealed class SimMoves
         foreach (var node in _simulation.Nodes.Where(node => !Uninformed.Contains(node))) _simulation.Events.After(Chance.Between(0, Chance.Of(0.3) ? 400_000 : 20_000), () => node.TakeRing(ring));
     }
 
-    /// <summary>A node has taken a ring: it pulls what comes to it.</summary>
+    /// <summary>Starts streaming a node's incoming partitions after it adopts a ring.</summary>
     public void Pull(SimNode node)
     {
         var ring = node.Ring;
@@ -140,10 +141,10 @@ internal sealed class SimMoves
         };
     }
 
-    /// <summary>How a node introduces itself.</summary>
+    /// <summary>The card that a node presents when it joins.</summary>
     public static MemberCard CardOf(SimNode node) => new(node.Name, node.Id.Value, node.Name, 1, node.DataCenter, "", 1);
 
-    /// <summary>One node pulls one partition. It ends when it has everything, or the ring has gone on.</summary>
+    /// <summary>Streams one partition to one node, until it is complete or a newer ring ends the move.</summary>
     private sealed class PullRun(SimMoves moves, SimNode node, int partition, long epoch, IReadOnlyList<SimNode> sources)
     {
         private int _source;
@@ -156,7 +157,7 @@ internal sealed class SimMoves
 
         private void Ask()
         {
-            // The epoch of a move is that of one number of partitions.
+            // A move's epoch is valid for only one partition count.
             if (partition >= node.Ring.Document.Partitions.Length) return;
             var place = node.Ring.PartitionAt(partition);
             if (place.Phase != MovePhase.Pending || place.ChangedInEpoch != epoch) return;
@@ -168,7 +169,7 @@ internal sealed class SimMoves
             }
 
             var step = ++_step;
-            // What was lost on the way is asked for again.
+            // Retry if the request or its response is lost.
             node.Later(60_000, () =>
             {
                 if (step == _step) Ask();
@@ -196,7 +197,7 @@ internal sealed class SimMoves
 
         private void Take(string? key, Row? row, ulong purgeNumber)
         {
-            // The same answer may come twice.
+            // The response may be duplicated.
             var step = ++_step;
             if (key is null)
             {

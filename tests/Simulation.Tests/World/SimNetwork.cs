@@ -3,7 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Carries what nodes send each other: frames in their order, other messages late, out of order, twice or never. A link is one way; both ways are cut apart.
+/// The network between nodes. Frames arrive in order; other messages may be delayed, reordered, duplicated or lost. Each direction of a
+/// link can be cut separately.
 /// </summary>
 internal sealed class SimNetwork
 {
@@ -15,7 +16,7 @@ internal sealed class SimNetwork
 
     public SimNetwork(Simulation simulation) => _simulation = simulation;
 
-    /// <summary>What a scenario takes off the wire.</summary>
+    /// <summary>Set by a scenario to drop selected messages.</summary>
     public Func<SimNode, SimNode, object, bool> Drops { get; set; } = (_, _, _) => false;
 
     private Faults Faults => _simulation.Faults;
@@ -28,7 +29,7 @@ internal sealed class SimNetwork
 
     public void Heal(SimNode from, SimNode to) => _cut.Remove((from, to));
 
-    /// <summary>True if a message is lost before it gets into a frame.</summary>
+    /// <summary>True if a message is lost before it is added to a frame.</summary>
     public bool Loses(SimNode from, SimNode to, object message)
     {
         if (!IsCut(from, to) && !Chance.Of(Faults.LossChance) && !Drops(from, to, message)) return false;
@@ -36,7 +37,7 @@ internal sealed class SimNetwork
         return true;
     }
 
-    /// <summary>Carries a frame or an acknowledgement of a lane as bytes: behind those before it, and only while the link is whole.</summary>
+    /// <summary>Delivers a serialized frame or acknowledgment in order, unless the link is cut.</summary>
     public void Carry(SimNode from, SimNode to, IProtocolMessage message)
     {
         var (kind, bytes) = (ProtocolCodec.KindOf(message), ProtocolCodec.Encode(message));
@@ -49,11 +50,11 @@ internal sealed class SimNetwork
         }));
     }
 
-    /// <summary>Sends a message; <paramref name="deliver"/> runs at whatever process the receiver is by then.</summary>
+    /// <summary>Sends a message. <paramref name="deliver"/> runs in the receiver's incarnation at the time of arrival.</summary>
     /// <param name="from">The sender.</param>
     /// <param name="to">The receiver.</param>
-    /// <param name="message">What is sent.</param>
-    /// <param name="deliver">What it does there.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="deliver">Handles the message at the receiver.</param>
     public void Send(SimNode from, SimNode to, object message, Action deliver)
     {
         var (stamp, physical) = (from.Clock.Next(), from.Clocks.PhysicalMilliseconds);

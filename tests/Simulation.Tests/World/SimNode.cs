@@ -5,8 +5,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One node: a disk that stays, and a process that comes and goes with a real <see cref="RequestRouter{TClient}"/>, a real <see cref="Coordinator"/> and a
-/// <see cref="SimStorage"/>. It tells the <see cref="Checker"/> what passes between them.
+/// One node: a persistent disk, and a restartable process with a real <see cref="RequestRouter{TClient}"/>, a real
+/// <see cref="Coordinator"/> and a <see cref="SimStorage"/>. It reports the messages between them to the <see cref="Checker"/>.
 /// </summary>
 internal sealed class SimNode : ICoordinatorPort
 {
@@ -18,13 +18,13 @@ internal sealed class SimNode : ICoordinatorPort
     private readonly Dictionary<SimNode, SimLane> _lanes = [];
     private readonly HashSet<ReplicaId> _unreachable = [];
 
-    /// <summary>Those among them to whom the lane has stayed open: they are only not trusted.</summary>
+    /// <summary>The unreachable peers that are only suspected: their lanes are still open.</summary>
     private readonly HashSet<ReplicaId> _laneOpen = [];
 
-    /// <summary>Whose question it is, by the array of its key: each attempt has its own copy.</summary>
+    /// <summary>Maps a request to its attempt by the identity of the key array. Each attempt has its own copy of the key.</summary>
     private readonly ConditionalWeakTable<byte[], Attempt> _attempts = [];
 
-    /// <summary>What waits while the process stands still.</summary>
+    /// <summary>The events deferred while the process is paused.</summary>
     private readonly List<Action> _waiting = [];
 
     private ulong _lastTicket;
@@ -53,7 +53,7 @@ internal sealed class SimNode : ICoordinatorPort
 
     public SimDisk Disk { get; } = new();
 
-    /// <summary>The ring that it goes by.</summary>
+    /// <summary>The node's current ring.</summary>
     public Ring Ring => Disk.Ring ?? Simulation.Ring;
 
     public NodeClock Time { get; }
@@ -62,7 +62,7 @@ internal sealed class SimNode : ICoordinatorPort
 
     public HybridLogicalClock Clock => Clocks.Hybrid;
 
-    /// <summary>Whose clock this process has been told.</summary>
+    /// <summary>The peers whose clock readings this process has received.</summary>
     public HashSet<SimNode> HeardFrom { get; } = [];
 
     public SimStorage Replica { get; private set; }
@@ -73,19 +73,21 @@ internal sealed class SimNode : ICoordinatorPort
 
     public bool IsUp { get; private set; }
 
-    /// <summary>True while the process stands still: it is there, and does nothing.</summary>
+    /// <summary>True while the process is paused: it is alive but does nothing.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Which process it is: answers to an earlier one are not taken.</summary>
+    /// <summary>Incremented when the process ends. Responses to an earlier incarnation are ignored.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>What this node has sent over its lanes, by number: requests of a process that has died may still be taken.</summary>
+    /// <summary>
+    /// The requests sent over lanes, by number. Kept across restarts, because a dead process's requests may still arrive.
+    /// </summary>
     public Dictionary<ulong, Sent> Sent { get; } = [];
 
-    /// <summary>Said by a scenario: it may have missed writes, whatever the others tell.</summary>
+    /// <summary>Set by a scenario: the node may have missed writes, regardless of its peers' hint reports.</summary>
     public bool IsCatchingUp { get; set; }
 
-    /// <summary>What the others have told to hold for this node (<see cref="Simulation.TellsHints"/>).</summary>
+    /// <summary>The hints that peers have reported holding for this node (<see cref="Simulation.TellsHints"/>).</summary>
     public CatchUp CatchUp { get; private set; } = new(isRestart: false);
 
     public void Start()
@@ -106,7 +108,7 @@ internal sealed class SimNode : ICoordinatorPort
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Replica.Purges.Adopt(token, number),
-                // Different in all processes, and in their first bits, as random numbers are.
+                // Unique to each process, and different in the high bits, as random IDs would be.
                 Process = ((Id.Value << 32) + (ulong)Incarnation + 1) * (Simulation.Faults.HasSimilarProposers ? 1 : 0x9E37_79B9_7F4A_7C15),
                 Random = new Random(((int)Id.Value * 1_000) + Incarnation),
             },
@@ -123,13 +125,13 @@ internal sealed class SimNode : ICoordinatorPort
         if (Ring.IsMoving) Simulation.Moves.Pull(this);
     }
 
-    /// <summary>A decided ring is kept, and gone by from now on.</summary>
+    /// <summary>Persists and adopts a committed ring.</summary>
     public void TakeRing(Ring ring)
     {
         if (ring.Epoch <= Ring.Epoch || !IsUp || IsPaused) return;
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{this} goes by ring {ring.Epoch}");
         Disk.Ring = ring;
-        // A read whose owners have changed begins again, and what was answered before does not count.
+        // A read whose owners have changed restarts and discards earlier responses.
         foreach (var (attempt, _) in _tickets.Values)
         {
             if (attempt is not { IsFinished: false }
@@ -157,13 +159,13 @@ internal sealed class SimNode : ICoordinatorPort
         return lane;
     }
 
-    /// <summary>What it holds for others, for the message of a fault.</summary>
+    /// <summary>The handoff state, for failure messages.</summary>
     public string StateOfHandoff => $"{this}: {_handoff}";
 
-    /// <summary>True if nothing lies here but what this node owns.</summary>
+    /// <summary>True if this node holds only data that it owns.</summary>
     public bool HoldsOnlyItsOwn => _handoff!.HoldsOnlyItsOwn;
 
-    /// <summary>There may be hints to be handed over, or rows of partitions that have gone.</summary>
+    /// <summary>Checks for hints to replay and for rows of partitions that have moved away.</summary>
     public void LookAfterHints() => _handoff!.LookAfter();
 
     public void Crash()
@@ -185,10 +187,10 @@ internal sealed class SimNode : ICoordinatorPort
 
     public bool IsReachable(ReplicaId replica) => !_unreachable.Contains(replica);
 
-    /// <summary>Whether something can be sent to another, trusted or not.</summary>
+    /// <summary>Whether messages can be sent to a peer, even a suspected one.</summary>
     public bool IsLaneOpen(ReplicaId replica) => IsReachable(replica) || _laneOpen.Contains(replica);
 
-    /// <summary>What this node now thinks of its way to another.</summary>
+    /// <summary>Updates this node's view of whether a peer is reachable.</summary>
     public void Believe(SimNode other, bool isReachable, bool isLaneOpen = false)
     {
         if (other == this || IsPaused || IsReachable(other.Id) == isReachable) return;
@@ -210,14 +212,14 @@ internal sealed class SimNode : ICoordinatorPort
         Router.OnPeerLost(other.Id);
     }
 
-    /// <summary>A message of another node tells its clock.</summary>
+    /// <summary>Records the clock reading in a peer's message.</summary>
     public void Hear(SimNode from, long physicalMilliseconds)
     {
         HeardFrom.Add(from);
         Clocks.Observe(from.Id, physicalMilliseconds);
     }
 
-    /// <summary>The handshake of a lane, in both directions.</summary>
+    /// <summary>Performs the lane handshake in both directions.</summary>
     private void Greet(SimNode other)
     {
         if (Simulation.Network.IsCut(this, other) || Simulation.Network.IsCut(other, this)) return;
@@ -227,7 +229,7 @@ internal sealed class SimNode : ICoordinatorPort
         Open(other);
     }
 
-    /// <summary>The lane to another is open anew, which does not know until it is told what is held for it.</summary>
+    /// <summary>Reopens the lane to a peer, which then waits for this node's hint report.</summary>
     private void Open(SimNode other)
     {
         if (!Simulation.TellsHints || !other.IsUp) return;
@@ -241,7 +243,7 @@ internal sealed class SimNode : ICoordinatorPort
         return IsCatchingUp || (CatchUp.IsBehind(token) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard));
     }
 
-    /// <summary>Something of this process happens later, if it still lives.</summary>
+    /// <summary>Schedules an action, which runs only if this incarnation is still alive.</summary>
     public void Later(long microseconds, Action action)
     {
         var incarnation = Incarnation;
@@ -251,14 +253,14 @@ internal sealed class SimNode : ICoordinatorPort
         }));
     }
 
-    /// <summary>The process stands still: what comes and what is due waits.</summary>
+    /// <summary>Pauses the process. Messages and timers are deferred.</summary>
     public void Pause()
     {
         IsPaused = true;
         Simulation.Trace.Add($"{this} stands still");
     }
 
-    /// <summary>It goes on, with what has waited in its order.</summary>
+    /// <summary>Resumes the process and runs the deferred events in order.</summary>
     public void Resume()
     {
         if (!IsPaused) return;
@@ -268,14 +270,14 @@ internal sealed class SimNode : ICoordinatorPort
         _waiting.Clear();
     }
 
-    /// <summary>Does something now, or when the process goes on.</summary>
+    /// <summary>Runs an action now, or when the process resumes.</summary>
     public void WhenRunning(Action action)
     {
         if (IsPaused) _waiting.Add(action);
         else action();
     }
 
-    /// <summary>Hands a client's request to the coordinator.</summary>
+    /// <summary>Passes a client's request to the coordinator.</summary>
     public void Coordinate(Call call, ClientRequest request, long remainingMilliseconds, Action<ClientReply> reply)
     {
         if (!Simulation.IsModelled)
@@ -292,7 +294,7 @@ internal sealed class SimNode : ICoordinatorPort
         Start(attempt, attempt.Request, remainingMilliseconds, reply);
     }
 
-    /// <summary>Hands a scan to the coordinator.</summary>
+    /// <summary>Passes a scan to the coordinator.</summary>
     public void Coordinate(Scan scan, long remainingMilliseconds, Action<ClientReply> reply) =>
         Start(null, scan, remainingMilliseconds, reply);
 
@@ -302,7 +304,7 @@ internal sealed class SimNode : ICoordinatorPort
         var attempt = AttemptOf(request);
         if (request is AssignDotRequest && attempt is { Made: not null })
         {
-            // Another dot, behind what the write has met by now.
+            // The write requests a new dot that supersedes the versions it has discovered.
             attempt.Acknowledged.Clear();
             foreach (var (met, knows) in attempt.Unseen) attempt.Answers[met] = attempt.Answers.GetValueOrDefault(met) is { } before ? before.Union(knows ?? DotSet.Empty) : knows;
             attempt.Unseen.Clear();
@@ -310,7 +312,7 @@ internal sealed class SimNode : ICoordinatorPort
 
         if (request is AssignDotRequest dotRequest && Simulation.IsModelled)
         {
-            // From here on nobody listens to what was asked before.
+            // Responses to earlier requests are ignored from here on.
             attempt!.Turn++;
             attempt.DotRequestNumber = number;
             attempt.Past = Simulation.Checker.AsksForDot(attempt, dotRequest);
@@ -334,7 +336,7 @@ internal sealed class SimNode : ICoordinatorPort
         }
     }
 
-    /// <summary>Another node has answered, or its lane.</summary>
+    /// <summary>Handles a response from a peer or from the lane itself.</summary>
     public void Answered(SimAsker caller, ulong number, SimNode from, Sent sent, IProtocolMessage answer)
     {
         if (caller == SimAsker.Router) Router.OnResponse(number, answer);
@@ -345,7 +347,7 @@ internal sealed class SimNode : ICoordinatorPort
     void ICoordinatorPort.Reply(ulong ticket, ClientReply reply)
     {
         if (!_tickets.Remove(ticket, out var waiting))
-            throw new SimulationFault($"{this} answers the ticket {ticket} that nobody holds: {reply}.");
+            throw new SimulationFault($"{this} responded to unknown ticket {ticket}: {reply}.");
         if (waiting.Attempt is not null) Simulation.Checker.Answers(waiting.Attempt, reply);
         waiting.Reply(reply);
     }
@@ -365,7 +367,8 @@ internal sealed class SimNode : ICoordinatorPort
         var (attempt, turn) = (sent.Attempt, sent.Turn);
         if (!_open.ContainsKey(number)) return;
         if (reply is not DotAssigned) _open.Remove(number);
-        // A write whose key has changed under its check reads again, and adds what it learns to what it knew; what was purged meanwhile it forgets.
+        // If the key changed during the condition check, the write reads again and adds to what it knew. After a purge it discards its
+        // earlier reads.
         if (reply is ReplicaRefusal { Reason: RefusalReason.Changed or RefusalReason.StalePurge } refusal && attempt?.DotRequestNumber == number)
         {
             attempt.HasAskedForDot = false;
@@ -375,7 +378,7 @@ internal sealed class SimNode : ICoordinatorPort
         if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn)
             attempt.Answers[from] = attempt.Answers.GetValueOrDefault(from) is { } before ? before.Union(known ?? DotSet.Empty) : known;
         if (reply is DotAssigned assigned && attempt is not null) attempt.Record = assigned.Record;
-        // What it finds at its own replica for owners that had purged, it meets as well.
+        // Versions that the write finds in its local replica, when rereading for owners that have purged, also count as discovered.
         if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
             && RecordMerge.UnseenBy(made, RecordCodec.Decode(held.Record)) is not null)
             attempt.Meets(from, known);
@@ -403,13 +406,13 @@ internal sealed class SimNode : ICoordinatorPort
         return MemoryMarshal.TryGetArray(key, out var array) && array.Array is { Length: > 0 } bytes ? Known(bytes) : null;
     }
 
-    /// <summary>Somebody who is no owner speaks for one that is away: planted.</summary>
+    /// <summary>Planted bug: redirects a read of an unreachable owner to a fallback node.</summary>
     private ReplicaId StandInFor(ReplicaId replica, ReplicaRequest request) =>
         Simulation.Bug == PlantedBug.FallbackSpeaksForOwner && request is ReplicaRead read && !IsReachable(replica)
             ? Simulation.Ring.FallbacksOf(Simulation.Ring.PartitionOf(Token.Of(read.Key.Span)), localDataCenter: "").FirstOrDefault()?.ReplicaId ?? replica
             : replica;
 
-    /// <summary>Looks after deadlines for as long as there are requests.</summary>
+    /// <summary>Checks deadlines periodically while requests are in flight.</summary>
     public void Sweep()
     {
         if (_isSweeping || (Router.Count + Coordinator.Count + Coordinator.BackgroundCount == 0 && Coordinator.IsIdle)) return;

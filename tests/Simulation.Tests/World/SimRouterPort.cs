@@ -2,12 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Who asked a simulated node, and where the answer goes.</summary>
+/// <summary>A client's call and the callback for its response.</summary>
 internal readonly record struct SimCaller(Call Call, Action<ClientReply> Reply);
 
 /// <summary>
-/// What carries requests between a node's real <see cref="RequestRouter{TClient}"/> and the coordinators: its own, or another node's over the
-/// network, as lanes do.
+/// Carries requests from a node's real <see cref="RequestRouter{TClient}"/> to the local coordinator, or over a lane to a remote one.
 /// </summary>
 internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
 {
@@ -23,7 +22,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
 
     private Simulation Simulation => _node.Simulation;
 
-    /// <summary>The real router of a process that starts.</summary>
+    /// <summary>Creates the real router for a starting process.</summary>
     public static RequestRouter<SimCaller> RouterOf(SimNode node)
     {
         var port = new SimRouterPort(node);
@@ -58,7 +57,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
 
     public void Reply(SimCaller client, ClientReply reply) => client.Reply(reply);
 
-    /// <summary>What is sent, with the planted fault if there is one.</summary>
+    /// <summary>The request to send, altered by the planted bug if there is one.</summary>
     private ClientRequest AsSent(RoutedRequest<SimCaller> routed)
     {
         var request = (ClientRequest)routed.Request;

@@ -5,15 +5,15 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// What the storage actor does, for one process of a node: runs the real <see cref="StoreReplica"/> over a <see cref="SimEngine"/>. Tells the
-/// <see cref="Checker"/> what becomes of records.
+/// Replaces the storage actor for one process. It runs the real <see cref="StoreReplica"/> on a <see cref="SimEngine"/> and reports record
+/// changes to the <see cref="Checker"/>.
 /// </summary>
 internal class SimStorage : IStorePort, IStoreObserver
 {
     private readonly StoreReplica _replica;
     private readonly List<(Ask Ask, ReplicaReply Reply, DotSet? Known)> _answers = [];
 
-    /// <summary>What the records know that were made since the last commit, and by that one while it is under way.</summary>
+    /// <summary>The causal histories of records created since the last commit, and of those in the commit in flight.</summary>
     private Dictionary<byte[], DotSet> _made = new(RowKeyComparer.Instance);
     private Dictionary<byte[], DotSet>? _committing;
 
@@ -34,10 +34,10 @@ internal class SimStorage : IStorePort, IStoreObserver
         _replica.Use(node.Ring);
     }
 
-    /// <summary>The ring that everything goes by which this replica takes and gives.</summary>
+    /// <summary>The ring epoch that this replica enforces for all reads and writes.</summary>
     public long TakenEpoch { get; private set; }
 
-    /// <summary>The real index of hints.</summary>
+    /// <summary>The real hint index.</summary>
     public HintIndex Hints { get; } = new();
 
     public PurgeTable Purges { get; }
@@ -48,16 +48,16 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     protected Simulation Simulation => Node.Simulation;
 
-    /// <summary>A newer ring: what was applied before is waited for.</summary>
+    /// <summary>Adopts a newer ring once the writes already applied are durable.</summary>
     public void Take(Ring ring) => _replica.Use(ring);
 
-    /// <summary>Does what somebody asks.</summary>
-    /// <param name="request">What is asked.</param>
-    /// <param name="attempt">For whom; null if for nobody.</param>
-    /// <param name="known">What the record in the request knows.</param>
-    /// <param name="answer">Takes each answer, and what the record in it knows; null for none.</param>
-    /// <param name="ringEpoch">The ring by which it was asked.</param>
-    /// <param name="remainingMilliseconds">How long somebody waits for it.</param>
+    /// <summary>Handles a replica request.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="attempt">The attempt that it belongs to, or null.</param>
+    /// <param name="known">The causal history of the record in the request.</param>
+    /// <param name="answer">Receives each response and the causal history of its record, or null if it has none.</param>
+    /// <param name="ringEpoch">The sender's ring epoch.</param>
+    /// <param name="remainingMilliseconds">The time until the request's deadline.</param>
     public void Handle(
         ReplicaRequest request, Attempt? attempt, DotSet known, Action<ReplicaReply, DotSet?> answer, long ringEpoch = long.MaxValue,
         long remainingMilliseconds = 10_000)
@@ -76,7 +76,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         Step(() => _replica.Handle(new Ask(request, attempt, known, answer), work));
     }
 
-    /// <summary>Merges what another node hands over; answers when all of it is synced.</summary>
+    /// <summary>Merges records that a peer pushed, and responds when all are synced.</summary>
     public void Handle(RecordPush push, IReadOnlyList<DotSet> known, long ringEpoch, Action<ReplicaReply> answer)
     {
         var left = push.Rows.Length;
@@ -91,17 +91,17 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
     }
 
-    /// <summary>The process ends in order.</summary>
+    /// <summary>Shuts down cleanly.</summary>
     public void Close()
     {
         _replica.Close();
         Engine.Close();
     }
 
-    /// <summary>The process ends.</summary>
+    /// <summary>Simulates a crash.</summary>
     public virtual void Crash() => Engine.Crash();
 
-    /// <summary>Merges tables, in as far as it concerns anybody: the real filter looks at every row on disk.</summary>
+    /// <summary>Simulates compaction by running the real expiry filter over every record on disk.</summary>
     public void Compact()
     {
         if (!Node.IsUp) return;
@@ -136,7 +136,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         switch (reply)
         {
             case ReplicaRefusal { Reason: RefusalReason.Unreadable } refusal:
-                throw new SimulationFault($"{Node} cannot do {Trace.Short(ask.Request)}: {refusal.Detail}");
+                throw new SimulationFault($"{Node} cannot execute {Trace.Short(ask.Request)}: {refusal.Detail}");
             case ReplicaRefusal { Reason: RefusalReason.StaleRing or RefusalReason.StalePurge or RefusalReason.Expired } refusal:
                 Simulation.Checker.Sight(refusal.Reason == RefusalReason.StaleRing ? "asked by an older ring" : $"refused: {refusal.Reason}");
                 break;
@@ -215,10 +215,10 @@ internal class SimStorage : IStorePort, IStoreObserver
         Simulation.Checker.Holds(Node, key, became!, known);
     }
 
-    /// <summary>What a request is when the replica gets it.</summary>
+    /// <summary>Lets a subclass alter a request before the replica receives it.</summary>
     protected virtual ReplicaRequest Asked(ReplicaRequest request) => request;
 
-    /// <summary>Writes a batch of the replica.</summary>
+    /// <summary>Writes one of the replica's batches.</summary>
     protected virtual void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced) => Engine.Write(rows, synced);
 
     private bool IsWriter(Token token) => Node.Ring.WriterIdsOf(Node.Ring.PartitionOf(token)).Contains(Node.Id);
@@ -226,7 +226,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     private void AfterReading(Action then) => Node.Later(
         Node.Disk.ReadMicroseconds > 0 ? Node.Disk.ReadMicroseconds : Simulation.Chance.Between(50, 5_000), () => Step(then));
 
-    /// <summary>One step of the replica, and then what it has to tell.</summary>
+    /// <summary>Runs one step of the replica, then delivers its responses.</summary>
     private void Step(Action step)
     {
         step();
@@ -235,8 +235,8 @@ internal class SimStorage : IStorePort, IStoreObserver
         foreach (var (ask, reply, known) in answers) ask.Answer(reply, known);
     }
 
-    /// <summary>The model takes note of a new dot, if there is one.</summary>
-    /// <returns>What the replica's record knows now.</returns>
+    /// <summary>Records a newly assigned dot in the model, if there is one.</summary>
+    /// <returns>The new causal history of the replica's record.</returns>
     private DotSet Bear(Attempt attempt, AssignDotRequest dotRequest, DotSet before, Record? held, Record record)
     {
         var history = Simulation.Checker.HistoryOf(attempt.Call.Key);
@@ -248,20 +248,22 @@ internal class SimStorage : IStorePort, IStoreObserver
             return known;
         }
 
-        if (born is not [var sibling]) throw new SimulationFault($"{attempt} made {held} into {record}: {born.Count} new dots.");
-        // A version that something read supersedes may have a later stamp than that, by a clock that was ahead.
+        if (born is not [var sibling]) throw new SimulationFault($"{attempt} changed {held} to {record}, with {born.Count} new dots.");
+        // A version that is already superseded may have a later timestamp, from a clock that was ahead.
         var late = history.CertainOf(known).FirstOrDefault(other => other.Stamp >= sibling.Timestamp);
-        if (late is not null) throw new SimulationFault($"{attempt} is stamped {sibling.Timestamp}, and supersedes {late} of {late.Stamp}.");
+        if (late is not null)
+            throw new SimulationFault($"{attempt} has timestamp {sibling.Timestamp} but supersedes {late} at {late.Stamp}.");
 
         var request = (WriteRequest)attempt.Request;
         var isWithoutContext = request.Context.IsEmpty && request.Condition.Kind == WriteConditionKind.None;
         var isBlind = history.IsLastWriteWins || (isWithoutContext && !history.KeepsConcurrent);
         if (history.KeepsConcurrent && isWithoutContext && request is Put && record.Siblings.Length == 1)
         {
-            // It has taken the place of all that was held, which it may where no value was left when its coordinator looked at the clock.
+            // The put replaced all stored versions. This is allowed only if none had a live value by the coordinator's clock.
             var now = dotRequest.ExpiredBy is { } expiredBy ? DateTimeOffset.FromUnixTimeMilliseconds(expiredBy) : DateTimeOffset.MinValue;
             var ended = history.LowestOf(known).FirstOrDefault(other => !other.IsDropped && other.ValueAt(now) is not null);
-            if (ended is not null && Simulation.Checker.LooksInside) throw new SimulationFault($"{attempt} ends {ended}, which its writer has not seen: {held} -> {record}.");
+            if (ended is not null && Simulation.Checker.LooksInside)
+                throw new SimulationFault($"{attempt} replaced {ended}, which its writer has not seen: {held} -> {record}.");
             isBlind = ended is null;
         }
 
@@ -277,10 +279,10 @@ internal class SimStorage : IStorePort, IStoreObserver
         return ++Node.Disk.Epoch;
     }
 
-    /// <summary>Who has asked what, and takes the answers.</summary>
+    /// <summary>A request, its model state and the callback for its responses.</summary>
     private sealed record Ask(ReplicaRequest Request, Attempt? Attempt, DotSet Known, Action<ReplicaReply, DotSet?> Answer)
     {
-        /// <summary>What the record knew that the request has made, later ones of the same round notwithstanding.</summary>
+        /// <summary>The causal history of the record that this request produced, excluding later writes in the same batch.</summary>
         public DotSet? Became { get; set; }
     }
 }

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A whole cluster in one thread, from one seed: the same seed gives the same course of events, to the last message.
+/// A deterministic, single-threaded simulation of a whole cluster. The same seed always produces the same events and messages.
 /// </summary>
 /// <remarks>
 /// <para><em>Real</em>: <see cref="RequestRouter{TClient}"/>, <see cref="Coordinator"/> with all its operations and quorums,
@@ -13,28 +13,31 @@ namespace AkkaKv.Simulation.Tests;
 /// <see cref="RequestCheck"/>, contexts, hybrid clocks, <see cref="Replication"/>, <see cref="LaneProtocol"/> with its frames as bytes,
 /// <see cref="StoreReplica"/>, <see cref="HintIndex"/>, <see cref="Handoff"/>, <see cref="StrayCopies"/>, <see cref="HintReports"/>,
 /// <see cref="CatchUp"/>.</para>
-/// <para><em>Simulated</em>: time (<see cref="EventQueue"/>, <see cref="NodeClock"/>); the network (<see cref="SimNetwork"/>: late frames, lost
-/// messages, links cut one way or both); disks (<see cref="SimDisk"/> and <see cref="SimEngine"/>: rows are durable after a sync that takes time, a
-/// crash takes the rest); processes that crash, stop cleanly and start again, or stand still for seconds (<see cref="SimNode"/>); what nodes believe
-/// of each other, late and sometimes wrong (<see cref="FaultSchedule"/>); clients (<see cref="SimClient"/>).</para>
-/// <para><em>Checked</em> by <see cref="Checker"/>, at every step: beside every record travels the set of writes that it knows, kept as
-/// plain sets from the moment each write gets its dot (<see cref="KeyHistory"/>), and
-/// every record in memory holds exactly the versions that nothing it knows supersedes, and its vector covers exactly what it knows;
-/// no dot is given twice;
-/// every read shows exactly the maximal versions among the replicas that answered it, each write once, and its context stands for exactly
-/// that; "not found" is said by R owners that know no value;
-/// a read of R owners knows everything that was acknowledged by W before it began, where any such R and W meet (W + R > N in a data
-/// centre, quorum and quorum in all), and never less than its floor;
-/// a write without a context, or where the last write wins, has replaced all that was acknowledged before it was sent, where any such two W meet;
-/// an acknowledged write is on as many disks of each data centre as its level asks, counting those that hold it with a hint for an owner; a refused
-/// one is nowhere and never will be; conditions hold where a write was made by one;
-/// every request is answered once;
-/// what has expired by the coordinator's clock is not shown and what has not is, and no coordinator stamps or judges by a clock that it
-/// could know to be wrong; where the last write wins, every reader is shown the same one;
-/// after all faults have healed, hints alone make the owners equal, unless a coordinator died with writes behind their answers; no hint is left,
-/// and no copy where nobody put it but for a hint;
-/// and after all keys were read at R = all, the owners hold equal records which know everything that was ever
-/// acknowledged, and a scan shows the same; and once more two hours later, when compaction has dropped what expired.</para>
+/// <para><em>Simulated</em>: time (<see cref="EventQueue"/>, <see cref="NodeClock"/>); the network (<see cref="SimNetwork"/>: delayed
+/// frames, lost messages, links cut in one or both directions); disks (<see cref="SimDisk"/> and <see cref="SimEngine"/>: rows are durable
+/// after an fsync, and a crash loses the rest); processes that crash, stop, restart or pause for seconds (<see cref="SimNode"/>); failure
+/// detection that is late and sometimes wrong (<see cref="FaultSchedule"/>); clients (<see cref="SimClient"/>).</para>
+/// <para><em>Checked</em>: every record carries its causal history as a plain set of writes (<see cref="KeyHistory"/>), which the
+/// <see cref="Checker"/> uses to verify these invariants:</para>
+/// <list type="bullet">
+/// <item>Every record in memory holds exactly the versions that no known write supersedes, and its version vector covers exactly its causal
+/// history. No dot is assigned twice.</item>
+/// <item>A read returns exactly the maximal versions among the responding replicas, each write once, with a context that covers exactly
+/// their history. "Not found" requires R owners that know no value.</item>
+/// <item>A read of R owners sees every write acknowledged before it began, if the quorums must intersect (W + R > N in one data center, or
+/// two cluster-wide quorums). It never returns older data than its context covers.</item>
+/// <item>A write without a context, or a last-write-wins write, replaces every write acknowledged before it was sent, if the two write
+/// quorums must intersect.</item>
+/// <item>An acknowledged write is on as many disks in each data center as its level requires, counting hinted copies. A rejected write is
+/// never applied. A conditional write is applied only if its condition holds.</item>
+/// <item>Every request receives one response.</item>
+/// <item>A value is visible exactly until it expires by the coordinator's clock, and no coordinator uses a clock that it could know is
+/// skewed. Under last-write-wins, all readers see the same winner.</item>
+/// <item>After all faults have healed, hinted handoff alone makes the owners equal, unless a coordinator died while replicating an
+/// acknowledged write. No hints or hinted copies remain.</item>
+/// <item>After all keys are read at R = all, the owners hold equal records that include every acknowledged write, and a scan agrees. This
+/// still holds two hours later, after compaction has dropped expired values.</item>
+/// </list>
 /// </remarks>
 internal sealed class Simulation
 {
@@ -45,7 +48,7 @@ internal sealed class Simulation
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
         PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true)
     {
-        // What is awaited between events must go on in this thread too, and not in one of the test runner.
+        // Continuations between events must also run on this thread, not on a test runner thread.
         SynchronizationContext.SetSynchronizationContext(null);
         Events = new EventQueue();
         Chance = new Chance(seed);
@@ -77,11 +80,12 @@ internal sealed class Simulation
 
     public PlantedBug Bug { get; }
 
-    /// <summary>True where a test drives it step by step.</summary>
+    /// <summary>True if a test drives the simulation step by step.</summary>
     public bool IsScripted { get; }
 
     /// <summary>
-    /// False where the <see cref="Checker"/> follows no writes, because their keys are strong for a while. Such a run has a checker of its own.
+    /// False if the <see cref="Checker"/> does not track writes, because the keys are strong for part of the run. Such a run has its own
+    /// checker.
     /// </summary>
     public bool IsModelled { get; }
 
@@ -93,40 +97,40 @@ internal sealed class Simulation
 
     public ImmutableArray<SimNode> Nodes { get; }
 
-    /// <summary>The newest that was decided; nodes may go by older ones.</summary>
+    /// <summary>The newest committed ring. Nodes may still use older ones.</summary>
     public Ring Ring { get; set; }
 
-    /// <summary>What has the ring changed.</summary>
+    /// <summary>Drives ring changes and partition moves.</summary>
     public SimMoves Moves { get; }
 
-    /// <summary>The same for a node that does not know that the last write wins: planted.</summary>
+    /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>
     public Ring RingWithoutPolicies { get; }
 
-    /// <summary>Beyond it a node's hints become ranges.</summary>
+    /// <summary>The size above which a node collapses hints into ranges.</summary>
     public long HintLimitBytes { get; set; }
 
-    /// <summary>Whether nodes tell each other what they hold for them; a scripted test says when.</summary>
+    /// <summary>Whether nodes send each other hint reports. A scripted test enables this explicitly.</summary>
     public bool TellsHints { get; set; }
 
-    /// <summary>Whether nodes hand over what they hold for others; a scripted test says when.</summary>
+    /// <summary>Whether nodes replay hints. A scripted test enables this explicitly.</summary>
     public bool HandsOver { get; set; }
 
     public ImmutableArray<string> Keys { get; private set; } = [];
 
-    /// <summary>A cluster with nothing but what a test does to it, N=3, W=2, R=2. Replica ids ascend in the order of the names.</summary>
+    /// <summary>A cluster without random faults or clients; N=3, W=2, R=2. Replica IDs ascend in the order of the names.</summary>
     public static Simulation Scripted(params IReadOnlyList<string> names) =>
         ScriptedIn(1, names);
 
-    /// <summary>The same with several data centres, to which the nodes belong by turns, N=3 in each.</summary>
+    /// <summary>A scripted cluster whose nodes are assigned to data centers round-robin, with N=3 in each.</summary>
     public static Simulation ScriptedIn(int dataCenters, IReadOnlyList<string> names, PlantedBug bug = PlantedBug.None, int spares = 0) => new(
         1, Faults.None, names, replicas: 3, writeQuorum: 2, readQuorum: 2, bug, isTraced: false, isScripted: true,
         dataCenters: dataCenters, spares: spares);
 
-    /// <summary>A cluster with the faults that a seed draws, for a test that brings clients of its own; N=3, W=2, R=2.</summary>
+    /// <summary>A cluster with the seed's random faults, for a test that supplies its own clients; N=3, W=2, R=2.</summary>
     public static Simulation WithFaults(int seed, int nodes) =>
         With(Faults.Draw(new Chance(seed)) with { StrayCopyEveryMilliseconds = 0 }, seed, nodes);
 
-    /// <summary>The same with given faults.</summary>
+    /// <summary>A cluster with the given faults, for a test that supplies its own clients.</summary>
     public static Simulation With(
         Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true) =>
         new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled);
@@ -135,8 +139,8 @@ internal sealed class Simulation
     public static IReadOnlyList<string> Names(int count) =>
         [.. Enumerable.Range(0, count).Select(place => ((char)('A' + place)).ToString())];
 
-    /// <summary>Runs a seed to its end; throws <see cref="SimulationFault"/>.</summary>
-    /// <returns>What was seen to happen.</returns>
+    /// <summary>Runs a seed to completion. Throws <see cref="SimulationFault"/> on a violation.</summary>
+    /// <returns>The coverage counters.</returns>
     public static IReadOnlyDictionary<string, int> Run(
         int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null, bool looksInside = true)
     {
@@ -148,7 +152,7 @@ internal sealed class Simulation
             bug, trace is not null, isScripted: false, looksInside), trace);
     }
 
-    /// <summary>Runs a seed in which members come and go, N=3, W=2, R=2; with the faults that it draws, or with none.</summary>
+    /// <summary>Runs a seed in which members join and leave, with or without random faults; N=3, W=2, R=2.</summary>
     public static IReadOnlyDictionary<string, int> RunMoving(
         int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null, bool hasFaults = true)
     {
@@ -158,7 +162,7 @@ internal sealed class Simulation
         var simulation = new Simulation(
             seed, faults, Names(shape.Between(3, 5) + spares), replicas: 3, writeQuorum: 2, readQuorum: 2, bug, trace is not null, isScripted: false,
             spares: spares);
-        // The planted bug is found while one member after the other comes or goes.
+        // The planted bug is found when members join or leave one at a time.
         if (bug != PlantedBug.None) return Run(simulation, trace);
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (shape.OneOf([1, 1, 4]), shape.OneOf([0, 0, 0.3]));
         if (shape.Of(0.2)) simulation.Moves.Uninformed = [simulation.Nodes[^1]];
@@ -181,7 +185,7 @@ internal sealed class Simulation
         }
         catch (Exception e) when (e is not SimulationFault)
         {
-            throw new SimulationFault($"A part that is real threw: {e.Message}", e);
+            throw new SimulationFault($"Production code threw an exception: {e.Message}", e);
         }
         finally
         {
@@ -203,7 +207,7 @@ internal sealed class Simulation
 
     public ClientWrite NewWrite(ReadOnlyMemory<byte>? value) => new(++_lastWrite, value is { } bytes ? Encoding.UTF8.GetString(bytes.Span) : null);
 
-    /// <summary>Sends a call to a node; where the node is down or dies, there is no answer.</summary>
+    /// <summary>Sends a call to a node. There is no response if the node is down or dies.</summary>
     public void Submit(SimNode node, Call call, Action<ClientReply> reply)
     {
         call.IsOfQuietDay = Faults.AreNone;
@@ -225,21 +229,21 @@ internal sealed class Simulation
         }
     }
 
-    /// <summary>Lets events happen until something is so; throws if it never is.</summary>
+    /// <summary>Runs events until a condition holds, and throws if it never does.</summary>
     public void RunUntil(Func<bool> isSo, string what)
     {
         for (var events = 0; !isSo(); events++)
         {
-            if (events > MaximumEvents || !Events.Step()) throw new SimulationFault($"It never happened that {what}.");
+            if (events > MaximumEvents || !Events.Step()) throw new SimulationFault($"The expected condition was never reached: {what}.");
         }
     }
 
-    /// <summary>Lets everything happen that is under way.</summary>
+    /// <summary>Runs events until none remain.</summary>
     public void RunUntilQuiet()
     {
         for (var events = 0; Events.Step(); events++)
         {
-            if (events > MaximumEvents) throw new SimulationFault("It never comes to rest.");
+            if (events > MaximumEvents) throw new SimulationFault("The simulation never became idle.");
         }
     }
 
@@ -249,7 +253,7 @@ internal sealed class Simulation
         var members = nodes.Select(node =>
             new RingMember(node.Name, node.Id, node.Name, 1, node.DataCenter, "", 1, RingMemberState.Member)).ToList();
         var wished = ClaimPlanner.ReplicasOf(members, replicas, new Dictionary<string, int>());
-        // A test that goes by names finds its owners where they follow each other.
+        // In scripted tests, a partition's owners are consecutive nodes, so that a test can refer to them by name.
         ImmutableArray<int> InTurn(int partition) =>
         [
             .. wished.SelectMany(dataCenter =>
@@ -291,13 +295,14 @@ internal sealed class Simulation
         RunUntilQuiet();
         Checker.HandedOver(
             areWhole: drawn is { CrashEveryMilliseconds: 0, CleanStopEveryMilliseconds: 0 } && Bug != PlantedBug.DotForgotten,
-            // Behind a range nobody knows which copies were held for it alone: one that came while it was settled may stay, harmless, until a purge asks.
+            // A hinted range does not record which copies were kept only for it. A copy that arrived during its replay may remain,
+            // harmlessly, until the next purge.
             hasStrayCopies: drawn.StrayCopyEveryMilliseconds > 0 || drawn.HintLimitBytes < long.MaxValue);
         var lastReads = ReadAll();
         Checker.Converged(lastReads);
         ClusterScan.Verify(this);
 
-        // What expired is dropped two hours later, and stays expired.
+        // Two hours later, compaction drops expired values, and they must stay expired.
         Events.After(2 * 60 * 60 * 1_000_000L, () => { });
         RunUntilQuiet();
         faults.ExchangeClocks();
@@ -307,15 +312,17 @@ internal sealed class Simulation
         Checker.Converged(lastReads);
         ClusterScan.Verify(this);
         if (Nodes.Any(node => node.Router.Count + node.Coordinator.Count + node.Coordinator.BackgroundCount > 0))
-            throw new SimulationFault("A router or coordinator still holds requests when all is quiet.");
+            throw new SimulationFault("A router or coordinator still holds requests although the cluster is idle.");
     }
 
-    /// <summary>Moves come to their end, and every node goes by the last ring.</summary>
+    /// <summary>Runs until all moves are complete and every node has adopted the latest ring.</summary>
     public void Settle()
     {
         for (var step = 0; !Moves.IsSettled; step++)
         {
-            if (step > 1_000) throw new SimulationFault($"The moves of ring {Ring.Epoch} never come to their end. {string.Join("; ", Nodes.Select(node => node.StateOfHandoff))}");
+            if (step > 1_000)
+                throw new SimulationFault(
+                    $"The moves of ring {Ring.Epoch} never completed. {string.Join("; ", Nodes.Select(node => node.StateOfHandoff))}");
             foreach (var node in Nodes) node.TakeRing(Ring);
             Moves.Step();
             var isLater = false;
@@ -326,11 +333,11 @@ internal sealed class Simulation
         foreach (var node in Nodes) node.TakeRing(Ring);
     }
 
-    /// <summary>Those that a client may ask, when all is well.</summary>
+    /// <summary>The ring members, which can serve clients once all faults have healed.</summary>
     public IReadOnlyList<SimNode> Members => [.. Nodes.Where(node => Ring.MemberOf(node.Id) is not null)];
 
     /// <summary>Reads every key at R = all, twice.</summary>
-    /// <returns>What the last reads saw.</returns>
+    /// <returns>The writes that the last read of each key saw.</returns>
     private Dictionary<string, DotSet> ReadAll()
     {
         Dictionary<string, DotSet> lastReads = [];
@@ -340,7 +347,7 @@ internal sealed class Simulation
             {
                 var reply = Answer(Chance.OneOf(Members), new Call { Request = new Get(key) { R = Consistency.All } });
                 if (reply is not (Protocol.Found or NotFound))
-                    throw new SimulationFault($"All is well, and a read of {key} is answered {Trace.Short(reply)}.");
+                    throw new SimulationFault($"A read of {key} in a healthy cluster returned {Trace.Short(reply)}.");
                 lastReads[key] = Checker.KnownBy(key, reply);
             }
 
@@ -350,7 +357,7 @@ internal sealed class Simulation
         return lastReads;
     }
 
-    /// <summary>Sends a call and waits for its answer.</summary>
+    /// <summary>Sends a call and waits for its response.</summary>
     public ClientReply Answer(SimNode node, Call call)
     {
         ClientReply? answer = null;

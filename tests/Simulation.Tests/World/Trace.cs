@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The course of events, kept where somebody will read it.</summary>
+/// <summary>The event log of a run, recorded only when tracing is enabled.</summary>
 internal sealed class Trace
 {
     private readonly EventQueue _events;
@@ -20,7 +20,7 @@ internal sealed class Trace
 
     public IReadOnlyList<string> Lines => _lines;
 
-    /// <summary>A message in few words.</summary>
+    /// <summary>Formats a message concisely.</summary>
     public static string Short(object message) => message switch
     {
         Found found => $"Found {string.Join(" | ", found.Versions.Select(Short))}{(found.IsSloppy ? " sloppy" : "")}",
