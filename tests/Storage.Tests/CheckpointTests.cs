@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>A checkpoint is a sound store of one moment, whatever happens to the store it was made of.</summary>
+/// <summary>A checkpoint is a valid point-in-time copy, independent of its source store.</summary>
 public sealed class CheckpointTests
 {
     private const string Copy = "/copy";
@@ -32,7 +32,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task Checkpoint_and_store_should_go_their_own_ways()
+    public async Task Checkpoint_and_store_should_be_independent()
     {
         var files = new FaultInjectionFileSystem();
         await using var store = Rows.Open(files, Options);
@@ -96,7 +96,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task Checkpoints_made_while_writes_go_on_should_each_be_of_one_moment()
+    public async Task Checkpoints_taken_during_writes_should_each_be_consistent()
     {
         const int Checkpoints = 10;
         var files = new FaultInjectionFileSystem();
@@ -105,7 +105,7 @@ public sealed class CheckpointTests
         var acknowledged = 0;
         var writer = Task.Run(async () =>
         {
-            // Row n says that all before it were written; a counter is overwritten with each.
+            // Row n implies that all earlier rows were written. Each write also overwrites a counter.
             for (var row = 0; !stop.IsCancellationRequested; row++)
             {
                 var batch = new WriteBatch();

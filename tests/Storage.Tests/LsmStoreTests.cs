@@ -67,7 +67,7 @@ public sealed class LsmStoreTests
     }
 
     [Fact]
-    public async Task Scan_should_show_the_moment_of_its_call()
+    public async Task Scan_should_be_a_snapshot_as_of_its_call()
     {
         await using var store = Rows.Open(_files);
         await store.PutAsync("a", "old");
@@ -111,7 +111,7 @@ public sealed class LsmStoreTests
     }
 
     [Fact]
-    public async Task Memory_should_know_what_it_holds_and_what_no_filter_admits()
+    public async Task Memory_lookup_should_resolve_cached_rows_and_keys_that_filters_exclude()
     {
         await using var store = Rows.Open(_files);
         await store.PutAsync("a", "1");
@@ -133,9 +133,11 @@ public sealed class LsmStoreTests
         Assert.Equal(MemoryLookup.Absent, store.TryGetFromMemory("m"u8, out _));
     }
 
-    /// <summary>Rows in the open memtable, in closed ones, in tables and in a dropped range; more keys than are searched at once.</summary>
+    /// <summary>
+    /// Rows in the active memtable, immutable memtables, tables and a dropped range, with more keys than are searched at once.
+    /// </summary>
     [Fact]
-    public async Task Memory_should_know_of_many_rows_what_it_knows_of_each()
+    public async Task Batched_memory_lookup_should_match_single_lookups()
     {
         await using var store = Rows.Open(_files, new StorageOptions { MemtableLimitBytes = 1 << 16 });
         for (var row = 0; row < 600; row++)
@@ -148,7 +150,7 @@ public sealed class LsmStoreTests
         for (var place = 0; place < keys.Length; place++)
         {
             var (lookup, value) = (rows[place].Lookup, Rows.Text(rows[place].Value));
-            // A flush between the two lookups may have moved the row out of memory, a read its block into the cache.
+            // Between the two lookups, a flush may have moved the row out of memory, or a read may have cached its block.
             var alone = store.TryGetFromMemory(keys[place].Span, out _);
             Assert.True(lookup == alone || (lookup == MemoryLookup.Found && alone == MemoryLookup.OnDisk) || lookup == MemoryLookup.OnDisk, $"{Rows.Text(keys[place])}: {lookup}, {alone}");
             if (lookup == MemoryLookup.Found)
@@ -196,7 +198,7 @@ public sealed class LsmStoreTests
     }
 
     [Fact]
-    public async Task Opening_should_delete_what_nothing_needs()
+    public async Task Opening_should_delete_obsolete_files()
     {
         await using (var store = Rows.Open(_files))
             await store.PutAsync("a", "1");
@@ -229,7 +231,7 @@ public sealed class LsmStoreTests
     }
 
     [Fact]
-    public async Task Flush_should_leave_the_log_behind()
+    public async Task Flush_should_make_the_log_obsolete()
     {
         await using var store = Rows.Open(_files);
         var before = _files.ListFiles("/store").Single(name => name.EndsWith(".log"));
@@ -237,7 +239,7 @@ public sealed class LsmStoreTests
 
         await store.FlushAsync();
 
-        // What it held is in a table; only its space is still wanted.
+        // The log's rows are in a table, so it is kept only for recycling.
         Assert.NotEqual(before, _files.ListFiles("/store").Where(name => name.EndsWith(".log")).Max(StringComparer.Ordinal));
         _files.Delete($"/store/{before}");
         await using var again = Rows.Open(_files.AfterCrash());

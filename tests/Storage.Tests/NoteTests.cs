@@ -7,7 +7,7 @@ public sealed class NoteTests
     private static readonly StorageOptions Small = new() { MemtableLimitBytes = 4096, CommitLogSpaceBytes = 8192, BlockBytes = 256 };
 
     [Fact]
-    public async Task Notes_of_the_log_should_be_told_again_in_order_and_batches_without_one_too()
+    public async Task Notes_should_be_replayed_in_order_including_batches_without_one()
     {
         var files = new FaultInjectionFileSystem();
         var (first, second) = (new Keeper(), new Keeper());
@@ -24,7 +24,7 @@ public sealed class NoteTests
     }
 
     [Fact]
-    public async Task Keeper_should_be_asked_to_keep_before_a_log_goes_and_told_what_is_gone()
+    public async Task Keeper_should_persist_before_a_log_is_removed_and_be_notified_afterward()
     {
         var files = new FaultInjectionFileSystem();
         var (first, second) = (new Keeper(), new Keeper());
@@ -41,11 +41,11 @@ public sealed class NoteTests
     }
 
     /// <summary>
-    /// A model of what the keeper is for: a sum over the rows. What was kept last and the notes since must be the sum of the rows that are
-    /// found, after a crash at any call.
+    /// Models the keeper as a sum over the rows. After a crash at any call, its last persisted sum plus the replayed notes must equal the
+    /// sum of the recovered rows.
     /// </summary>
     [Fact]
-    public async Task What_was_kept_and_the_notes_since_should_be_what_the_rows_are_after_a_crash_at_any_call()
+    public async Task Persisted_state_and_replayed_notes_should_match_the_rows_after_a_crash_at_any_call()
     {
         for (var call = 1; ; call++)
         {
@@ -66,11 +66,11 @@ public sealed class NoteTests
             }
             catch (Exception failure) when (failure is IOException or StorageReadOnlyException)
             {
-                // That is where this run ends.
+                // The injected crash ends this run.
             }
 
             if (store is not null) await store.DisposeAsync();
-            // What the keeper has kept is on a disk of its own here.
+            // In this test, the keeper's state is on a separate disk.
             var second = new Keeper { Count = keeper.KeptCount, Sequence = keeper.KeptSequence };
             await using var found = Open(files.AfterCrash(), second);
             Assert.True(second.Gone <= keeper.KeptSequence, $"call {call}: notes up to {second.Gone} are gone, {keeper.KeptSequence} was kept");
@@ -80,7 +80,7 @@ public sealed class NoteTests
     }
 
     [Fact]
-    public async Task Drop_should_be_told_before_and_after()
+    public async Task Keeper_should_be_notified_before_and_after_a_drop()
     {
         var keeper = new Keeper();
         await using var store = Open(new FaultInjectionFileSystem(), keeper);
@@ -101,7 +101,7 @@ public sealed class NoteTests
             await store.PutAsync("b", "value");
         }
 
-        // The row of b is in a log of the version without notes: whatever was kept, it is not in it.
+        // Row b is in a log format without notes, so the keeper's persisted state cannot include it.
         var keeper = new Keeper();
         await using (Open(files, keeper)) Assert.Equal(["begin 1", "2 ", "begin 2", "keep"], keeper.Heard);
         Assert.Empty(StoreVerifier.Verify(Rows.Directory, files).Faults);
@@ -116,7 +116,7 @@ public sealed class NoteTests
         await store.CommitAsync(batch);
     }
 
-    /// <summary>Writes down what it hears, and counts rows: one for each batch.</summary>
+    /// <summary>Records its callbacks, and counts one row per batch.</summary>
     private sealed class Keeper : INoteKeeper
     {
         private readonly List<string> _heard = [];

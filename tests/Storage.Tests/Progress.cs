@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Says the seed at the beginning of a test that may be a heavy run, and after every twentieth of it how far it is.</summary>
+/// <summary>Prints the seed at the start of a potentially long test, and its progress at every 5%.</summary>
 internal sealed class Progress
 {
     private const int Reports = 20;

@@ -2,14 +2,14 @@ using System.Text;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Stores in terms of strings, for tests that compare them with dictionaries.</summary>
+/// <summary>String-based store helpers, for tests that compare a store with a dictionary.</summary>
 internal static class Rows
 {
     public const string Directory = "/store";
 
     public static byte[] Bytes(string text) => Encoding.Latin1.GetBytes(text);
 
-    /// <summary>Rows in descending order, so many that they are inserted while they are synced.</summary>
+    /// <summary>Rows in descending order, enough of them to be inserted during their fsync.</summary>
     public static WriteBatch LargeBatch()
     {
         var batch = new WriteBatch();

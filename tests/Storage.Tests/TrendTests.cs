@@ -10,7 +10,7 @@ public sealed class TrendTests
     [InlineData(new double[] { 100, 100, 100, 50, 88, 88 }, 0.88, "falls")]
     [InlineData(new double[] { 10, 20, 30, 40 }, 4, "grows")]
     [InlineData(new double[] { 7, 900, 900, 900, 7 }, 1, "flat")]
-    public void Slope_should_be_the_last_third_by_the_first(double[] windows, double slope, string verdict)
+    public void Slope_should_be_the_last_third_divided_by_the_first(double[] windows, double slope, string verdict)
     {
         var trend = Trend.Of(windows)!;
         Assert.Equal(slope, trend.Slope, 9);
@@ -18,11 +18,11 @@ public sealed class TrendTests
     }
 
     [Fact]
-    public void One_odd_window_should_not_make_a_trend() =>
+    public void One_outlier_should_not_make_a_trend() =>
         Assert.Equal("flat", Trend.Of([5, 5, 800, 5, 5, 5, 5, 5, 5, 900, 5, 5])!.Verdict);
 
     [Fact]
-    public void A_figure_that_stays_zero_should_be_flat_and_one_that_leaves_it_should_grow()
+    public void Metric_should_be_flat_while_zero_and_grow_when_it_leaves_zero()
     {
         Assert.Equal("flat", Trend.Of([0, 0, 0])!.Verdict);
         Assert.Equal("grows", Trend.Of([0, 0, 1])!.Verdict);

@@ -2,15 +2,12 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Testing;
 
-/// <summary>
-/// A file system in memory that knows what is durable and what is not, and does its worst with the rest.
-/// </summary>
+/// <summary>An in-memory file system that tracks what is durable, and loses or tears everything else in a crash.</summary>
 /// <remarks>
-/// Bytes are durable once their file was synced; names (creations, renames, deletions) once their directory was. At a crash every unsynced file keeps
-/// nothing, all, a prefix or a sieve of its new bytes, with the old ones in their place where it was written over, and every unsynced change of a
-/// name happens or not, each by itself, so later ones may survive without earlier ones. <see cref="OnCall"/> decides call by call what fails and
-/// where the power goes; <see cref="AfterCrash"/> is the machine that comes up again. The same seed and the same order of calls give the same
-/// outcome.
+/// Data is durable once its file is synced; creations, renames and deletions once their directory is. In a crash, each file keeps none,
+/// all, a prefix or random sectors of its unsynced data, with the old bytes in place of lost overwrites. Each unsynced directory change
+/// survives independently, so a later one may survive without an earlier one. <see cref="OnCall"/> decides which calls fail or lose power,
+/// and <see cref="AfterCrash"/> returns the state after a reboot. The same seed and call order give the same outcome.
 /// </remarks>
 public sealed class FaultInjectionFileSystem : IFileSystem
 {
@@ -30,16 +27,16 @@ public sealed class FaultInjectionFileSystem : IFileSystem
 
     private FaultInjectionFileSystem(Random random) => _random = random;
 
-    /// <summary>Asked before every call, on the calling thread and outside any lock, so it may also wait for something.</summary>
+    /// <summary>Chooses the fault for each call. Runs on the calling thread outside any lock, so it may block.</summary>
     public Func<IoCall, IoFault>? OnCall { get; set; }
 
     /// <summary>Calls so far.</summary>
     public int Calls { get; private set; }
 
-    /// <summary>All files together cannot grow beyond this; null is no bound.</summary>
+    /// <summary>The limit on the total size of all files, or null for none.</summary>
     public long? CapacityBytes { get; set; }
 
-    /// <summary>Size of all files together.</summary>
+    /// <summary>The total size of all files.</summary>
     public long UsedBytes
     {
         get
@@ -56,7 +53,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
             _crashed = true;
     }
 
-    /// <summary>The file system as it comes up again after a crash now. This one is dead from then on.</summary>
+    /// <summary>Crashes this file system and returns the state found after a reboot.</summary>
     public FaultInjectionFileSystem AfterCrash()
     {
         lock (_gate)
@@ -75,7 +72,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
         }
     }
 
-    /// <summary>An independent copy in which everything is durable, as after an orderly shutdown of the machine.</summary>
+    /// <summary>An independent copy in which everything is durable, as after a clean shutdown.</summary>
     public FaultInjectionFileSystem Copy()
     {
         lock (_gate)
@@ -88,7 +85,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
         }
     }
 
-    /// <summary>Replaces a file's content behind the back of whoever wrote it.</summary>
+    /// <summary>Replaces a file's content without its writer noticing.</summary>
     public void Overwrite(string path, ReadOnlySpan<byte> content)
     {
         lock (_gate)
@@ -211,7 +208,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
         }
     }
 
-    /// <summary>A name that goes, a name that comes, or both at once.</summary>
+    /// <summary>A removed name, an added name, or both for a rename.</summary>
     private sealed record NameChange(string? Directory, string? Removed, string? Added, MemoryFile File)
     {
         public void ApplyTo(Dictionary<string, MemoryFile> names)

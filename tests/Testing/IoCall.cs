@@ -28,15 +28,15 @@ public enum IoFault
 {
     None,
 
-    /// <summary>The call throws. An append may have left a prefix; a sync may have lost what it was asked to write, for good.</summary>
+    /// <summary>The call throws. An append may have written a prefix, and an fsync may have permanently lost its data.</summary>
     Fail,
 
     /// <summary>The call claims success and has no effect: a canary that must be caught.</summary>
     Lie,
 
-    /// <summary>The power goes: the call may or may not have had its effect, and no later call has any.</summary>
+    /// <summary>Power is lost: the call may or may not take effect, and no later call does.</summary>
     Crash,
 }
 
-/// <summary>What every call to a file system throws from its crash on.</summary>
+/// <summary>Thrown by every call to a file system that has crashed.</summary>
 public sealed class SimulatedCrashException() : IOException("The simulated machine has lost its power.");

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// Loopback ports that stay free until they are used: below the range from which the system gives out ports for connections, each handed out once,
-/// and of a block that no other test process has.
+/// Reserves loopback ports that stay free until used. They lie below the ephemeral range, in a block that belongs to this test process
+/// alone.
 /// </summary>
 public static class LoopbackPorts
 {
@@ -16,15 +16,15 @@ public static class LoopbackPorts
 
     private static readonly Lock Gate = new();
 
-    /// <summary>Open as long as this process lives: who finds it locked takes another block.</summary>
+    /// <summary>Locks the block for the lifetime of this process, so that other processes choose another.</summary>
     private static FileStream? _block;
     private static int _firstOfBlock;
     private static int _next;
 
     public static int Reserve() => Reserve(1);
 
-    /// <summary>Reserves ports that follow each other.</summary>
-    /// <returns>The first of them.</returns>
+    /// <summary>Reserves consecutive ports.</summary>
+    /// <returns>The first port.</returns>
     public static int Reserve(int count)
     {
         lock (Gate)
@@ -32,7 +32,7 @@ public static class LoopbackPorts
             if (_block is null) TakeBlock();
             for (var tried = 0; tried < 2 * BlockPorts; tried++)
             {
-                // Those of long ago are free again.
+                // Wrap around: the oldest reservations are free again by now.
                 if (_next + count > BlockPorts) _next = 0;
                 var first = _firstOfBlock + _next;
                 if (Enumerable.Range(first, count).All(IsFree))
@@ -61,7 +61,7 @@ public static class LoopbackPorts
             }
             catch (IOException)
             {
-                // Another process has it.
+                // Another process holds this block.
             }
         }
 

@@ -1,8 +1,8 @@
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// A file in two copies: what the system shows, and what is on the disk. A crash leaves the second, plus some of what was not synced: sector
-/// by sector what was written or what had stood there, and one size or the other.
+/// A file with two images: the page cache and the disk. A crash leaves the disk image plus some unsynced changes. Each sector has either
+/// its old or its new content, and the file has either its old or its new size.
 /// </summary>
 internal sealed class MemoryFile
 {
@@ -28,10 +28,10 @@ internal sealed class MemoryFile
 
     public int Length => _shown.Length;
 
-    /// <summary>A file that shows the same, all of it durable.</summary>
+    /// <summary>A fully durable copy with the same visible content.</summary>
     public MemoryFile Copy() => new(_shown.Copy());
 
-    /// <summary>Writes at an offset, over what is there or behind it.</summary>
+    /// <summary>Writes at an offset, overwriting or extending the file.</summary>
     public void Write(int offset, ReadOnlySpan<byte> bytes)
     {
         _shown.Write(offset, bytes);
@@ -39,7 +39,7 @@ internal sealed class MemoryFile
             _unsynced.Add(sector);
     }
 
-    /// <summary>Cuts the file, or makes it longer by zeros that take no memory here.</summary>
+    /// <summary>Truncates the file, or extends it with zeros that use no memory.</summary>
     public void SetLength(int length) => _shown.SetLength(length);
 
     public void Sync()
@@ -51,8 +51,8 @@ internal sealed class MemoryFile
     }
 
     /// <summary>
-    /// What the kernel does when a write-back fails: pages that did not reach the disk are shown as before but count as written, so no
-    /// later sync brings them there.
+    /// Mimics the kernel after a failed writeback: pages that did not reach the disk stay readable but are marked clean, so no later fsync
+    /// writes them.
     /// </summary>
     public void FailSync(Random random)
     {
@@ -75,7 +75,7 @@ internal sealed class MemoryFile
         return content;
     }
 
-    /// <summary>What is found after the power has come back: nothing, all, a prefix or a sieve of what was not synced.</summary>
+    /// <summary>The file after a power loss, with none, all, a prefix or random sectors of the unsynced data.</summary>
     public MemoryFile AfterCrash(Random random)
     {
         var survivor = _durable.Copy();
@@ -105,7 +105,7 @@ internal sealed class MemoryFile
         target.SetLength(Length);
     }
 
-    /// <summary>Up to a byte, in order of offsets; the new size comes with the last.</summary>
+    /// <summary>Writes the unsynced data in offset order up to a random byte. The new size is applied last.</summary>
     private void WritePrefix(Image target, Random random)
     {
         if (_unsynced.Count == 0)
@@ -117,14 +117,14 @@ internal sealed class MemoryFile
         WriteBack(target, _unsynced.ElementAt(whole), random.Next(SectorBytes + 1));
     }
 
-    /// <summary>Some sectors, not necessarily the first; of the others nothing.</summary>
+    /// <summary>Writes a random subset of the unsynced sectors.</summary>
     private void WriteSome(Image target, Random random)
     {
         foreach (var sector in _unsynced.Where(_ => random.Next(3) > 0))
             WriteBack(target, sector, SectorBytes);
     }
 
-    /// <summary>The first bytes of a sector as it is shown.</summary>
+    /// <summary>Writes the first bytes of a cached sector.</summary>
     private void WriteBack(Image target, int sector, int bytes)
     {
         var start = sector * SectorBytes;
@@ -133,7 +133,7 @@ internal sealed class MemoryFile
         target.Write(start, content);
     }
 
-    /// <summary>Bytes, and behind them zeros up to a length.</summary>
+    /// <summary>File content, padded with implicit zeros up to its length.</summary>
     private sealed class Image
     {
         private byte[] _bytes;

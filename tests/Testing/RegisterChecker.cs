@@ -5,21 +5,21 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// Whether a history of one key is linearizable: some order of the operations explains all answers, each at one moment between its call and its
-/// answer. What has no answer may have happened or not.
+/// Checks that one key's history is linearizable: some order of the operations explains all responses, with each operation taking effect
+/// between its invocation and its response. An operation without a response may or may not have taken effect.
 /// </summary>
 /// <remarks>
-/// A search that remembers what it has tried (Wing and Gong, 1993; Lowe, "Testing for linearizability", 2017). Its state is the value and what is
-/// known of the revision. That rises with every change, so it leaves little room for writes whose fate nobody knows, which would make the search
-/// long.
+/// A memoized search (Wing and Gong, 1993; Lowe, "Testing for linearizability", 2017). The state is the value and what is known about the
+/// revision. The revision increases with every change, which prunes most placements of writes with an unknown outcome.
 /// </remarks>
 public sealed class RegisterChecker
 {
-    /// <summary>The operations of a history are the bits of a number.</summary>
+    /// <summary>Sets of operations are stored as 64-bit masks.</summary>
     public const int OperationLimit = 64;
 
     /// <summary>
-    /// A history that takes more steps than this counts as linearizable. One of tens of thousands does, with many writes without an answer.
+    /// A history that needs more steps than this is assumed to be linearizable. This affects one in tens of thousands, with many writes
+    /// that have no response.
     /// </summary>
     private const int StepLimit = 200_000;
 
@@ -27,16 +27,16 @@ public sealed class RegisterChecker
     private readonly long _clockSpread;
     private readonly ulong _answered;
 
-    /// <summary>For each operation the one before which it takes effect, if ever, as a bit; 0 for none.</summary>
+    /// <summary>For each operation, the bit of the operation that it must precede if it takes effect; 0 for none.</summary>
     private readonly ulong[] _next;
 
-    /// <summary>The revisions that the answers show; 0 for none.</summary>
+    /// <summary>The revision in each response; 0 for none.</summary>
     private readonly ulong[] _revisions;
     private readonly HashSet<(ulong Done, State State)> _tried = [];
 
     private RegisterChecker(IEnumerable<RegisterOperation> history, long clockSpread)
     {
-        // A read without an answer explains nothing.
+        // A read without a response does not constrain the history.
         var telling = history.Where(operation => operation.Reply is not null || operation.Request is not Get);
         _operations = [.. telling.OrderBy(operation => operation.Invoked)];
         if (_operations.Length > OperationLimit) throw new ArgumentException($"{_operations.Length} operations are too many.", nameof(history));
@@ -48,14 +48,14 @@ public sealed class RegisterChecker
 
     /// <param name="Value">The value; null for none.</param>
     /// <param name="Revision">The revision, or a lower bound of it.</param>
-    /// <param name="IsExact">True if it is the revision.</param>
-    /// <param name="ExpiresFrom">From when on the value may have expired; never for one that does not.</param>
-    /// <param name="IsUnseen">True directly after a write without an answer.</param>
+    /// <param name="IsExact">True if the revision is exact, not a lower bound.</param>
+    /// <param name="ExpiresFrom">The earliest time at which the value may have expired; never if it has no TTL.</param>
+    /// <param name="IsUnseen">True immediately after a write without a response.</param>
     private readonly record struct State(string? Value, ulong Revision, bool IsExact, long ExpiresFrom, bool IsUnseen = false);
 
     /// <summary>True if the history of a key that began without a value is linearizable.</summary>
     /// <param name="history">The operations, in any order; at most <see cref="OperationLimit"/>.</param>
-    /// <param name="clockSpread">How far the clocks of two nodes are apart at most, in microseconds: so much sooner a value may expire.</param>
+    /// <param name="clockSpread">The maximum clock skew between nodes, in microseconds. A value may expire this much earlier.</param>
     public static bool IsLinearizable(IEnumerable<RegisterOperation> history, long clockSpread = 0) =>
         new RegisterChecker(history, clockSpread).Search(0, new State(null, 0, IsExact: false, long.MaxValue));
 
@@ -85,11 +85,11 @@ public sealed class RegisterChecker
         return false;
     }
 
-    /// <summary>What an operation makes of a state; null if its answer does not fit.</summary>
+    /// <summary>The state after an operation, or null if its response contradicts the state.</summary>
     private State? Step(State state, RegisterOperation operation)
     {
         var condition = (operation.Request as WriteRequest)?.Condition ?? default;
-        // A write without an answer explains nothing if the next one replaces it unseen, or if it deletes what is not there.
+        // A write without a response is irrelevant if the next write replaces it unobserved, or if it deletes a missing value.
         if (state.IsUnseen && operation.Request is Put or Delete && condition.Kind == WriteConditionKind.None) return null;
         if (operation is { Reply: null, Request: Delete } && state.Value is null) return null;
         if (operation is { Reply: null, Request: Add vain } && SumOf(state, vain) is null) return null;
@@ -121,7 +121,7 @@ public sealed class RegisterChecker
         _ => state.IsExact ? Number(condition.Text) == state.Revision : null,
     };
 
-    /// <summary>The state after it has shown its revision; null if that cannot be. A key without a value shows none.</summary>
+    /// <summary>The state after a response reveals its revision, or null on a contradiction. A key without a value reveals none.</summary>
     private static State? At(State state, string etag)
     {
         if (etag.Length == 0) return state;
@@ -138,7 +138,7 @@ public sealed class RegisterChecker
         return new State(Text(put.Value), revision, isExact, expiresFrom);
     }
 
-    /// <summary>The sum that an addition makes; null if the value is no number.</summary>
+    /// <summary>The result of an addition, or null if the value is not a number.</summary>
     private static long? SumOf(State state, Add add) =>
         state.Value is null ? add.By
         : long.TryParse(state.Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var held) ? held + add.By

@@ -1,9 +1,9 @@
 namespace AkkaKv.Testing;
 
-/// <summary>Runs tests that draw by lot. One that fails names its seed, so that it can fail again.</summary>
+/// <summary>Runs randomized tests. A failure reports its seed so that it can be reproduced.</summary>
 public static class Seeded
 {
-    /// <summary>Runs a test by the seeds from 1 to a last one.</summary>
+    /// <summary>Runs a test with each seed from 1 to <paramref name="last"/>.</summary>
     public static void Run(int last, Action<int> test)
     {
         for (var seed = 1; seed <= last; seed++)
@@ -19,13 +19,13 @@ public static class Seeded
         }
     }
 
-    /// <summary>The same for a test that waits.</summary>
+    /// <summary>Runs an asynchronous test with each seed from 1 to <paramref name="last"/>.</summary>
     public static async Task RunAsync(int last, Func<int, Task> test)
     {
         for (var seed = 1; seed <= last; seed++) await RunOnceAsync(seed, _ => test(seed)).ConfigureAwait(false);
     }
 
-    /// <summary>Runs a test by one seed.</summary>
+    /// <summary>Runs a test with one seed.</summary>
     public static async Task RunOnceAsync(int seed, Func<Random, Task> test)
     {
         try

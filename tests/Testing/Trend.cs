@@ -1,26 +1,26 @@
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// Whether a figure that was taken once a window stayed where it was: the median of the last third of the windows by that of the first.
-/// Medians, so that one odd window says nothing; thirds, so that a slow leak has room to show.
+/// The trend of a metric sampled once per window: the median of the last third of the windows relative to that of the first third. Medians
+/// ignore outliers, and comparing thirds gives a slow leak time to show.
 /// </summary>
 /// <param name="First">Median of the first third.</param>
 /// <param name="Last">Median of the last third.</param>
 public sealed record Trend(double First, double Last)
 {
-    /// <summary>Fewer windows than this have no thirds.</summary>
+    /// <summary>The minimum number of windows that can be split into thirds.</summary>
     public const int FewestWindows = 3;
 
-    /// <summary>Share by which the last third may differ from the first and still count as the same.</summary>
+    /// <summary>The relative change that still counts as flat.</summary>
     public const double Tolerance = 0.1;
 
-    /// <summary>Last by first; 1 if both are 0, infinite if only the first is.</summary>
+    /// <summary>Last divided by first; 1 if both are 0, infinite if only the first is.</summary>
     public double Slope => First == Last ? 1 : Last / First;
 
     /// <summary>"flat", "grows" or "falls".</summary>
     public string Verdict => Slope > 1 + Tolerance ? "grows" : Slope < 1 - Tolerance ? "falls" : "flat";
 
-    /// <summary>The trend of a figure, or null of fewer than <see cref="FewestWindows"/>. None may be negative.</summary>
+    /// <summary>The trend of nonnegative samples, or null if there are fewer than <see cref="FewestWindows"/>.</summary>
     public static Trend? Of(IReadOnlyList<double> windows)
     {
         if (windows.Count < FewestWindows)

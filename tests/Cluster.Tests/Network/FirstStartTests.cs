@@ -5,9 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>
-/// Clusters of processes that start for the first time, in any order and some seconds apart, while three of ten packets are lost.
-/// </summary>
+/// <summary>Bootstraps clusters whose processes start in random order, seconds apart, under 30% packet loss.</summary>
 [Trait("Category", "Slow")]
 public sealed class FirstStartTests(ITestOutputHelper output)
 {
@@ -20,9 +18,9 @@ public sealed class FirstStartTests(ITestOutputHelper output)
     private static readonly TimeSpan ToBeWhole = TimeSpan.FromMinutes(2);
 
     [NetworkFact(Starts)]
-    public async Task Nodes_should_found_one_cluster_though_much_is_lost()
+    public async Task Nodes_should_form_one_cluster_despite_packet_loss()
     {
-        // They mostly wait for packets to be sent again.
+        // The clusters spend most of their time waiting for retransmissions.
         var options = new ParallelOptions { MaxDegreeOfParallelism = ClustersAtOnce };
         await Parallel.ForAsync(1, HeavyFactAttribute.NumberOf(Starts) + 1, options, async (seed, _) =>
         {
@@ -84,7 +82,7 @@ public sealed class FirstStartTests(ITestOutputHelper output)
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
             {
-                // It is not open yet, or the question was lost too often.
+                // The listener is not open yet, or too many packets were lost.
                 return false;
             }
         }

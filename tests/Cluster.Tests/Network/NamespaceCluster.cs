@@ -4,13 +4,13 @@ using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Nodes, each a process of its own on a host of its own (<see cref="NetworkNamespaces"/>).</summary>
+/// <summary>A cluster in which each node is a process in its own network namespace (<see cref="NetworkNamespaces"/>).</summary>
 internal sealed class NamespaceCluster : IAsyncDisposable
 {
     private const int AkkaPort = 4053;
     private const int HttpPort = 8080;
 
-    /// <summary>For what only callers on a node's own machine may ask without one.</summary>
+    /// <summary>Required because admin requests without a token are accepted only from the node's own machine.</summary>
     private const string AdminToken = "only-for-these-tests";
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
@@ -26,20 +26,20 @@ internal sealed class NamespaceCluster : IAsyncDisposable
         for (var node = 0; node < _nodes.Length; node++) Configure(node, node % racks + 1, hocon);
     }
 
-    /// <summary>The ways between the nodes.</summary>
+    /// <summary>The network between the nodes.</summary>
     public NetworkNamespaces Network { get; }
 
-    /// <summary>How many nodes there are from the beginning.</summary>
+    /// <summary>The initial number of nodes.</summary>
     public int Count { get; }
 
     /// <summary>The process of a node.</summary>
     public AkkaKvProcess this[int node] => _nodes[node]!;
 
     /// <summary>Starts nodes and waits until they serve.</summary>
-    /// <param name="nodes">How many.</param>
-    /// <param name="hocon">Settings beside the usual ones.</param>
+    /// <param name="nodes">The number of nodes.</param>
+    /// <param name="hocon">Additional settings.</param>
     /// <param name="spares">Nodes that may be started later.</param>
-    /// <param name="racks">How many racks they are spread over, in turn.</param>
+    /// <param name="racks">The number of racks, assigned round-robin.</param>
     public static async Task<NamespaceCluster> StartAsync(int nodes, string hocon = "", int spares = 0, int racks = 1)
     {
         var cluster = new NamespaceCluster(nodes, spares, racks, hocon);
@@ -56,26 +56,26 @@ internal sealed class NamespaceCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Nodes that expect each other, none of them started.</summary>
+    /// <summary>Configures a cluster without starting its nodes.</summary>
     public static NamespaceCluster Prepare(int nodes) => new(nodes, spares: 0, racks: 1, hocon: "");
 
-    /// <summary>Starts a node, for the first time or again.</summary>
+    /// <summary>Starts or restarts a node.</summary>
     public void Begin(int node) => _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), "node", "--config", FileOf(node));
 
     /// <summary>Waits until a node that was started serves.</summary>
     public Task IsServingAsync(int node) => this[node].WaitForLineAsync($"n{Text(node)} serves", StartLimit);
 
-    /// <summary>A client that is an administrator.</summary>
+    /// <summary>An HTTP client with the admin token.</summary>
     public static HttpClient NewClient(TimeSpan timeout) => new()
     {
         Timeout = timeout,
         DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", AdminToken) },
     };
 
-    /// <summary>The URL of a path at a node's HTTP door.</summary>
+    /// <summary>The URL of a path on a node's HTTP listener.</summary>
     public Uri HttpOf(int node, string path) => new($"http://{Network.AddressOf(node)}:{Text(HttpPort)}{path}");
 
-    /// <summary>What a node says of the members, by their names.</summary>
+    /// <summary>A node's view of the members, by name.</summary>
     public async Task<Dictionary<string, JsonElement>> MembersAsync(HttpClient http, int node)
     {
         using var status = JsonDocument.Parse(await http.GetStringAsync(HttpOf(node, "/cluster/status")));

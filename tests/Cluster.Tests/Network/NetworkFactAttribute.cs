@@ -1,18 +1,18 @@
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>A heavy run that makes networks of its own: left out, and shown as such, where that needs rights that this process has not.</summary>
+/// <summary>A heavy test that creates network namespaces. It is skipped if the process lacks the privileges.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NetworkFactAttribute : HeavyFactAttribute
 {
-    /// <summary>For how long a network is cut.</summary>
+    /// <summary>The environment variable that sets the duration of a network partition.</summary>
     public const string Seconds = "AKKAKV_PARTITION_SECONDS";
 
-    /// <summary>Looks whether networks can be made here.</summary>
-    /// <param name="variable">The variable that says that the test is to be run.</param>
+    /// <summary>Skips the test if namespaces cannot be created.</summary>
+    /// <param name="variable">The environment variable that enables the test.</param>
     public NetworkFactAttribute(string variable = Seconds)
         : base(variable)
     {
         if (Skip is null && !NetworkNamespaces.CanBeMade)
-            Skip = "Network namespaces cannot be made here: it takes Linux, root and the command 'ip' (Debian: iproute2).";
+            Skip = "Network namespaces cannot be created: this test requires Linux, root and the 'ip' command (Debian: iproute2).";
     }
 }

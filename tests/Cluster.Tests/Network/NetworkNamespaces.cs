@@ -5,13 +5,12 @@ using System.Globalization;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Hosts on one machine: network namespaces, each with an address of its own, on one bridge that this process reaches too. The way from one to
-/// another can be cut, in one direction or both, so that packets vanish and nobody is told.
+/// Simulates hosts with network namespaces, each with its own address, on a bridge that this process can also reach. A link can be cut in
+/// one or both directions, which drops packets silently.
 /// </summary>
 /// <remarks>
-/// A way is cut by a wrong hardware address for the other host, which the bridge delivers to nobody: what is sent is lost in silence, as with
-/// a broken switch. A firewall would do the same and is one more thing to install, so only <see cref="LosePackets"/> needs one; a route that
-/// refuses would tell the sender.
+/// A link is cut by setting a wrong MAC address for the peer, so packets vanish as they would with a broken switch. A reject route would
+/// notify the sender. A firewall would be one more dependency, so only <see cref="LosePackets"/> needs one.
 /// </remarks>
 internal sealed class NetworkNamespaces : IDisposable
 {
@@ -19,7 +18,7 @@ internal sealed class NetworkNamespaces : IDisposable
 
     private static readonly Lazy<bool> IsPossible = new(Try);
 
-    /// <summary>Networks of this process have different ones, and those of other processes most likely, too.</summary>
+    /// <summary>Subnets are unique within this process, and the random start makes collisions with other processes unlikely.</summary>
     private static readonly int FirstSubnet = Random.Shared.Next(250);
     private static int _made;
 
@@ -27,7 +26,7 @@ internal sealed class NetworkNamespaces : IDisposable
     private readonly int _subnet = (FirstSubnet + Interlocked.Increment(ref _made)) % 250 + 1;
     private readonly int _hosts;
 
-    /// <summary>Makes so many hosts, numbered from 0; every one reaches every other.</summary>
+    /// <summary>Creates fully connected hosts, numbered from 0.</summary>
     public NetworkNamespaces(int hosts)
     {
         _hosts = hosts;
@@ -45,7 +44,7 @@ internal sealed class NetworkNamespaces : IDisposable
         }
     }
 
-    /// <summary>Whether this process may make namespaces.</summary>
+    /// <summary>Whether this process can create namespaces.</summary>
     public static bool CanBeMade => IsPossible.Value;
 
     private string Bridge => $"akv{_id}";
@@ -56,11 +55,11 @@ internal sealed class NetworkNamespaces : IDisposable
     /// <summary>The address of a host.</summary>
     public string AddressOf(int host) => Address(host + 1);
 
-    /// <summary>What one host sends to another is lost from now on.</summary>
+    /// <summary>Drops all packets from one host to another.</summary>
     public void Cut(int from, int to) =>
         Run("-n", NameOf(from), "neigh", "replace", AddressOf(to), "lladdr", Nobody, "dev", "eth0", "nud", "permanent");
 
-    /// <summary>No host of one side reaches any of the other.</summary>
+    /// <summary>Partitions the network into two sides.</summary>
     public void Separate(int[] left, int[] right)
     {
         foreach (var one in left)
@@ -73,7 +72,7 @@ internal sealed class NetworkNamespaces : IDisposable
         }
     }
 
-    /// <summary>Of what comes to any host so many packets in a hundred are lost from now on, by chance; 0 for none.</summary>
+    /// <summary>Randomly drops this percentage of every host's incoming packets; 0 for none.</summary>
     public void LosePackets(int percent)
     {
         for (var host = 0; host < _hosts; host++)
@@ -85,13 +84,13 @@ internal sealed class NetworkNamespaces : IDisposable
         }
     }
 
-    /// <summary>Every host reaches every other again.</summary>
+    /// <summary>Restores all links.</summary>
     public void Heal()
     {
         for (var host = 0; host < _hosts; host++) Run("-n", NameOf(host), "neigh", "flush", "all", "nud", "permanent");
     }
 
-    /// <summary>Takes everything away. REQUIRES: nothing runs in the namespaces any more.</summary>
+    /// <summary>Removes the network. Stop all processes in the namespaces first.</summary>
     public void Dispose()
     {
         for (var host = 0; host < _hosts; host++) Run("netns", "del", NameOf(host));

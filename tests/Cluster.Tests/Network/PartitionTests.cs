@@ -6,20 +6,20 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Real processes on hosts of their own whose network is cut: both sides go on, nobody stops itself, and when it heals nothing is left of it.
+/// Network partitions between real processes: both sides keep serving, no node shuts itself down, and the cluster fully recovers.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
-    /// <summary>How long it may take from healing on until all owners hold the same.</summary>
+    /// <summary>The time allowed for all owners to converge after the network heals.</summary>
     private static readonly TimeSpan ToBeEqual = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan CutFor = HeavyFactAttribute.TimeOf(NetworkFactAttribute.Seconds);
 
     [NetworkFact]
-    public async Task Both_sides_of_two_and_three_should_write_at_w_2_and_be_equal_when_it_heals()
+    public async Task Both_sides_of_a_two_three_split_should_write_at_w_2_and_converge()
     {
         await using var cluster = await NamespaceCluster.StartAsync(5);
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
@@ -43,7 +43,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [NetworkFact]
-    public async Task Single_node_cut_off_should_serve_w_1_and_refuse_w_2_without_waiting()
+    public async Task Isolated_node_should_serve_w_1_and_reject_w_2_immediately()
     {
         await using var cluster = await NamespaceCluster.StartAsync(3);
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(90));
@@ -59,7 +59,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         alone.ShouldHaveNoFailures();
         others.ShouldHaveNoFailures();
 
-        // Its own time would be up in a minute: the answer does not wait for that.
+        // The request's timeout is a minute, but the rejection must not wait for it.
         var watch = Stopwatch.StartNew();
         using var refused = await http.PutAsync(cluster.HttpOf(0, "/kv/two?value=x&w=2&timeout=60000"), null);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
@@ -72,7 +72,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [NetworkFact]
-    public async Task Way_that_is_cut_in_one_direction_should_be_gone_around_without_flapping()
+    public async Task One_way_link_failure_should_be_routed_around_without_flapping()
     {
         await using var cluster = await NamespaceCluster.StartAsync(5);
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
@@ -95,9 +95,11 @@ public sealed class PartitionTests(ITestOutputHelper output)
         await HealAsync(cluster, http, writer.Acknowledged.Keys);
     }
 
-    /// <summary>Twenty minutes in some seconds: who is out of reach is removed from the Akka cluster after two of them.</summary>
+    /// <summary>
+    /// Simulates a 20-minute partition in seconds, by removing unreachable nodes from the Akka cluster after two seconds.
+    /// </summary>
     [NetworkFact]
-    public async Task Long_partition_should_stop_nobody_and_leave_nothing()
+    public async Task Long_partition_should_stop_no_node_and_heal_completely()
     {
         await using var cluster = await NamespaceCluster.StartAsync(
             3,
@@ -124,14 +126,16 @@ public sealed class PartitionTests(ITestOutputHelper output)
         for (var node = 0; node < cluster.Count; node++) Assert.True(cluster[node].IsRunning, $"n{node} has stopped itself:\n{cluster[node].Log}");
     }
 
-    /// <summary>Heals the network and waits until the owners of every key hold the same record. Nothing is read, so nothing is repaired by that.</summary>
+    /// <summary>
+    /// Heals the network and waits until every key's owners hold the same record. No keys are read, so read repair plays no part.
+    /// </summary>
     private async Task HealAsync(NamespaceCluster cluster, HttpClient http, IEnumerable<string> keys)
     {
         cluster.Network.Heal();
         var healed = Stopwatch.StartNew();
         await cluster.UntilAllAreUpAsync(http, ToBeEqual);
         output.WriteLine($"All were up for all {healed.Elapsed.TotalSeconds:0.0} s after healing.");
-        // Owners may agree on what one side wrote while the other's is still held for them.
+        // Owners may agree on one side's write while the other side's write is still held as a hint.
         for (var node = 0; node < cluster.Count; node++)
         {
             await Wait.UntilAsync(
@@ -145,7 +149,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"Nothing was held for others any more {healed.Elapsed.TotalSeconds:0.0} s after healing.");
-        // It takes longer to ask after all of them: a key may differ while there is time, and not later.
+        // Checking every key takes longer than the limit, so only a difference observed after the limit is a failure.
         var (asked, lastDifferent) = (keys.ToList(), 0L);
         await Parallel.ForEachAsync(asked, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (key, cancellation) => await Wait.UntilAsync(
             ToBeEqual - healed.Elapsed,
@@ -160,7 +164,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         output.WriteLine($"Of {asked.Count} keys the last that differed did so {lastDifferent} ms after healing.");
     }
 
-    /// <summary>What a reader of all owners is shown.</summary>
+    /// <summary>The values returned by a read at R = all.</summary>
     private static async Task<List<string>> ValuesAsync(NamespaceCluster cluster, HttpClient http, string key)
     {
         using var answer = await http.GetAsync(cluster.HttpOf(0, $"/kv/{key}?r=all&strict=true"));

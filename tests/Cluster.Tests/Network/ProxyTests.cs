@@ -39,7 +39,7 @@ public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTest
     }
 
     [ProgramFact("nginx")]
-    public async Task Refusal_by_the_proxy_should_name_its_cause()
+    public async Task Rejection_by_the_proxy_should_name_its_cause()
     {
         await using var nginx = await Nginx.StartAsync(nodes.Ports);
         var run = await CliRun.Of("get", "a", "-s", $"http://ann:wrong@{nginx.Authority}/store");

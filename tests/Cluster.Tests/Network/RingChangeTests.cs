@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes on hosts of their own: a large change of the ring, and everything that can go wrong during it.</summary>
+/// <summary>A large ring change across real processes, with crashes and a network partition while it runs.</summary>
 [Trait("Category", "Slow")]
 public sealed class RingChangeTests(ITestOutputHelper output)
 {
@@ -15,7 +15,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
-    /// <summary>n0 and n1 stay, n2 to n4 leave, n5 to n9 come; the change is made at n1.</summary>
+    /// <summary>n0 and n1 stay, n2 to n4 leave, and n5 to n9 join. The change is submitted to n1.</summary>
     [NetworkFact]
     public async Task Five_joins_and_three_leaves_at_once_should_survive_kills_and_a_partition()
     {
@@ -40,7 +40,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         var begun = await PostAsync(http, cluster, "/cluster/commit");
         Say($"{begun.GetProperty("moves").GetInt32()} moves begin");
 
-        // Who proposed it is gone before anything has moved, and again when the first partitions have.
+        // Kill the proposer before any partition has moved, and again after the first ones have.
         await RestartAsync(1);
         await Wait.UntilAsync(Limit, async () => await MovesAsync(0) is { Moved: > 0 } or { Pending: 0 }, "the first partitions have moved");
         Assert.True(await MovesAsync(0) is { Pending: > 0 }, "Everything had moved before anything could go wrong.");
@@ -49,7 +49,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         await RestartAsync(5);
 
         Assert.True(await MovesAsync(0) is { Pending: > 0 }, "Everything had moved before the network was cut.");
-        // A whole rack: a third of the old owners, and of the new ones.
+        // Isolate a whole rack: a third of both the old and the new owners.
         cluster.Network.Separate([2, 5, 8], [0, 1, 3, 4, 6, 7, 9]);
         var cut = Stopwatch.StartNew();
         await Wait.UntilAsync(Limit, () => cut.Elapsed > HeavyFactAttribute.TimeOf(NetworkFactAttribute.Seconds), "the time has passed");
@@ -112,7 +112,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         return body.RootElement.Clone();
     }
 
-    /// <summary>Three owners of each partition, on three racks.</summary>
+    /// <summary>Asserts that each partition has three owners on three racks.</summary>
     private static async Task HasDistinctOwnersAsync(HttpClient http, NamespaceCluster cluster, int node)
     {
         using var ring = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/ring")));

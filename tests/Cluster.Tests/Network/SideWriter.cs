@@ -6,20 +6,19 @@ using System.Net;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Writers on one side of a network: each writes key after key through the nodes of its side, every key once, and remembers what was
-/// acknowledged and what was not.
+/// Writers on one side of a network partition. Each writes a sequence of distinct keys through that side's nodes and records the outcomes.
 /// </summary>
 internal sealed class SideWriter(NamespaceCluster cluster, HttpClient http, string side, int[] nodes, string parameters)
 {
     private int _last;
 
-    /// <summary>Acknowledged: the keys with their values.</summary>
+    /// <summary>The acknowledged keys and their values.</summary>
     public ConcurrentDictionary<string, string> Acknowledged { get; } = new();
 
-    /// <summary>What was answered instead.</summary>
+    /// <summary>The responses to failed writes.</summary>
     public ConcurrentQueue<string> Failures { get; } = new();
 
-    /// <summary>Says what was not acknowledged, if anything.</summary>
+    /// <summary>Asserts that every write was acknowledged.</summary>
     public void ShouldHaveNoFailures() =>
         Assert.True(Failures.IsEmpty, $"{Failures.Count} writes of {side} were not acknowledged, the first:\n{string.Join('\n', Failures.Take(10))}");
 

@@ -15,7 +15,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
     private const string Seconds = "AKKAKV_STRONG_SECONDS";
     private const int Nodes = 4;
 
-    /// <summary>Keys that are written at a time.</summary>
+    /// <summary>The number of keys written concurrently.</summary>
     private const int Keys = 4;
 
     private readonly ConcurrentDictionary<string, int> _sightings = new();
@@ -33,7 +33,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_sightings.ContainsKey(what), $"It never came to: {what}."));
     }
 
-    /// <summary>Writes one key after the other, and checks what became of it.</summary>
+    /// <summary>Runs operations on one key after another, and checks each history.</summary>
     private async Task CheckKeysAsync(NamespaceCluster cluster, HttpClient http, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -50,7 +50,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Lets one node after the other fail, and come back.</summary>
+    /// <summary>Fails and restores one node at a time.</summary>
     private async Task FailAsync(NamespaceCluster cluster, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -98,7 +98,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
     private void Sight(string what) => _sightings.AddOrUpdate(what, 1, (_, times) => times + 1);
 }
 
-/// <summary>A client of one strong key, which sends each request once, to any node, and notes what it was told.</summary>
+/// <summary>A client of one strong key that sends each request once, to a random node, and records the response.</summary>
 internal sealed class StrongHttpClient(NamespaceCluster cluster, HttpClient http, string key, int number)
 {
     private static readonly long _began = Stopwatch.GetTimestamp();
@@ -127,7 +127,7 @@ internal sealed class StrongHttpClient(NamespaceCluster cluster, HttpClient http
             {
                 using var answer = await http.SendAsync(ToHttp(operation.Request));
                 var body = await answer.Content.ReadAsStringAsync();
-                // What was refused counts for nothing. A write whose outcome nobody knows counts as one without an answer.
+                // Rejected requests are left out. A write with an unknown outcome is recorded without a response.
                 if (Told(answer, body) is { } reply) History.Add(operation.Told(reply, Now));
                 else if (body.Contains("\"Timeout\"", StringComparison.Ordinal)) History.Add(operation);
             }

@@ -9,7 +9,7 @@ using PublicApiGenerator;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The public types of the packages: every change of them is seen, and nothing that was released goes.</summary>
+/// <summary>Guards the packages' public API: every change must be recorded, and no released member may be removed.</summary>
 public sealed partial class PublicSurfaceTests
 {
     private static readonly Assembly[] Packages =
@@ -20,7 +20,7 @@ public sealed partial class PublicSurfaceTests
 
     public static TheoryData<string> Names => [.. Packages.Select(package => package.GetName().Name!)];
 
-    /// <summary>After a wanted change, <c>AKKAKV_WRITE_API=1</c> writes the files anew.</summary>
+    /// <summary>After an intended change, <c>AKKAKV_WRITE_API=1</c> regenerates the files.</summary>
     [Theory]
     [MemberData(nameof(Names))]
     public void Public_surface_should_change_only_together_with_its_file(string name)
@@ -35,7 +35,7 @@ public sealed partial class PublicSurfaceTests
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
     [Trait("Category", "Slow")]
-    public async Task Everything_public_of_the_release_should_still_be_there(string release)
+    public async Task Released_public_api_should_still_exist(string release)
     {
         var released = await ReleasedBuild.FolderAsync(release);
         var context = new AssemblyLoadContext("released");
@@ -54,7 +54,7 @@ public sealed partial class PublicSurfaceTests
     private static string SurfaceOf(Assembly package) =>
         package.GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false }).ReplaceLineEndings("\n").TrimEnd() + "\n";
 
-    /// <summary>Each type, and each of its members after its name. What a type implements, and whether it is sealed, may change.</summary>
+    /// <summary>Lists each type and its qualified members. Implemented interfaces and the sealed modifier are allowed to change.</summary>
     private static IEnumerable<string> MembersOf(string surface)
     {
         var types = new Stack<(int Indent, string Name)>();

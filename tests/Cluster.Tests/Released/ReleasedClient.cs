@@ -4,7 +4,7 @@ using System.Text;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The C# client of the release, with its own assemblies, in this process: what an application that was not built anew does.</summary>
+/// <summary>Loads a released C# client with its own assemblies into this process, to act as an application that was not rebuilt.</summary>
 internal sealed class ReleasedClient : IAsyncDisposable
 {
     private readonly dynamic _client;
@@ -22,7 +22,7 @@ internal sealed class ReleasedClient : IAsyncDisposable
 
     public async Task PutAsync(string key, string value) => await _client.PutAsync(key, value, CancellationToken.None);
 
-    /// <summary>The value as text; null where there is none.</summary>
+    /// <summary>The value as text, or null if there is none.</summary>
     public async Task<string?> GetAsync(string key)
     {
         var found = await _client.GetAsync(key, CancellationToken.None);
@@ -31,7 +31,7 @@ internal sealed class ReleasedClient : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await ((IAsyncDisposable)_client).DisposeAsync();
 
-    /// <summary>Everything that stands beside the released program comes from there, today's copies notwithstanding; the rest is the runtime's.</summary>
+    /// <summary>Loads assemblies from the release's folder in preference to the current build. All others come from the runtime.</summary>
     private sealed class ReleasedAssemblies(string folder) : AssemblyLoadContext("the release")
     {
         protected override Assembly? Load(AssemblyName name) =>

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Nodes of the release beside nodes of this build, as while a cluster is upgraded one node after the other; then the data that it wrote, and its
-/// clients, with new nodes alone. Whatever changes the ring, the wire or the disk has to pass this.
+/// Runs released and current nodes together, as in a rolling upgrade, then runs current nodes alone with the release's data and clients.
+/// Any change to the ring, wire or disk format must pass this test.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class ReleasedNodesTests
@@ -40,7 +40,7 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 0, "n1", 2);
         if (release == ReleasedBuild.First)
         {
-            // A change that the remaining released nodes do not support is refused.
+            // A change that the remaining released nodes do not support is rejected.
             using var refused = await http.PostAsync(cluster.HttpOf(0, "/cluster/plan:replicas?count=2"), null);
             Assert.Contains("Upgrade them", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
@@ -130,7 +130,7 @@ public sealed class ReleasedNodesTests
             return answer.Headers.GetValues("X-AkkaKv-Context").Single();
         }
 
-        // Partitions change hands between nodes of both versions.
+        // Partitions move between nodes of both versions.
         Task WeighAsync(int planner, string node, int weight) => ChangeAsync(planner, $"weight?node={node}&weight={weight}");
 
         async Task ChangeAsync(int planner, string edit)

@@ -3,14 +3,14 @@ using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The release kept the state of repair jobs among the users' keys. This build leaves it where it is, and out of their sight.</summary>
+/// <summary>The release stored repair job state among user keys. This build leaves it in place but hides it from users.</summary>
 [Trait("Category", "Slow")]
 public sealed class ReleasedStateTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [ReleaseFact]
-    public async Task State_of_the_releases_repair_jobs_should_go_on_and_be_no_users_data()
+    public async Task Released_repair_job_state_should_be_kept_and_hidden_from_users()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-");
         try

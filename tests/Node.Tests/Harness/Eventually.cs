@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Waits for what must happen, and says what did not.</summary>
+/// <summary>Waits for an expected event, and names it on a timeout.</summary>
 internal static class Eventually
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
@@ -29,15 +29,15 @@ internal static class Eventually
         return await task;
     }
 
-    /// <summary>Asks again and again until a condition holds.</summary>
+    /// <summary>Polls until a condition holds.</summary>
     public static Task HoldsAsync(Func<bool> condition, string what) => HoldsAsync(() => Task.FromResult(condition()), what);
 
     /// <inheritdoc cref="HoldsAsync(Func{bool}, string)"/>
     public static Task HoldsAsync(Func<Task<bool>> condition, string what) => HoldsAsync(condition, () => what);
 
     /// <inheritdoc cref="HoldsAsync(Func{bool}, string)"/>
-    /// <param name="condition">What must hold.</param>
-    /// <param name="what">Says so, where it did not: as things stand then.</param>
+    /// <param name="condition">The condition to wait for.</param>
+    /// <param name="what">Builds the failure message. Evaluated at the timeout, so it can show the latest state.</param>
     public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> what)
     {
         var watch = Stopwatch.StartNew();

@@ -3,10 +3,10 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A store in memory whose commits and disk reads a test can hold up or fail, and that says how it was used.</summary>
+/// <summary>An in-memory store that records its calls and lets a test block or fail commits and disk reads.</summary>
 internal sealed class GatedEngine : IStorageEngine
 {
-    /// <summary>A store's only writer has one batch under way, so the smallest queue must do for it.</summary>
+    /// <summary>A store's single writer has one batch in flight, so the smallest queue must suffice.</summary>
     private static readonly StorageOptions Options = new() { CommitQueueLimitBytes = 1 };
 
     private readonly LsmStore _inner = LsmStore.Open("/store", Options, new FaultInjectionFileSystem());
@@ -14,16 +14,16 @@ internal sealed class GatedEngine : IStorageEngine
     /// <summary>Rows in each commit so far.</summary>
     public List<int> Commits { get; } = [];
 
-    /// <summary>Rows in each lookup of several so far.</summary>
+    /// <summary>Rows in each multi-key lookup so far.</summary>
     public List<int> LookUps { get; } = [];
 
-    /// <summary>What a commit waits for; a fault fails it.</summary>
+    /// <summary>Awaited before each commit. An exception fails the commit.</summary>
     public Func<Task> BeforeCommit { get; set; } = () => Task.CompletedTask;
 
-    /// <summary>Whether memory cannot tell of a row.</summary>
+    /// <summary>Whether a row must be read from disk.</summary>
     public Func<byte[], bool> IsOnDisk { get; set; } = _ => false;
 
-    /// <summary>What a read of the disk does first, on its own thread.</summary>
+    /// <summary>Called before each disk read, on the reading thread.</summary>
     public Action<byte[]> BeforeGet { get; set; } = _ => { };
 
     public StorageState State => _inner.State;

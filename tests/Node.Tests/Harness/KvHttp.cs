@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>An answer of the HTTP door, read to its end.</summary>
+/// <summary>A fully read HTTP response.</summary>
 internal sealed record KvResponse(HttpStatusCode Status, IReadOnlyDictionary<string, string> Headers, byte[] Body)
 {
     public string Text => Encoding.UTF8.GetString(Body);
@@ -27,7 +27,7 @@ internal sealed record KvResponse(HttpStatusCode Status, IReadOnlyDictionary<str
         Header(name) ?? throw new InvalidOperationException($"There is no {name}: {(int)Status} {Text}");
 }
 
-/// <summary>Talks to one node's HTTP door; targets are sent exactly as they are given.</summary>
+/// <summary>An HTTP client for one node. Request targets are sent verbatim.</summary>
 internal sealed class KvHttp(HttpClient client, Uri address)
 {
     public Uri Address { get; } = address;
@@ -53,7 +53,7 @@ internal sealed class KvHttp(HttpClient client, Uri address)
     public Task<KvResponse> PostAsync(string target, string body, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Post, target, new ByteArrayContent(Encoding.UTF8.GetBytes(body)), headers);
 
-    /// <summary>A key in the form that carries every byte.</summary>
+    /// <summary>The query form of a key's path, which can carry any byte.</summary>
     public static string InQuery(params byte[] key) => "/kv?key=" + Encoded(key);
 
     /// <summary>Every byte percent-encoded.</summary>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>The state of a node without its actor system: n1 of a ring of three, in memory, on a clock that stands still.</summary>
+/// <summary>The in-memory state of node n1 in a three-node ring, with a frozen clock and no actor system.</summary>
 internal sealed class LoneNode : IDisposable
 {
     public LoneNode(string hocon = "", bool hasRing = true)
@@ -29,14 +29,14 @@ internal sealed class LoneNode : IDisposable
 
     public NodeParts Parts { get; }
 
-    /// <summary>The actors that requests go to. A test sets those that it plays.</summary>
+    /// <summary>The actors that receive requests. A test sets the ones that it mocks.</summary>
     public RequestPath Path { get; } = new();
 
     public RingDocument Document { get; }
 
     public Ring Ring => new(Document);
 
-    /// <summary>A key whose owners stand in this order at the front of its list.</summary>
+    /// <summary>A key whose preference list starts with these owners.</summary>
     public byte[] KeyOf(params ReplicaId[] owners)
     {
         for (var number = 0; ; number++)

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>One HTTP/1.1 request, byte for byte, for what no client library would send.</summary>
+/// <summary>Sends raw HTTP/1.1 requests that a client library would not send.</summary>
 internal static class RawHttp
 {
-    /// <summary>Sends a request that ends its connection, and reads the whole answer.</summary>
+    /// <summary>Sends a request that closes its connection, and reads the whole response.</summary>
     public static async Task<(int Status, string Text)> SendAsync(Uri address, string method, string target, params string[] headers)
     {
         using var client = new TcpClient();

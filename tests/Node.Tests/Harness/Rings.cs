@@ -6,7 +6,7 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Rings without a cluster.</summary>
 internal static class Rings
 {
-    /// <summary>A first ring of nodes n1, n2 and so on.</summary>
+    /// <summary>An initial ring of nodes n1, n2 and so on.</summary>
     public static RingDocument Of(params ReplicaId[] replicas)
     {
         var cards = replicas.Select((replica, place) => new MemberCard(

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-/// <summary>One cluster of three nodes for all tests that only talk to it; each uses keys of its own.</summary>
+/// <summary>A three-node cluster shared by tests that only send requests. Each test uses its own keys.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     public const string Name = "a running cluster";

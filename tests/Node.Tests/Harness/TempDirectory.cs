@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A directory that goes with its test.</summary>
+/// <summary>A temporary directory that is deleted on disposal.</summary>
 internal sealed class TempDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("akkakv-node-tests-").FullName;

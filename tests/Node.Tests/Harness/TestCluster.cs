@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Whole nodes in this process, in temporary directories, on loopback ports that stay theirs.</summary>
+/// <summary>Complete in-process nodes with temporary directories and reserved loopback ports.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
     private readonly TempDirectory? _directory = new();
@@ -35,7 +35,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public KvHttp Http => Nodes[0].Http;
 
-    /// <summary>A cluster with a ring, whose nodes all reach each other.</summary>
+    /// <summary>Starts a cluster and waits until it has a ring and all nodes are connected.</summary>
     public static async Task<TestCluster> StartAsync(int nodes = 3, string hocon = "")
     {
         var cluster = new TestCluster(nodes, hocon);
@@ -43,10 +43,13 @@ internal sealed class TestCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>A directory beside those of the nodes.</summary>
+    /// <summary>A directory next to the nodes' data directories.</summary>
     public string Directory(string name) => _directory![name];
 
-    /// <summary>The same nodes, of which some are at other ports; those are not started, and are to be stopped here. Goes before this one.</summary>
+    /// <summary>
+    /// The same cluster with some nodes on new ports. Those nodes are not started, and the returned cluster stops them. Dispose it before
+    /// this one.
+    /// </summary>
     public TestCluster Moved(params int[] places)
     {
         var ports = Nodes.Select((node, place) => places.Contains(place) ? LoopbackPorts.Reserve() : node.Port).ToList();

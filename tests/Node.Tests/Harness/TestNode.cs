@@ -3,10 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A node of a test, which may be stopped and started again on its directory and ports.</summary>
+/// <summary>A test node that can be restarted with the same directory and ports.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
-    /// <summary>Akka and the lanes at the pace of a test: what takes seconds between machines takes milliseconds in one process.</summary>
+    /// <summary>Akka and lane timings shortened from seconds to milliseconds for in-process tests.</summary>
     private const string Fast =
         """
         akkakv.http.port = 0
@@ -65,7 +65,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string Hocon { get; }
 
-    /// <summary>Parts that it has instead of its own.</summary>
+    /// <summary>Replaces some of the node's services.</summary>
     public Action<IServiceCollection> Configure { get; set; } = _ => { };
 
     public AkkaKvNode Running => _running ?? throw new InvalidOperationException($"{Name} is not running.");
@@ -95,7 +95,8 @@ internal sealed class TestNode : IAsyncDisposable
     }
 
     /// <summary>
-    /// Its actor system is gone at once, and the cluster is not told. Only with <c>akka.coordinated-shutdown.run-by-actor-system-terminate = off</c>.
+    /// Terminates the actor system without notifying the cluster. Requires <c>akka.coordinated-shutdown.run-by-actor-system-terminate =
+    /// off</c>.
     /// </summary>
     public async Task DieAsync()
     {

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What becomes of requests under way when their key becomes strong, or ordinary again. A, B, C own the key, A coordinates.</summary>
+/// <summary>Requests in flight when their key becomes strong, or ordinary again. A, B and C own the key; A coordinates.</summary>
 public sealed class ChangedRuleTests
 {
     private static readonly ReplicaId A = new(1);
@@ -23,7 +23,7 @@ public sealed class ChangedRuleTests
     }
 
     [Fact]
-    public void Write_that_has_a_dot_should_be_told_that_its_fate_is_unknown()
+    public void Write_that_has_a_dot_should_report_an_unknown_outcome()
     {
         Start(Put());
         AssignDot();
@@ -33,7 +33,7 @@ public sealed class ChangedRuleTests
     }
 
     [Fact]
-    public void Request_that_has_written_nothing_should_begin_again()
+    public void Request_that_has_written_nothing_should_restart()
     {
         Start(new Delete(_key) { WriteId = new WriteId(Guid.Empty, 1) });
         Become(ConflictPolicy.Strong);
@@ -42,7 +42,7 @@ public sealed class ChangedRuleTests
     }
 
     [Fact]
-    public void Read_should_begin_again()
+    public void Read_should_restart()
     {
         Start(new Get(_key));
         Become(ConflictPolicy.Strong);
@@ -50,7 +50,7 @@ public sealed class ChangedRuleTests
         AssertNothingMoreIsAsked();
     }
 
-    /// <summary>The router had an older ring. Registers know writes by ids of another kind.</summary>
+    /// <summary>The router had an older ring. Registers use a different kind of write ID.</summary>
     [Fact]
     public void Write_with_an_ordinary_id_should_be_sent_back()
     {
@@ -74,9 +74,9 @@ public sealed class ChangedRuleTests
         AssertNothingMoreIsAsked();
     }
 
-    /// <summary>What a majority does not hold could be missed when the key is strong.</summary>
+    /// <summary>A write that is not on a majority could be missed once the key is strong.</summary>
     [Fact]
-    public void Write_should_wait_for_a_majority_from_the_moment_on_when_its_key_becomes_strong()
+    public void Write_should_wait_for_a_majority_once_its_key_starts_becoming_strong()
     {
         Start(Put() with { W = Consistency.One });
         Become(ConflictPolicy.BecomingStrong);
@@ -91,7 +91,7 @@ public sealed class ChangedRuleTests
 
     private void Start(ClientRequest request) => _coordinator.Start(1, request, deadline: 10_000);
 
-    /// <summary>A's store gives the write its dot.</summary>
+    /// <summary>Has A's store assign the write's dot.</summary>
     private ulong AssignDot()
     {
         var number = _port.Take<AssignDotRequest>(A).Number;

@@ -4,11 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A coordinator whose replicas answer by hand: moments that are rare in the simulation. A, B, C own the key, A coordinates.
+/// Drives a coordinator with scripted replica responses, to cover interleavings that are rare in the simulation. A, B and C own the key; A
+/// coordinates.
 /// </summary>
 public sealed class CoordinatorTests
 {
-    /// <summary>A put is told that its time is up while its replica gives it the dot.</summary>
+    /// <summary>Lets a put time out while its replica is assigning the dot.</summary>
     private ulong ExpiredDotRequest()
     {
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 20);
@@ -48,7 +49,7 @@ public sealed class CoordinatorTests
         Assert.Equal(one.Vector, other.Vector);
         Assert.NotEqual(one.Hash(KeyBytes.Span), other.Hash(KeyBytes.Span));
 
-        // The digest read asks B by the hash, not by the vector, so B sends what it has; both are shown, and both replicas get both.
+        // The digest read compares hashes, not vectors, so B sends its record. Both siblings are returned and repaired on both replicas.
         _coordinator.Start(1, new Get(_key), deadline: 1000);
         _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(one));
         var (number, asked) = _port.Take<ReplicaRead>(B);
@@ -61,7 +62,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Write_should_not_be_refused_by_a_late_refusal_of_its_read()
+    public void Write_should_not_fail_on_a_late_rejection_of_its_read()
     {
         _coordinator.Start(1, new Delete(_key) { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
         var own = _port.Take<ReplicaRead>(A).Number;
@@ -81,7 +82,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Write_whose_time_is_up_while_it_gets_its_dot_should_go_to_all_owners()
+    public void Write_that_times_out_during_dot_assignment_should_reach_all_owners()
     {
         var dotRequest = ExpiredDotRequest();
         var assigned = Record("v1", A);
@@ -92,16 +93,16 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Write_whose_time_is_up_and_that_gets_no_dot_should_end()
+    public void Write_that_times_out_without_a_dot_should_end()
     {
         _coordinator.OnResponse(ExpiredDotRequest(), new ReplicaRefusal(RefusalReason.Expired, "nobody waits for it any more"));
         Assert.Equal((0, 0), (_coordinator.Count, _coordinator.BackgroundCount));
         Assert.Empty(_port.Asks);
     }
 
-    /// <summary>D and E are cut off from the owners, and D does not know that yet when it sends the write to them.</summary>
+    /// <summary>D and E are cut off from the owners, but D has not noticed yet when it sends the write.</summary>
     [Fact]
-    public void Write_of_a_node_that_owns_nothing_should_be_taken_though_every_owner_is_lost_on_the_way()
+    public void Write_at_a_non_owner_should_succeed_when_every_owner_is_lost_in_flight()
     {
         var cluster = new ScriptedCluster(nodes: 5);
         var key = cluster.KeyOf("A", "B", "C");
@@ -120,7 +121,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Late_own_replica_should_not_keep_the_others_from_being_asked()
+    public void Slow_local_replica_should_not_block_requests_to_the_others()
     {
         _coordinator.Start(1, new Get(_key), deadline: 1000);
         Assert.Equal([A], _port.Asks.Select(ask => ask.Replica));
@@ -133,7 +134,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Read_should_ask_one_more_only_when_it_is_later_than_the_latest_reads_were()
+    public void Read_should_hedge_only_when_slower_than_recent_reads()
     {
         for (var ticket = 1UL; ticket <= 64; ticket++)
         {
@@ -163,7 +164,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Read_should_not_ask_more_while_a_crowd_makes_everything_late()
+    public void Read_should_not_hedge_while_load_slows_every_request()
     {
         for (var ticket = 1UL; ticket <= 6; ticket++)
             _coordinator.Start(ticket, new Get(_key) { R = Consistency.One }, deadline: long.MaxValue);
@@ -178,7 +179,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Answer_that_comes_twice_should_count_once()
+    public void Duplicate_response_should_count_once()
     {
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1), W = Consistency.All }, deadline: 1000);
         var dotRequest = _port.Take<AssignDotRequest>(A).Number;
@@ -208,7 +209,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Request_beyond_the_bound_should_be_overloaded()
+    public void Request_over_the_limit_should_be_rejected_as_overloaded()
     {
         for (var ticket = 1ul; ticket <= 11; ticket++) _coordinator.Start(ticket, new Get(_key), deadline: 100);
         Assert.Null(_port.ReplyTo(10));
@@ -216,10 +217,11 @@ public sealed class CoordinatorTests
     }
 
     /// <summary>
-    /// Refused by the ring of epoch 1 while that of epoch 2 is at hand, which has changed nothing here: no ring will come that begins it again.
+    /// A request sent under epoch 1 is rejected after the coordinator has adopted epoch 2, which did not change this partition. No further
+    /// ring will arrive to restart it.
     /// </summary>
     [Fact]
-    public void Refusal_by_a_ring_that_is_at_hand_should_be_asked_again_at_once()
+    public void Request_rejected_for_a_ring_already_adopted_should_be_retried_immediately()
     {
         _coordinator.Start(1, new Get(_key) { R = Consistency.One }, deadline: 1000);
         _coordinator.Start(2, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
@@ -240,7 +242,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
-    public void Replica_that_is_lost_before_its_newer_ring_has_come_should_be_waited_for_no_longer()
+    public void Replica_lost_before_its_newer_ring_arrives_should_not_be_awaited()
     {
         _coordinator.Start(1, new Get(_key), deadline: 1000);
         _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null));
@@ -251,9 +253,9 @@ public sealed class CoordinatorTests
         Assert.IsType<NotFound>(_port.ReplyTo(1));
     }
 
-    /// <summary>The first part of what it goes over has the owners that it had, so the change of the second one must be noticed.</summary>
+    /// <summary>The first part of the scanned range keeps its owners, so the scan must notice the change in the second part.</summary>
     [Fact]
-    public void Scan_should_begin_again_when_a_part_of_its_partition_has_other_owners()
+    public void Scan_should_restart_when_part_of_its_partition_changes_owners()
     {
         _coordinator.Start(1, new Scan(), deadline: 1000);
         var asked = _port.Take<ReplicaScan>(A);
@@ -275,9 +277,9 @@ public sealed class CoordinatorTests
         Assert.IsType<ScanPage>(_port.ReplyTo(1));
     }
 
-    /// <summary>A replica looks at so many rows at a time, and one of an earlier release knows no prefix.</summary>
+    /// <summary>A replica examines a limited number of rows per page, and replicas of an earlier release ignore the prefix.</summary>
     [Fact]
-    public void Scan_should_go_on_behind_the_rows_that_a_replica_has_passed_over()
+    public void Scan_should_resume_after_the_rows_that_a_replica_skipped()
     {
         _coordinator.Start(1, new Scan { Prefix = "user:"u8.ToArray() }, deadline: 1000);
         var (record, passed) = (RecordCodec.Encode(Record("v1", A)), RowKey.First(new Token(7)));

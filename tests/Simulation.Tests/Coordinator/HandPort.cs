@@ -2,16 +2,16 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A port whose replicas are played by the test: it keeps what was asked, and the test answers when and as it likes.</summary>
+/// <summary>A port that records replica requests, so that the test controls the content and order of the responses.</summary>
 internal sealed class HandPort : ICoordinatorPort
 {
     private readonly Dictionary<ulong, ClientReply> _replies = [];
     private readonly EventQueue _events = new();
 
-    /// <summary>What was asked and not taken yet, in order.</summary>
+    /// <summary>The requests that the test has not taken yet, in order.</summary>
     public List<(ReplicaId Replica, ulong Number, ReplicaRequest Request)> Asks { get; } = [];
 
-    /// <summary>A coordinator that believes that it can reach everybody.</summary>
+    /// <summary>A coordinator that considers every node reachable.</summary>
     public Coordinator Coordinator(ReplicaId self, Ring? ring) => new(
         new CoordinatorEnvironment(
             self, _ => true, _ => false, new NodeClock(_events), ValueBytesLimit: 1 << 20, RequestLimit: 10, HedgeAfterMilliseconds: 20),
@@ -26,7 +26,7 @@ internal sealed class HandPort : ICoordinatorPort
 
     public ClientReply? ReplyTo(ulong ticket) => _replies.GetValueOrDefault(ticket);
 
-    /// <summary>Takes what one replica was asked.</summary>
+    /// <summary>Takes the request sent to a replica.</summary>
     public (ulong Number, T Request) Take<T>(ReplicaId replica)
         where T : ReplicaRequest
     {
@@ -37,7 +37,7 @@ internal sealed class HandPort : ICoordinatorPort
         return (number, (T)request);
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances the clock.</summary>
     public void Wait(long milliseconds)
     {
         _events.After(milliseconds * 1_000, () => { });

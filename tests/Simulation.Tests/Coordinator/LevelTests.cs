@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What levels ask, and that the tallies go by it, in rings of one to three data centres.</summary>
+/// <summary>What each consistency level requires and how quorums enforce it, in rings of one to three data centers.</summary>
 public sealed class LevelTests
 {
     private static readonly Gen<Consistency> Levels = Gen.Int[-4, 2].Select(code => new Consistency(code));
@@ -25,18 +25,18 @@ public sealed class LevelTests
     [InlineData("quorum", ":5")]
     [InlineData("all", ":8")]
     [InlineData("default", "dc2:2")]
-    public void Level_should_ask_of_five_owners_and_three(string text, string asked)
+    public void Level_should_set_the_quorums_for_five_and_three_owners(string text, string asked)
     {
         var level = Consistency.TryParse(text, out var parsed) ? parsed : Consistency.Default;
         Assert.Equal(asked, string.Join(' ', Required(RingOf(5, 3), level, "dc2").Groups.Select(group => $"{group.DataCenter}:{group.Required}")));
     }
 
     [Fact]
-    public void Default_should_be_all_owners_of_a_data_centre_that_has_fewer() =>
+    public void Default_should_require_all_owners_of_a_data_center_with_too_few() =>
         Assert.Equal(1, Required(RingOf(3, 1), Consistency.Default, "dc2").Groups.Single().Required);
 
     [Fact]
-    public void Ring_that_names_no_data_centres_should_be_one()
+    public void Ring_without_data_centers_should_count_as_one()
     {
         var document = RingOf(2, 1).Document with { DataCenters = [] };
         var group = Required(new Ring(document), Consistency.LocalQuorum, "").Groups.Single();
@@ -44,7 +44,7 @@ public sealed class LevelTests
     }
 
     [Fact]
-    public void Write_should_be_enough_exactly_when_every_group_has_its_distinct_durable_nodes() =>
+    public void Write_quorum_should_be_met_exactly_when_every_group_has_enough_distinct_durable_nodes() =>
         Gen.Select(Requests, Gen.Int[0, 100].Array[0, 30]).Sample((request, events) =>
         {
             var requirement = Required(request.Ring, request.Level, request.Near);
@@ -72,7 +72,7 @@ public sealed class LevelTests
         }, iter: 500);
 
     [Fact]
-    public void Read_should_ask_no_more_than_the_level_needs_and_go_on_until_it_has_them_or_nobody_is_left() =>
+    public void Read_should_query_only_the_required_replicas_and_continue_until_met_or_exhausted() =>
         Gen.Select(Requests, Gen.Int[0, 3].Array[40]).Sample((request, fates) =>
         {
             var requirement = Required(request.Ring, request.Level, request.Near);
@@ -106,7 +106,7 @@ public sealed class LevelTests
         }, iter: 500);
 
     [Fact]
-    public void Default_write_and_read_of_one_data_centre_should_meet_where_w_and_r_are_more_than_n() => Requests.Sample(request =>
+    public void Default_quorums_in_one_data_center_should_intersect_when_w_plus_r_exceeds_n() => Requests.Sample(request =>
     {
         var (ring, _, near) = request;
         for (var w = 1; w <= 5; w++)

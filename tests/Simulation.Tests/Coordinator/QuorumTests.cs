@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The tallies of writes and reads. A, B, C are owners; D and E are not.</summary>
+/// <summary>Quorum counting for writes and reads. A, B and C are owners; D and E are not.</summary>
 public sealed class QuorumTests
 {
     private static readonly ReplicaId A = new(1);
@@ -16,7 +16,7 @@ public sealed class QuorumTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(60);
 
     [Fact]
-    public void Write_should_be_enough_once_w_distinct_owners_have_it()
+    public void Write_quorum_should_be_met_by_w_distinct_owners()
     {
         var quorum = Write(required: 2);
         quorum.Acknowledged(A);
@@ -29,7 +29,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Write_should_be_impossible_once_too_few_can_still_answer()
+    public void Write_should_be_impossible_once_too_few_can_still_respond()
     {
         var quorum = Write(required: 2);
         quorum.Failed(A);
@@ -43,19 +43,19 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Write_that_asks_for_more_than_there_are_should_be_impossible_at_once() =>
+    public void Write_that_requires_more_replicas_than_exist_should_be_impossible_immediately() =>
         Assert.True(Write(required: 4).IsImpossible);
 
     [Fact]
-    public void Fallback_should_count_where_the_owner_counts_that_it_holds_a_hint_for()
+    public void Fallback_should_count_for_the_owner_that_its_hint_names()
     {
         var quorum = Write(required: 3);
         quorum.Acknowledged(A);
-        // One disk is one disk, for however many owners it stands.
+        // A node counts once, however many owners it holds hints for.
         quorum.Acknowledged(D, B);
         quorum.Acknowledged(D, C);
         Assert.Equal([A, D], quorum.Durable.Order());
-        // B's place is filled, whoever else comes to fill it.
+        // B is already counted, so a second fallback node for B adds nothing.
         quorum.Acknowledged(E, B);
         quorum.Acknowledged(B);
         Assert.False(quorum.IsEnough);
@@ -65,7 +65,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Read_should_ask_r_and_one_more_for_each_failure_and_each_hedge()
+    public void Read_should_query_r_replicas_plus_one_per_failure_or_hedge()
     {
         var quorum = Read(required: 2);
         Assert.Equal([A, B], quorum.Next(Now));
@@ -78,7 +78,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Read_should_be_enough_with_r_answers_of_which_one_has_a_value()
+    public void Read_quorum_should_be_met_by_r_responses_if_one_has_a_value()
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
@@ -92,7 +92,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Read_should_be_agreed_when_r_owners_hold_the_same()
+    public void Read_should_agree_when_r_owners_hold_the_same_record()
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
@@ -103,7 +103,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Not_found_should_take_r_owners()
+    public void Not_found_should_require_r_owners()
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
@@ -121,7 +121,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Tombstone_of_a_fallback_should_be_no_proof_and_all_others_be_asked()
+    public void Tombstone_at_a_fallback_should_be_inconclusive_and_query_all_other_nodes()
     {
         var quorum = Read(required: 2);
         quorum.Next(Now);
@@ -152,7 +152,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Floor_should_have_everybody_asked_and_be_reached_or_exhausted()
+    public void Floor_should_query_every_node_until_reached_or_exhausted()
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
         var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "");
@@ -166,11 +166,11 @@ public sealed class QuorumTests
         Assert.True(quorum.IsEnough(Now));
     }
 
-    /// <summary>All owners go by a later purge. Whether what they lack was purged only the others can say.</summary>
+    /// <summary>All owners have a later purge number. Only the other nodes can tell whether the missing version was purged.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Strict_read_should_not_take_for_purged_what_a_stand_in_holds(bool isHeld)
+    public void Strict_read_should_not_treat_a_version_at_a_fallback_as_purged(bool isHeld)
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
         var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "") { IsStrict = true };
@@ -191,7 +191,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Answer_of_somebody_who_was_not_asked_should_not_count()
+    public void Unsolicited_response_should_not_count()
     {
         var quorum = Read(required: 1);
         quorum.Responded(A, Value());

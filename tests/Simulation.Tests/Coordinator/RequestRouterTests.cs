@@ -2,7 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A router whose coordinators answer by hand: moments that are rare in the simulation. A, B, C own the key; the router is D's.</summary>
+/// <summary>
+/// Drives D's router with scripted coordinator responses, to cover interleavings that are rare in the simulation. A, B and C own the key.
+/// </summary>
 public sealed class RequestRouterTests : IRequestRouterPort<int>
 {
     private static readonly ReplicaId A = new(1);
@@ -42,7 +44,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     void IRequestRouterPort<int>.Reply(int client, ClientReply reply) => _replies.Add(client, reply);
 
     [Fact]
-    public void Request_refused_by_a_newer_ring_should_begin_anew_when_that_comes()
+    public void Request_rejected_by_a_newer_ring_should_restart_when_that_ring_arrives()
     {
         Put();
         Answer(A, new StaleRing(2));
@@ -54,9 +56,9 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.IsType<Written>(_replies[1]);
     }
 
-    /// <summary>Many write a strong key, and other nodes have faster clocks.</summary>
+    /// <summary>A strong key has many writers, and other nodes' clocks are ahead.</summary>
     [Fact]
-    public void Write_with_an_old_stamp_should_get_a_later_one_unless_it_may_have_been_made()
+    public void Write_with_an_old_timestamp_should_get_a_later_one_unless_it_may_have_been_applied()
     {
         const ulong Forgotten = 1UL << 60;
         _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
@@ -70,7 +72,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Write_whose_key_has_become_strong_should_get_another_id_unless_it_may_have_been_made()
+    public void Write_whose_key_became_strong_should_get_a_new_id_unless_it_may_have_been_applied()
     {
         var strong = new Ring(_ring with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
         Put();
@@ -88,7 +90,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Request_refused_by_a_ring_that_has_come_meanwhile_should_begin_anew_at_once()
+    public void Request_rejected_by_a_ring_already_adopted_should_restart_immediately()
     {
         Put();
         _router.Ring = new Ring(_ring with { Epoch = 2 });
@@ -97,12 +99,12 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Request_should_go_on_when_the_owner_is_lost_whose_newer_ring_it_waits_for()
+    public void Request_waiting_for_an_owners_newer_ring_should_continue_when_that_owner_is_lost()
     {
         Put();
         Answer(A, new StaleRing(2));
         Lose(A);
-        // What A has refused it has not written.
+        // A rejected the write, so it did not apply it.
         Assert.Equal((B, false), (_sent.Peek().Target, _sent.Peek().Id!.Value.IsRetry));
         Answer(B, new NotReady("it is stopping"));
         Lose(B);
@@ -111,7 +113,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Request_that_waits_for_a_ring_in_vain_should_be_told_that_and_not_that_its_fate_is_unknown()
+    public void Request_that_times_out_waiting_for_a_ring_should_not_report_an_unknown_outcome()
     {
         Put();
         Answer(A, new StaleRing(2));
@@ -121,7 +123,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Overload_should_not_be_relieved_by_nodes_that_own_nothing()
+    public void Overload_should_not_spill_over_to_non_owners()
     {
         Put();
         foreach (var owner in (ReplicaId[])[A, B, C]) Answer(owner, new Overloaded(TimeSpan.FromMilliseconds(5)));
@@ -130,7 +132,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
-    public void Write_that_a_lost_owner_may_have_done_should_never_be_told_as_failed()
+    public void Write_that_a_lost_owner_may_have_applied_should_never_be_reported_as_failed()
     {
         Put();
         Lose(A);

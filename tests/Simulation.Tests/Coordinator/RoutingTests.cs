@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Who coordinates a request. A, B, C own the key; D and E do not.</summary>
+/// <summary>Coordinator selection. A, B and C own the key; D and E do not.</summary>
 public sealed class RoutingTests
 {
     private readonly ScriptedCluster _cluster = new(nodes: 5);
@@ -17,14 +17,14 @@ public sealed class RoutingTests
     [InlineData("D", "ABC", "D")]
     [InlineData("D", "ABCD", "E")]
     [InlineData("D", "ABCDE", null)]
-    public void Write_without_a_context_should_go_to_the_first_owner_that_is_able(string self, string unable, string? coordinator) =>
+    public void Write_without_a_context_should_go_to_the_first_available_owner(string self, string unable, string? coordinator) =>
         Assert.Equal(coordinator, CoordinatorOf(new Put(_key, "v"), self, unable));
 
     [Theory]
     [InlineData("A", "B")]
     [InlineData("AB", "C")]
     [InlineData("ABC", "A")]
-    public void Write_without_a_context_should_pass_over_owners_that_lack_writes(string behind, string coordinator) =>
+    public void Write_without_a_context_should_skip_owners_that_lack_writes(string behind, string coordinator) =>
         Assert.Equal(coordinator, CoordinatorOf(new Put(_key, "v"), "B", unable: "", behind));
 
     [Theory]

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Clocks that are wrong, expiries and last writes. A, B, C own the keys.</summary>
+/// <summary>Clock skew, expiry and last-write-wins. A, B and C own the keys.</summary>
 public sealed class ClockScenarios
 {
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
@@ -33,7 +33,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void Context_should_not_let_a_clock_that_is_behind_lose_to_what_it_has_seen()
+    public void Write_with_a_context_should_win_despite_a_lagging_clock()
     {
         _cluster["A"].Time.Lead = TimeSpan.FromMilliseconds(900);
         _cluster.Network.Drops = (_, to, message) => to.Name == "C" && message is ReplicaStore;
@@ -48,7 +48,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void Concurrent_last_writes_should_be_one_and_the_same_everywhere()
+    public void Concurrent_last_writes_should_have_the_same_winner_everywhere()
     {
         _cluster.Cut("A", "B");
         _cluster.Cut("A", "C");
@@ -77,7 +77,7 @@ public sealed class ClockScenarios
             Assert.All(node.Disk.Rows.Values, row => Assert.True(row.Record.LatestTimestamp < now));
         }
 
-        // With nobody else to ask it refuses before it appends anything.
+        // With no other owner to forward to, A rejects the write before appending anything.
         _cluster["A"].Believe(_cluster["B"], isReachable: false);
         _cluster["A"].Believe(_cluster["C"], isReachable: false);
         var held = _cluster["A"].Disk.RowOf(_last)!.Record;
@@ -85,7 +85,7 @@ public sealed class ClockScenarios
         Assert.InRange(_cluster.Send<ClockOff>("A", Expiring("v", TimeSpan.FromMinutes(1), w: 1)).LeadMilliseconds, 360L * 86_400_000, 366L * 86_400_000);
         Assert.Equal(held, _cluster["A"].Disk.RowOf(_last)!.Record);
 
-        // The jump leaves nothing behind.
+        // The jump has no lasting effect.
         _cluster["A"].Time.Lead = TimeSpan.Zero;
         _cluster.Send<Written>("A", _cluster.Put(_last, "v", w: 1));
     }
@@ -132,7 +132,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void Expired_key_should_not_come_back_by_restarts_or_clocks_that_fall_back()
+    public void Expired_key_should_not_reappear_after_a_restart_or_backward_clock_jump()
     {
         _cluster.Send<Written>("A", Expiring("v1", TimeSpan.FromSeconds(1), w: 3));
         _cluster.Settle();
@@ -142,7 +142,7 @@ public sealed class ClockScenarios
         _cluster["A"].Start();
         _cluster.Send<NotFound>("A", ScriptedCluster.Get(_key));
 
-        // By its clock the value is still there; it says nothing by that clock, and another owner answers.
+        // By A's clock the value has not expired. A does not trust that clock, so another owner responds.
         _cluster["A"].Time.Lead = TimeSpan.FromHours(-1);
         _cluster.Send<NotFound>("A", ScriptedCluster.Get(_key));
         _cluster["A"].Believe(_cluster["B"], isReachable: false);
@@ -151,7 +151,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void Repetition_of_an_expired_put_should_not_bring_it_back()
+    public void Retry_of_an_expired_put_should_not_resurrect_it()
     {
         var put = Expiring("v1", TimeSpan.FromSeconds(1), w: 3);
         _cluster.Send<Written>("A", put);
@@ -199,7 +199,7 @@ public sealed class ClockScenarios
         Meet();
     }
 
-    /// <summary>Everybody hears everybody's clock.</summary>
+    /// <summary>Exchanges clock readings between all nodes.</summary>
     private void Meet()
     {
         foreach (var node in _cluster.Simulation.Nodes)

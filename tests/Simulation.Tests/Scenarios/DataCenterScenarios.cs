@@ -2,7 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Two data centres with three owners each: A, C, E stand in the first, B, D, F in the second, and all own every key.</summary>
+/// <summary>
+/// Two data centers with three owners each: A, C and E in the first, B, D and F in the second. Every node owns every key.
+/// </summary>
 public sealed class DataCenterScenarios
 {
     private const string Key = "key";
@@ -10,7 +12,7 @@ public sealed class DataCenterScenarios
     private readonly ScriptedCluster _cluster = new(nodes: 6, dataCenters: 2);
 
     [Fact]
-    public void Write_should_wait_for_its_own_data_centre_and_reach_the_other_all_the_same()
+    public void Write_should_wait_for_the_local_data_center_and_still_reach_the_remote_one()
     {
         var written = _cluster.Send<Written>("B", _cluster.Put(Key, "v1"));
         Assert.Equal(2, written.Replicas.Count(Second.Contains));
@@ -19,7 +21,7 @@ public sealed class DataCenterScenarios
     }
 
     [Fact]
-    public void Write_should_go_on_while_the_other_data_centre_is_cut_off()
+    public void Write_should_succeed_while_the_remote_data_center_is_cut_off()
     {
         CutApart();
         var begun = _cluster.Simulation.Events.Now;
@@ -33,7 +35,7 @@ public sealed class DataCenterScenarios
     [InlineData("each-quorum", "dc2", 2, 0)]
     [InlineData("quorum", "", 4, 3)]
     [InlineData("all", "", 6, 3)]
-    public void Level_that_needs_the_other_data_centre_should_say_what_is_lacking(string text, string dataCenter, int required, int reachable)
+    public void Level_that_needs_the_remote_data_center_should_report_what_is_missing(string text, string dataCenter, int required, int reachable)
     {
         Assert.True(Consistency.TryParse(text, out var level));
         CutApart();
@@ -44,7 +46,7 @@ public sealed class DataCenterScenarios
     }
 
     [Fact]
-    public void Each_quorum_should_be_read_locally_in_every_data_centre_at_once()
+    public void Each_quorum_write_should_be_immediately_readable_in_every_data_center()
     {
         var written = _cluster.Send<Written>("A", _cluster.Put(Key, "v1", Consistency.EachQuorum));
         Assert.InRange(written.Replicas.Count(Second.Contains), 2, 3);
@@ -55,7 +57,7 @@ public sealed class DataCenterScenarios
     }
 
     [Fact]
-    public void Read_should_prefer_its_own_data_centre_and_leave_it_only_where_the_level_needs_it()
+    public void Read_should_stay_in_the_local_data_center_unless_the_level_requires_more()
     {
         _cluster.Send<Written>("A", _cluster.Put(Key, "v1"));
         _cluster.Settle();
@@ -65,7 +67,7 @@ public sealed class DataCenterScenarios
             if (message is ReplicaRead) asked.Add(to.Name);
             return false;
         };
-        // Beside its own, which is no message.
+        // The counts exclude the local replica, which needs no message.
         Assert.Equal((1, 0), Asked(Consistency.Default));
         Assert.Equal((2, 0), Asked(Consistency.Of(3)));
         Assert.Equal((2, 1), Asked(Consistency.Quorum));
@@ -82,7 +84,7 @@ public sealed class DataCenterScenarios
     }
 
     [Fact]
-    public void Floor_should_be_fetched_from_the_other_data_centre()
+    public void Floor_should_be_fetched_from_the_remote_data_center()
     {
         _cluster.Network.Drops = (from, to, message) => message is ReplicaStore && from.DataCenter != to.DataCenter;
         var written = _cluster.Send<Written>("A", _cluster.Put(Key, "v1"));
@@ -92,7 +94,7 @@ public sealed class DataCenterScenarios
     }
 
     [Fact]
-    public void Request_should_be_coordinated_elsewhere_where_its_own_data_centre_cannot()
+    public void Request_should_be_coordinated_remotely_when_the_local_data_center_cannot()
     {
         _cluster["A"].StopCleanly();
         _cluster["C"].StopCleanly();
@@ -103,13 +105,13 @@ public sealed class DataCenterScenarios
         }
 
         var written = _cluster.Send<Written>("E", _cluster.Put(Key, "v1"));
-        // E owns the key too, and may have it as early.
+        // E also owns the key and may already have the write.
         Assert.True(written.Replicas.Count(Second.Contains) >= 2, string.Join(' ', written.Replicas));
     }
 
-    /// <summary>Two data centres on random days.</summary>
+    /// <summary>Two data centers under random faults.</summary>
     [Fact]
-    public void Every_seed_of_two_data_centres_should_keep_the_promises()
+    public void Every_seed_with_two_data_centers_should_satisfy_the_model()
     {
         var sightings = new Dictionary<string, int>();
         for (var seed = 1; seed <= 60; seed++)

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A disk that works at a hundredth of its speed: no failure detector notices, so the readers have to.</summary>
+/// <summary>A gray failure: a disk that is 100 times slower. No failure detector notices it, so reads must.</summary>
 public sealed class GrayDiskScenarios
 {
     private const int SoundMicroseconds = 300;
@@ -18,7 +18,7 @@ public sealed class GrayDiskScenarios
         foreach (var node in _cluster.Simulation.Nodes) node.Disk.ReadMicroseconds = SoundMicroseconds;
     }
 
-    /// <summary>p99 of reads is at most doubled, whoever coordinates them; each owner in turn has the gray disk.</summary>
+    /// <summary>The p99 read latency at most doubles at every coordinator, whichever owner has the slow disk.</summary>
     [Theory]
     [InlineData("A")]
     [InlineData("B")]
@@ -33,12 +33,12 @@ public sealed class GrayDiskScenarios
             Assert.True(with <= 2 * before[node.Name], $"p99 at {node.Name} was {before[node.Name]} us and is {with} us with the gray disk of {gray}");
         }
 
-        // Whoever never had to ask it needs not know.
+        // A node that never had to read from the slow replica need not know that it is slow.
         Assert.True(_cluster[gray].Coordinator.Speeds.IsSlow(_cluster[gray].Id), $"{gray} does not know of its own disk");
     }
 
     [Fact]
-    public void Disk_that_is_well_again_should_be_asked_again()
+    public void Recovered_disk_should_be_read_again()
     {
         _cluster["B"].Disk.ReadMicroseconds = 100 * SoundMicroseconds;
         P99("A");
@@ -55,7 +55,7 @@ public sealed class GrayDiskScenarios
     }
 
     [Fact]
-    public void Slow_replica_should_answer_where_no_other_is_left()
+    public void Slow_replica_should_be_used_when_no_other_is_left()
     {
         _cluster["B"].Disk.ReadMicroseconds = 100 * SoundMicroseconds;
         P99("A");

@@ -4,7 +4,7 @@ using Xunit.Sdk;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Writes that owners miss, and how they get them. A, B, C own the key; D and E do not. Nothing is handed over before a test says so.</summary>
+/// <summary>Hinted handoff. A, B and C own the key; D and E do not. Hints are not replayed until a test enables replay.</summary>
 public sealed class HintScenarios
 {
     private readonly ScriptedCluster _cluster;
@@ -27,7 +27,7 @@ public sealed class HintScenarios
         _cluster.CutOff("C");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();
-        // D has read v1 and sent it; v2 arrives under the same hint before C's acknowledgement does.
+        // D has read and sent v1. Then v2 arrives under the same hint, before C's acknowledgment.
         var first = Settling("D", "C");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v2"));
         _cluster.Settle();
@@ -43,10 +43,13 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void Hint_that_goes_with_another_version_should_be_noticed() =>
+    public void Hint_removed_for_another_version_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.HintRemovedForAnotherVersion).hint_removed_for_another_version);
 
-    /// <summary>A restarts, B and C took v1 meanwhile, and B that has a hint for A is not heard yet: a blind Put at A makes no sibling of v1.</summary>
+    /// <summary>
+    /// B and C accepted v1 while A was down. After A restarts, and before B reports its hint, a blind put at A must not create a sibling of
+    /// v1.
+    /// </summary>
     [Fact]
     public void blind_put_after_restart()
     {
@@ -62,13 +65,13 @@ public sealed class HintScenarios
         _cluster.Settle();
         Assert.Equal(1, _cluster["A"].CatchUp.Unheard);
 
-        // At W = 1 it is answered before the others can tell what it has not seen.
+        // At W = 1 the write completes before the other owners can report versions that it has not seen.
         _cluster.Send<Written>("A", _cluster.Put(_key, "v2", w: 1));
         Assert.Equal(["v2"], _cluster.ReadAll("C", _key));
     }
 
     [Fact]
-    public void Node_that_has_caught_up_too_early_should_be_noticed() =>
+    public void Node_that_catches_up_too_early_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.CaughtUpTooEarly).blind_put_after_restart);
 
     [Fact]
@@ -177,7 +180,7 @@ public sealed class HintScenarios
         _cluster.Settle();
         _cluster.Heal();
         _cluster.HandOver();
-        // The checker has seen that no dot was given twice; and neither value took the other away.
+        // The checker has verified that no dot was assigned twice. Neither value superseded the other.
         Assert.Equal(["v1", "v2"], _cluster.ReadAll("C", _key));
     }
 
@@ -206,7 +209,7 @@ public sealed class HintScenarios
         var written = _cluster.Send<Written>("A", _cluster.Put(_key, "v1", w: 3));
         Assert.Equal(["A", "C", "D"], written.Replicas.Order());
         _cluster.Settle();
-        // D reaches B all the while.
+        // D can reach B throughout.
         _cluster.HandOver();
         Assert.Equal(["A", "B", "C"], _cluster.HoldersOf(_key));
     }
@@ -220,7 +223,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void Slow_owner_that_acknowledges_after_all_should_leave_no_hint()
+    public void Slow_owner_that_eventually_acknowledges_should_leave_no_hint()
     {
         _cluster["B"].Disk.IsStalled = true;
         _cluster["C"].Disk.IsStalled = true;
@@ -242,7 +245,7 @@ public sealed class HintScenarios
     [InlineData(5, 600)]
     [InlineData(3, 86_400)]
     [InlineData(5, 86_400)]
-    public void Owner_that_was_away_should_get_exactly_what_it_missed(int nodes, int seconds)
+    public void Owner_that_was_down_should_get_exactly_what_it_missed(int nodes, int seconds)
     {
         const int Writes = 600;
         var cluster = new ScriptedCluster(nodes);
@@ -262,7 +265,7 @@ public sealed class HintScenarios
         Assert.Equal(missed.Count, cluster.Simulation.Nodes.Sum(node => node.Disk.Hints.Count));
         Assert.All(missed, key => Assert.Single(cluster.HintsFor(key)));
 
-        // A holder of hints dies as well before it has handed them over.
+        // A node that holds hints also crashes before replaying them.
         if (nodes > 3)
         {
             cluster.TakeDown("D", isCrash: true);
@@ -281,8 +284,8 @@ public sealed class HintScenarios
     }
 
     /// <summary>
-    /// C is away so long that hints for it outgrow their space, D among others holding acknowledged copies: they become ranges, through restarts as
-    /// well, and C gets everything.
+    /// C is down for so long that its hints exceed the limit, including those for acknowledged copies on D. The hints collapse into ranges,
+    /// which survive restarts, and C receives every write.
     /// </summary>
     [Fact]
     public void hints_beyond_bound()
@@ -305,7 +308,7 @@ public sealed class HintScenarios
         }
 
         Assert.NotEmpty(_cluster["D"].Disk.HintRanges);
-        // While C is served one of its holders dies; and writes go on that miss it again.
+        // During the replay to C, a hint holder crashes and C misses more writes.
         _cluster.BringBack("C");
         _cluster.Simulation.HandsOver = true;
         foreach (var node in _cluster.Simulation.Nodes) node.LookAfterHints();
@@ -330,16 +333,16 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void Hints_that_are_dropped_when_there_are_too_many_should_be_noticed() =>
+    public void Hints_dropped_at_the_limit_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.HintsDroppedWhenFull).hints_beyond_bound);
 
     /// <summary>
-    /// C has got a part of what D holds for it when it is lost for good and F takes its place: what D still holds goes to those who own it now.
+    /// C has received some of D's hints when it is permanently lost and replaced by F. The remaining hints go to the current owners.
     /// </summary>
     [Theory]
     [InlineData(long.MaxValue)]
     [InlineData(300)]
-    public void Target_that_is_replaced_while_it_is_served_should_leave_nothing_behind(long hintLimitBytes)
+    public void Target_replaced_during_replay_should_leave_no_hints(long hintLimitBytes)
     {
         var cluster = new ScriptedCluster(nodes: 5, spares: 1);
         cluster.Simulation.HintLimitBytes = hintLimitBytes;
@@ -371,7 +374,7 @@ public sealed class HintScenarios
         Assert.All(held, key => Assert.Equal(cluster.Simulation.OwnersOf(key).Contains(cluster["D"]), cluster.HoldersOf(key).Contains("D")));
     }
 
-    /// <summary>What a holder would ask of its store once the target has what is held now.</summary>
+    /// <summary>The request that a hint holder sends to its store once the target has acknowledged the current record.</summary>
     private SettleHint Settling(string holder, string target)
     {
         var key = Encoding.UTF8.GetBytes(_key);

@@ -4,7 +4,9 @@ using Xunit.Sdk;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A partition of A, B, C moves from C to D, with nodes that know of it early, late, or not at all. E owns nothing of it.</summary>
+/// <summary>
+/// A partition owned by A, B and C moves from C to D, while nodes learn of the move early, late or never. E is not an owner.
+/// </summary>
 public sealed class MoveScenarios
 {
     private readonly ScriptedCluster _cluster;
@@ -49,7 +51,7 @@ public sealed class MoveScenarios
         _cluster.Settle();
         Assert.Contains((Partition, 2), _cluster["D"].Disk.Pulled);
 
-        // Behind the cursor of the pull D loses a write: enough others among the new owners have it, or it is not acknowledged.
+        // D misses a write behind the stream's cursor. The write is acknowledged only if enough of the other new owners have it.
         _cluster.Network.Drops = (_, to, message) => to.Name is "B" or "D" && message is ReplicaStore;
         Assert.IsType<RequestTimeout>(_cluster.Send("A", ScriptedCluster.Strict(_cluster.Put(_key, "v1", context))));
         _cluster.Network.Drops = (_, to, message) => to.Name is "D" && message is ReplicaStore;
@@ -95,7 +97,7 @@ public sealed class MoveScenarios
         var pending = Next(MovePhase.Pending);
         Take(pending, "D");
 
-        // C does not go by the ring with the move: it takes a write that passes D by, and lets nothing be pulled.
+        // C has not adopted the ring with the move, so it accepts a write that bypasses D and does not allow streaming yet.
         _cluster.Network.Drops = (_, to, message) => to.Name == "A" && message is ReplicaStore;
         var isLater = false;
         Simulation.Events.After(200_000, () => isLater = true);
@@ -108,7 +110,7 @@ public sealed class MoveScenarios
         _cluster.Settle();
         Assert.Contains("v1", TextsOf(_cluster["D"].Disk.RowOf(_key)!));
 
-        // From now on a write that does not know of D is not taken by C, and goes on by the new ring.
+        // C now rejects a write that bypasses D, and the write continues under the new ring.
         _cluster.Network.Drops = (_, to, message) => to.Name == "A" && message is ReplicaStore;
         _cluster.Send<Written>("B", _cluster.Put(_key, "v2", context));
         _cluster.Settle();
@@ -117,13 +119,13 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void Pull_before_the_fence_should_be_noticed() =>
+    public void Streaming_before_the_fence_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(new MoveScenarios(PlantedBug.MovePulledBeforeFence).snapshot_before_pending);
 
     [Fact]
     public void flip_seen_by_some()
     {
-        // Every node goes by pending or by moved, writes come to any of them, and any other is read.
+        // Try every combination of nodes in the pending or moved phase, with every writer and reader.
         var acknowledged = 0;
         for (var versions = 0; versions < 32; versions++)
         {
@@ -155,19 +157,20 @@ public sealed class MoveScenarios
             foreach (var right in (string[])["B", "C", "E"]) _cluster.Cut(left, right);
         }
 
-        // B and C have pending: two of them answer a read, so the move is not done, and a write on the left needs one of them.
+        // B and C are still in the pending phase and form a read quorum. So the move is not done, and a write on the left side needs one of
+        // them.
         Assert.Null(RingMoves.Next(moved.Document, new Persisted(Simulation)));
         Assert.IsNotType<Written>(_cluster.Send("A", _cluster.Put(_key, "v1", context)));
         Assert.Equal(["v0"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("B", ScriptedCluster.Get(_key, isStrict: true))));
 
-        // One of them has persisted moved: no two can answer by the older ring any more.
+        // Once one of them has persisted the moved phase, no two nodes can respond under the older ring.
         _cluster["B"].TakeRing(moved);
         _cluster.Settle();
         Assert.Equal([0, 1, 3], RingMoves.Next(moved.Document, new Persisted(Simulation))!.Partitions[Partition].Owners.AsEnumerable());
     }
 
     [Fact]
-    public void Move_that_is_done_too_soon_should_be_noticed()
+    public void Move_that_completes_too_early_should_be_detected()
     {
         var context = PutAndRead("v0");
         Take(Next(MovePhase.Pending), "A", "B", "C", "D", "E");
@@ -196,13 +199,13 @@ public sealed class MoveScenarios
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Heal();
 
-        // From now on D orders the key's writes, and has not got the latest.
+        // D now orders the key's writes, but lacks the latest one.
         Take(Next(MovePhase.Moved), "A", "B", "C", "D", "E");
         _cluster.Send<Written>("E", _cluster.Put(_key, "v2"));
         Assert.Equal(["v2"], _cluster.ReadAll("B", _key));
     }
 
-    /// <summary>E holds a write for C, which leaves, and D has pulled C's rows without it.</summary>
+    /// <summary>E holds a hint for C, which is leaving, and D has streamed C's rows without that write.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -221,7 +224,7 @@ public sealed class MoveScenarios
         _cluster.Settle();
         Assert.Equal(["v0"], TextsOf(_cluster["D"].Disk.RowOf(_key)!));
 
-        // C does not take what is sent as if it stayed, and E learns of the move by that.
+        // C rejects a replay sent under the older ring, which is how E learns of the move.
         _cluster.HandOver();
         Assert.Empty(_cluster.HintsFor(_key));
         Assert.Equal(["v1"], TextsOf(_cluster["D"].Disk.RowOf(_key)!));
@@ -245,7 +248,7 @@ public sealed class MoveScenarios
         return isWritten;
     }
 
-    /// <summary>The next ring, in which the partition is a phase further; no node has it yet.</summary>
+    /// <summary>The next ring, in which the partition has advanced one phase. No node has adopted it yet.</summary>
     private Ring Next(MovePhase phase, Func<RingDocument, RingDocument>? change = null, int[]? to = null)
     {
         var document = change?.Invoke(Simulation.Ring.Document) ?? Simulation.Ring.Document;
@@ -271,10 +274,10 @@ public sealed class MoveScenarios
 
     private static IEnumerable<string> TextsOf(Row row) => row.Record.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span));
 
-    /// <summary>What the nodes have persisted, as they would tell.</summary>
+    /// <summary>Reports the ring epochs that the nodes have persisted.</summary>
     private sealed class Persisted(Simulation simulation) : IMoveProgress
     {
-        /// <summary>Takes everything for persisted.</summary>
+        /// <summary>Reports every ring as persisted.</summary>
         public bool IsHasty { get; init; }
 
         public long PersistedBy(ReplicaId member) => IsHasty ? long.MaxValue : simulation.NodeOf(member).Replica.TakenEpoch;

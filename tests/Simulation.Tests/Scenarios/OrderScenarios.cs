@@ -3,20 +3,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A write without a context that begins after another was acknowledged replaces it, though its coordinator has heard nothing of that one. A, B, C own
+/// A write without a context replaces any write acknowledged before it began, even if its coordinator never saw that write. A, B and C own
 /// the keys, so A orders their writes.
 /// </summary>
 public sealed class OrderScenarios
 {
     private readonly ScriptedCluster _cluster = new();
 
-    /// <summary>The others pass A over for a while, which does not notice: it stood still, or is not trusted again yet.</summary>
+    /// <summary>The other nodes bypass A for a while without A noticing, because it was paused or is still suspected.</summary>
     [Theory]
     [InlineData("key", 0)]
     [InlineData("last", 0)]
     [InlineData("last", -20)]
     [InlineData("last", -800)]
-    public void Write_at_a_node_that_was_passed_over_should_replace_what_it_missed(string prefix, int leadMilliseconds)
+    public void Write_at_a_bypassed_node_should_replace_what_it_missed(string prefix, int leadMilliseconds)
     {
         var key = KeyOf(prefix);
         _cluster["A"].Time.Lead = TimeSpan.FromMilliseconds(leadMilliseconds);
@@ -32,9 +32,9 @@ public sealed class OrderScenarios
         foreach (var node in _cluster.Simulation.Nodes) Assert.Equal(["v1"], _cluster.ReadAll(node.Name, key));
     }
 
-    /// <summary>As before, and then the node that has ordered in the place of A stands still.</summary>
+    /// <summary>A is bypassed, and then the node that ordered writes in its place pauses.</summary>
     [Fact]
-    public void Write_should_replace_what_was_acknowledged_by_a_node_that_is_away_now()
+    public void Write_should_replace_a_write_acknowledged_by_a_node_that_is_now_unreachable()
     {
         var key = KeyOf("key");
         PassOver("A");
@@ -49,9 +49,12 @@ public sealed class OrderScenarios
         Assert.Equal(["v2"], _cluster.ReadAll("C", key));
     }
 
-    /// <summary>What C reports is discarded, because a purge begins before A has superseded it. A reads again, and asks B, which does not have it.</summary>
+    /// <summary>
+    /// The version that C reports is discarded, because a purge begins before A supersedes it. A then reads again from B, which does not
+    /// have it.
+    /// </summary>
     [Fact]
-    public void Write_should_replace_what_it_met_before_a_purge_began()
+    public void Write_should_replace_versions_discovered_before_a_purge_began()
     {
         var key = KeyOf("key");
         _cluster.CutOff("C");
@@ -70,9 +73,9 @@ public sealed class OrderScenarios
         Assert.Equal(["v1"], _cluster.ReadAll("B", key));
     }
 
-    /// <summary>Healthy nodes are asked for nothing but to store it, and it has one dot.</summary>
+    /// <summary>In a healthy cluster, a write needs only its store requests and one dot.</summary>
     [Fact]
-    public void Write_that_meets_nothing_should_cost_nothing()
+    public void Write_without_conflicts_should_need_no_extra_requests()
     {
         var key = KeyOf("key");
         List<object> sent = [];
@@ -98,7 +101,7 @@ public sealed class OrderScenarios
         foreach (var node in _cluster.Simulation.Nodes) node.Replica.Purges.TryRaise(range, 1, id: 1);
     }
 
-    /// <summary>Nobody asks a node, and nothing that is meant for it arrives but answers; it asks the others as before.</summary>
+    /// <summary>Bypasses a node: it receives only responses, but can still send requests.</summary>
     private void PassOver(string name)
     {
         foreach (var node in _cluster.Simulation.Nodes) node.Believe(_cluster[name], isReachable: false);

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Reads and writes with nodes missing. A, B, C own the key; D and E do not.</summary>
+/// <summary>Reads and writes while nodes are down. A, B and C own the key; D and E do not.</summary>
 public sealed class QuorumScenarios
 {
     private readonly ScriptedCluster _cluster = new(nodes: 5);
@@ -16,7 +16,7 @@ public sealed class QuorumScenarios
     {
         _cluster.Cut("A", "B");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
-        // B has not got v1 and deletes; it reads first.
+        // B lacks v1, so it reads before it deletes.
         _cluster.Send<Deleted>("B", _cluster.Delete(_key));
         _cluster.Settle();
         _cluster.Heal();
@@ -37,7 +37,7 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void Tombstone_at_a_fallback_should_not_say_not_found_nor_keep_the_reader_waiting()
+    public void Tombstone_at_a_fallback_should_neither_mean_not_found_nor_delay_the_read()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Send<Deleted>("A", _cluster.Delete(_key));
@@ -50,7 +50,7 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void Copy_at_a_fallback_should_be_a_sloppy_answer_unless_strict()
+    public void Copy_at_a_fallback_should_give_a_sloppy_response_unless_strict()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();
@@ -90,12 +90,12 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void Floor_should_be_reached_or_refused()
+    public void Floor_should_be_reached_or_the_read_rejected()
     {
         _cluster.Cut("A", "B");
         var written = _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();
-        // B has not got it: the read goes on until it has met C.
+        // B lacks the write, so the read continues until it reaches C.
         Assert.Equal(["v1"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("B", ScriptedCluster.Get(_key, written.Context, r: 1))));
         _cluster.Settle();
 
@@ -116,7 +116,7 @@ public sealed class QuorumScenarios
         Assert.Equal(["v1"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("A", ScriptedCluster.Get(_key))));
     }
 
-    /// <summary>Puts a copy where it does not belong, as a hint would.</summary>
+    /// <summary>Copies the record to a non-owner, as a hinted write would.</summary>
     private void Copy(string from, string to)
     {
         var row = _cluster[from].Disk.RowOf(_key)!;

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A write that is sent again has one effect. A, B, C own the key.</summary>
+/// <summary>A retried write takes effect once. A, B and C own the key.</summary>
 public sealed class RetryScenarios
 {
     private readonly ScriptedCluster _cluster = new();
@@ -26,7 +26,7 @@ public sealed class RetryScenarios
     }
 
     [Fact]
-    public void Router_should_repeat_a_write_whose_coordinator_is_lost_as_one_version()
+    public void Router_should_retry_a_write_as_one_version_when_its_coordinator_is_lost()
     {
         _cluster.Network.Drops = (from, _, _) => from.Name == "A";
         ClientReply? reply = null;
@@ -58,9 +58,9 @@ public sealed class RetryScenarios
     }
 
     [Fact]
-    public void Conditional_put_that_took_effect_should_not_fail_its_own_repetition()
+    public void Conditional_put_that_took_effect_should_not_fail_its_own_retry()
     {
-        // "Nothing was written" would be a lie: the condition fails because of the very write.
+        // Reporting that nothing was written would be wrong: this write itself made the condition false.
         _cluster.Network.Drops = (from, to, message) => to.Name == "A" && from.Name != "A" && message is ReplicaStored;
         var id = _cluster.NextId();
         var first = Conditional("v1", id);
@@ -75,10 +75,10 @@ public sealed class RetryScenarios
     }
 
     [Fact]
-    public void Repetition_should_not_take_away_what_superseded_the_first()
+    public void Retry_should_not_replace_a_write_that_superseded_the_original()
     {
-        // v1 took effect at B, unknown to its client; v2 was put with v1 in view; v1 is sent again to A, which has to read because it has
-        // just started.
+        // v1 was applied at B, but its client got no response. v2 superseded v1. Then v1 is retried at A, which must read first because it
+        // has just started.
         _cluster.Cut("A", "B");
         _cluster.Cut("A", "C");
         var id = _cluster.NextId();

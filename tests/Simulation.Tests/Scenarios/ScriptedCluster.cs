@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A simulated cluster that a test drives by hand. Everything is still checked by the model, at every step.</summary>
+/// <summary>A simulated cluster that a test drives step by step. The model still checks every step.</summary>
 internal sealed class ScriptedCluster
 {
     private readonly WriteIdSource _writeIds = new(new Guid(1, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0]));
@@ -30,7 +30,7 @@ internal sealed class ScriptedCluster
 
     public WriteId NextId() => _writeIds.Next();
 
-    /// <summary>A put that is to be sent.</summary>
+    /// <summary>Creates a put without sending it.</summary>
     public Call Put(string key, string value, ReadOnlyMemory<byte> context = default, int? w = null, WriteId? id = null) =>
         Put(key, value, Level(w), context, id);
 
@@ -40,7 +40,7 @@ internal sealed class ScriptedCluster
         Write = new ClientWrite(0, value),
     };
 
-    /// <summary>The same put, in which only owners count.</summary>
+    /// <summary>Makes a put strict, so that only owners count toward its quorum.</summary>
     public static Call Strict(Call put) => new() { Request = (Put)put.Request with { IsStrict = true }, Write = put.Write };
 
     public Call Delete(string key, ReadOnlyMemory<byte> context = default) => new()
@@ -57,19 +57,19 @@ internal sealed class ScriptedCluster
         Request = new Get(key) { Context = context, R = r, IsStrict = isStrict, WantsReplicas = true },
     };
 
-    /// <summary>Sends a call to a node and waits for the answer.</summary>
+    /// <summary>Sends a call to a node and waits for the response.</summary>
     public ClientReply Send(string node, Call call) => Simulation.Answer(this[node], call);
 
-    /// <summary>The same, where the answer is known in kind.</summary>
+    /// <summary>Sends a call and asserts the type of its response.</summary>
     public T Send<T>(string node, Call call) => Assert.IsType<T>(Send(node, call));
 
-    /// <summary>Has the ring changed, and waits until its moves are done.</summary>
+    /// <summary>Changes the ring and waits until the moves complete.</summary>
     public void Change(RingEdit edit) => Simulation.Moves.Complete(edit);
 
-    /// <summary>Lets everything happen that is under way.</summary>
+    /// <summary>Runs events until none remain.</summary>
     public void Settle() => Simulation.RunUntilQuiet();
 
-    /// <summary>Cuts two nodes from each other, and both know.</summary>
+    /// <summary>Cuts the link between two nodes. Both notice immediately.</summary>
     public void Cut(string one, string other)
     {
         Network.Cut(this[one], this[other]);
@@ -78,7 +78,7 @@ internal sealed class ScriptedCluster
         this[other].Believe(this[one], isReachable: false);
     }
 
-    /// <summary>Cuts nodes from all others, and everybody knows.</summary>
+    /// <summary>Isolates a group of nodes. All nodes notice immediately.</summary>
     public void CutOff(params string[] side)
     {
         foreach (var one in side)
@@ -87,7 +87,7 @@ internal sealed class ScriptedCluster
         }
     }
 
-    /// <summary>A node stops, by its own or not, and everybody knows.</summary>
+    /// <summary>Stops or crashes a node. All nodes notice immediately.</summary>
     public void TakeDown(string name, bool isCrash = false)
     {
         if (isCrash) this[name].Crash();
@@ -95,7 +95,7 @@ internal sealed class ScriptedCluster
         foreach (var node in Simulation.Nodes) node.Believe(this[name], isReachable: false);
     }
 
-    /// <summary>Starts a node, and everybody reaches everybody who is up.</summary>
+    /// <summary>Starts a node and reconnects all running nodes.</summary>
     public void BringBack(string name)
     {
         this[name].Start();
@@ -106,7 +106,7 @@ internal sealed class ScriptedCluster
         }
     }
 
-    /// <summary>Lets nodes hand over what they hold for others whom they can reach, from now on, and waits for it.</summary>
+    /// <summary>Enables hint replay and waits until the hints for reachable targets are delivered.</summary>
     public void HandOver()
     {
         Simulation.HandsOver = true;
@@ -117,7 +117,7 @@ internal sealed class ScriptedCluster
     /// <summary>The names of the nodes that have a record of a key on disk.</summary>
     public IEnumerable<string> HoldersOf(string key) => Simulation.Nodes.Where(node => node.Disk.RowOf(key) is not null).Select(node => node.Name);
 
-    /// <summary>"holder for target", of all hints for a key.</summary>
+    /// <summary>All hints for a key, each formatted as "holder for target".</summary>
     public IEnumerable<string> HintsFor(string key) =>
         from holder in Simulation.Nodes
         from target in Simulation.Nodes
@@ -137,12 +137,12 @@ internal sealed class ScriptedCluster
         }
     }
 
-    /// <summary>The values that a read shows, in ascending order.</summary>
+    /// <summary>The values that a read returned, in ascending order.</summary>
     public static IEnumerable<string> ValuesOf(Found found) =>
         found.Versions.Select(version => version.IsDeleted ? "(deleted)" : Encoding.UTF8.GetString(version.Value.Span))
             .Order(StringComparer.Ordinal);
 
-    /// <summary>Reads at R = all and lets the repair happen.</summary>
+    /// <summary>Reads at R = all and waits for read repair.</summary>
     /// <returns>The values, in ascending order.</returns>
     public IEnumerable<string> ReadAll(string node, string key)
     {

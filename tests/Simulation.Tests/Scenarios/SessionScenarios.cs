@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>What one client may rely on from request to request. A, B, C own the key.</summary>
+/// <summary>Session guarantees across one client's requests. A, B and C own the key.</summary>
 public sealed class SessionScenarios
 {
     private readonly ScriptedCluster _cluster = new();
@@ -15,7 +15,7 @@ public sealed class SessionScenarios
     {
         _cluster.Network.Drops = (_, _, message) => message is ReplicaStore;
         var written = _cluster.Send<Written>("A", _cluster.Put(_key, "v1", w: 1));
-        // Without the context it does not: C has nothing, and its word is enough at R=1.
+        // Without the context the guarantee does not hold: C has no record, and its response suffices at R=1.
         Assert.IsType<NotFound>(_cluster.Send("C", ScriptedCluster.Get(_key, r: 1)));
         Assert.Equal(["v1"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("C", ScriptedCluster.Get(_key, written.Context, r: 1))));
     }
@@ -28,14 +28,14 @@ public sealed class SessionScenarios
         _cluster.Send<Written>("A", _cluster.Put(_key, "v2", w: 1));
         var first = _cluster.Send<Found>("A", ScriptedCluster.Get(_key, r: 1));
         Assert.Equal(["v2"], ScriptedCluster.ValuesOf(first));
-        // Without the context time goes backward.
+        // Without the context, the read returns an older value.
         Assert.Equal(["v1"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("B", ScriptedCluster.Get(_key, r: 1))));
         Assert.Equal(["v2"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("B", ScriptedCluster.Get(_key, first.Context, r: 1))));
     }
 
-    /// <summary>Every read of a run is compared with all that was acknowledged before it began (<see cref="Checker"/>).</summary>
+    /// <summary>The <see cref="Checker"/> compares every read with all writes acknowledged before it began.</summary>
     [Fact]
-    public void Latest_write_should_be_read_in_every_shape_where_w_and_r_are_more_than_n()
+    public void Latest_write_should_be_read_in_every_shape_where_w_plus_r_exceeds_n()
     {
         for (var replicas = 1; replicas <= 5; replicas++)
         {
@@ -53,7 +53,7 @@ public sealed class SessionScenarios
     }
 
     [Fact]
-    public void Latest_write_may_be_missed_where_w_and_r_are_not_more_than_n()
+    public void Latest_write_may_be_missed_where_w_plus_r_does_not_exceed_n()
     {
         _cluster.Network.Drops = (_, to, message) => to.Name == "C" && message is ReplicaStore;
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1", w: 2));

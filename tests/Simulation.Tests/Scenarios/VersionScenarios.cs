@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Runs that broke earlier designs of the versions. A, B, C own the key.</summary>
+/// <summary>Versioning edge cases that simpler designs get wrong. A, B and C own the key.</summary>
 public sealed class VersionScenarios
 {
     private readonly ScriptedCluster _cluster = new();
@@ -11,9 +11,9 @@ public sealed class VersionScenarios
     public VersionScenarios() => _key = _cluster.KeyOf("A", "B", "C");
 
     [Fact]
-    public void Textbook_run_of_versions_should_come_out_to_the_letter()
+    public void Dynamo_paper_example_should_produce_the_same_versions()
     {
-        // Decandia et al., "Dynamo", 2007, figure 3. With names for which the order of the replica ids is the wrong one.
+        // DeCandia et al., "Dynamo", 2007, figure 3. The node names sort in the opposite order to their replica IDs.
         var simulation = Simulation.Scripted("Sz", "Sy", "Sx");
         var key = Enumerable.Range(0, 1000).Select(number => $"key{number}").First(key => simulation.OwnersOf(key)[0].Name == "Sx");
         var ids = new WriteIdSource(new Guid(2, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0]));
@@ -62,7 +62,7 @@ public sealed class VersionScenarios
         _cluster["A"].Disk.IsStalled = false;
         _cluster["A"].Start();
 
-        // Answered before the others can tell what it has not seen: with more it would replace that.
+        // The write completes before the other owners can report versions that it has not seen. With a higher W it would replace them.
         var blind = _cluster.Send<Written>("A", _cluster.Put(_key, "v9", w: 1));
         Assert.Equal("[A,7],[A.2,1]", blind.Version);
         Assert.Equal(["v8", "v9"], _cluster.ReadAll("B", _key));
@@ -76,13 +76,13 @@ public sealed class VersionScenarios
         _cluster["A"].Disk.Lose(_key);
         Assert.Equal(["v1"], _cluster.ReadAll("B", _key));
 
-        // The copy is back by repair; what else was lost with it, nobody knows.
+        // Repair has restored the copy, but A cannot know what else it lost.
         Assert.Equal("[A,1],[A.2,1]", _cluster.Send<Written>("A", _cluster.Put(_key, "v2")).Version);
         Assert.Equal(["v2"], _cluster.ReadAll("B", _key));
     }
 
     [Fact]
-    public void Context_that_speaks_of_a_lost_dot_should_close_the_epoch()
+    public void Context_that_covers_a_lost_dot_should_start_a_new_dot_epoch()
     {
         var first = _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();

@@ -7,7 +7,7 @@ public sealed class CommitQueueTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Full_queue_should_refuse_at_once_and_take_again_when_there_is_room()
+    public async Task Full_queue_should_reject_immediately_and_accept_again_after_draining()
     {
         using var held = new ManualResetEventSlim();
         using var open = new ManualResetEventSlim(initialState: true);
@@ -75,7 +75,7 @@ public sealed class CommitQueueTests
         Assert.Equal(9 * Commit.RequestBytes, queue.Bytes);
     }
 
-    /// <summary>Who breaks the rule and changes a waiting batch spoils the batch, not the count of the queue.</summary>
+    /// <summary>A caller that illegally modifies a queued batch corrupts that batch, but not the queue's count.</summary>
     [Fact]
     public void Count_should_end_at_zero_whatever_becomes_of_a_batch()
     {

@@ -74,7 +74,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public async Task Callback_of_a_refused_commit_should_be_told_why_and_what_it_throws_should_harm_nobody()
+    public async Task Callback_of_a_rejected_commit_should_get_the_cause_and_may_throw_safely()
     {
         var store = Rows.Open(new FaultInjectionFileSystem());
         var batch = new WriteBatch();
@@ -89,7 +89,7 @@ public sealed class GroupCommitTests
         Assert.IsType<ObjectDisposedException>(told);
     }
 
-    /// <summary>Such a group is inserted while it is synced.</summary>
+    /// <summary>A large group is inserted into the memtable during its fsync.</summary>
     [Fact]
     public async Task Rows_of_a_large_group_should_be_unreadable_until_it_is_durable()
     {
@@ -183,7 +183,7 @@ public sealed class GroupCommitTests
         Assert.Equal(2ul, await second);
     }
 
-    /// <summary>A disk whose calls of one kind can be made to wait.</summary>
+    /// <summary>A disk that can block one kind of call.</summary>
     private sealed class HeldDisk : IDisposable
     {
         private readonly ManualResetEventSlim _open = new(initialState: true);

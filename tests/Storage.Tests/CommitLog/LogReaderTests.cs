@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>What is cut and what is damaged. Groups are written as in a store: one append, one sync.</summary>
+/// <summary>Distinguishes a torn tail from corruption. Groups are written as in a store: one append, one fsync.</summary>
 public sealed class LogReaderTests
 {
     private const long RecordBytes = LogFormat.RecordHeaderBytes + 1;
@@ -14,7 +14,7 @@ public sealed class LogReaderTests
     public LogReaderTests() => _files.CreateDirectory(Rows.Directory);
 
     [Fact]
-    public void Hole_in_the_last_group_should_be_cut_although_whole_records_follow()
+    public void Hole_in_the_last_group_should_be_truncated_although_whole_records_follow()
     {
         var offsets = Write([1, 4]);
         Zero(offsets[2]);
@@ -26,7 +26,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Hole_in_an_earlier_group_should_be_damage()
+    public void Hole_in_an_earlier_group_should_be_corruption()
     {
         var offsets = Write([1, 4, 1]);
         Zero(offsets[2]);
@@ -37,7 +37,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Any_hole_in_a_log_that_has_a_successor_should_be_damage()
+    public void Any_hole_in_a_log_that_has_a_successor_should_be_corruption()
     {
         var offsets = Write([1, 4]);
         Zero(offsets[4]);
@@ -68,7 +68,7 @@ public sealed class LogReaderTests
     [Theory]
     [InlineData((int)LogRecordKind.Sealed)]
     [InlineData((int)LogRecordKind.Closed)]
-    public void What_lies_behind_the_end_of_a_log_should_not_be_looked_at(int kind)
+    public void Bytes_after_the_end_of_a_log_should_be_ignored(int kind)
     {
         Write([1], (LogRecordKind)kind);
         var log = _files.Peek(LogPath);
@@ -81,7 +81,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Zeros_behind_the_last_record_should_be_nothing_to_tell()
+    public void Zeros_after_the_last_record_should_not_be_reported()
     {
         Write([1]);
         _files.Overwrite(LogPath, [.. _files.Peek(LogPath), .. new byte[4096]]);
@@ -93,7 +93,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Records_of_an_earlier_log_should_not_pass_for_those_of_the_one_in_its_place()
+    public void Stale_records_in_a_recycled_log_should_be_ignored()
     {
         Write([1, 1, 1, 1], number: 7);
         var old = _files.Peek("/store/000007.log");
@@ -106,7 +106,7 @@ public sealed class LogReaderTests
         Assert.Equal(["0", "1"], bodies);
         Assert.Equal(new CutTail(LogPath, log.Length, old.Length - log.Length), cut);
 
-        // The name came to the disk, and the header did not.
+        // The rename reached the disk, but the header did not.
         _files.Overwrite(LogPath, old);
         (bodies, cut) = ReadAll(isNewest: true);
         Assert.Empty(bodies);
@@ -114,10 +114,10 @@ public sealed class LogReaderTests
     }
 
     /// <summary>
-    /// Every byte of what was left begins what looks like the header of a record of many megabytes: to hash them all would take hours.
+    /// Every offset in the leftover data looks like the header of a multi-megabyte record. Hashing them all would take hours.
     /// </summary>
     [Fact]
-    public void Search_behind_a_cut_should_take_steps_in_proportion_to_what_lies_there()
+    public void Search_after_a_torn_record_should_take_linear_time()
     {
         Write([1]);
         var old = new byte[32 << 20];
@@ -130,7 +130,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Torn_header_should_be_cut_only_while_no_record_follows()
+    public void Torn_header_should_be_truncated_only_if_no_record_follows()
     {
         Write([]);
         Zero(8);
@@ -143,7 +143,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Value_that_quotes_a_log_should_not_pass_for_its_records()
+    public void Value_that_contains_a_log_should_not_be_mistaken_for_records()
     {
         Write([1, 1]);
         var quoted = _files.Peek(LogPath);
@@ -161,7 +161,7 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Header_of_a_future_version_should_be_told_apart_from_damage()
+    public void Header_of_a_future_version_should_be_distinguished_from_corruption()
     {
         Write([1]);
         var bytes = _files.Peek(LogPath);
@@ -172,7 +172,7 @@ public sealed class LogReaderTests
         Assert.Equal(LogPath, Assert.Throws<UnsupportedFormatException>(() => ReadAll(isNewest: true)).File);
     }
 
-    /// <summary>Writes groups of so many records each, with a number as body; returns where the records begin.</summary>
+    /// <summary>Writes groups with the given numbers of records, each containing a number. Returns the record offsets.</summary>
     private List<long> Write(int[] groups, LogRecordKind? end = null, ulong number = 1)
     {
         using var writer = LogWriter.Create(_files, Rows.Directory, FileKind.Log, number, 1);

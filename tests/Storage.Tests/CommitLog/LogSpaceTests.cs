@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Logs in space that was allocated, and in the space of earlier logs.</summary>
+/// <summary>Preallocation and recycling of log files.</summary>
 public sealed class LogSpaceTests
 {
     private const long Space = 8 << 10;
@@ -17,7 +17,7 @@ public sealed class LogSpaceTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Log_should_have_its_space_while_the_store_is_open_and_end_with_its_last_record_afterwards()
+    public async Task Log_should_be_preallocated_while_open_and_truncated_on_close()
     {
         await using (var store = Rows.Open(_files, Options))
         {
@@ -32,7 +32,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Log_should_grow_where_there_is_no_room_for_its_space()
+    public async Task Log_should_grow_when_preallocation_does_not_fit()
     {
         _files.CapacityBytes = Space - 1;
         await using var store = Rows.Open(_files, Options);
@@ -45,7 +45,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Log_should_be_written_in_the_space_of_one_that_nothing_needs()
+    public async Task Obsolete_log_should_be_recycled()
     {
         var calls = Count(_files);
         await using var store = Rows.Open(_files, Options);
@@ -53,7 +53,7 @@ public sealed class LogSpaceTests
         await FillAsync(store, round: 0);
         var second = Logs(_files)[^1];
 
-        // The first log became the spare, and the third one is in its place.
+        // The first log became the spare and was recycled as the third.
         await FillAsync(store, round: 1);
         var third = Logs(_files)[^1];
 
@@ -65,7 +65,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Records_of_an_earlier_log_should_not_come_back_with_its_space()
+    public async Task Records_of_a_recycled_log_should_not_reappear()
     {
         var store = Rows.Open(_files, Options);
         await FillAsync(store, round: 0);
@@ -98,7 +98,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Log_that_grew_beyond_its_space_should_not_be_kept()
+    public async Task Log_that_outgrew_its_preallocation_should_not_be_recycled()
     {
         await using var store = Rows.Open(_files, Options);
         await store.PutAsync("a", new string('x', (int)Space));
@@ -110,7 +110,7 @@ public sealed class LogSpaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Log_that_has_another_name_should_not_be_written_over(bool sinceItIsSpare)
+    public async Task Hard_linked_log_should_not_be_recycled(bool sinceItIsSpare)
     {
         await using var store = Rows.Open(_files, Options);
         var first = Logs(_files).Single();
@@ -147,7 +147,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Checkpoint_should_not_change_when_logs_are_written_over()
+    public async Task Checkpoint_should_not_change_when_logs_are_recycled()
     {
         await using var store = Rows.Open(_files, Options);
         await FillAsync(store, round: 0);
@@ -163,9 +163,9 @@ public sealed class LogSpaceTests
         Assert.DoesNotContain(copy.ScanAll(), row => row.Key.StartsWith("round-1", StringComparison.Ordinal));
     }
 
-    /// <summary>The flush thread is held up, so nobody else syncs the directory meanwhile.</summary>
+    /// <summary>The flush thread is blocked, so nothing else syncs the directory.</summary>
     [Fact]
-    public async Task Row_in_the_space_of_an_earlier_log_should_not_be_acknowledged_before_its_name_is_durable()
+    public async Task Row_in_a_recycled_log_should_not_be_acknowledged_before_the_rename_is_durable()
     {
         await Seeded.RunAsync(20, async seed =>
         {
@@ -194,7 +194,7 @@ public sealed class LogSpaceTests
     }
 
     [Fact]
-    public async Task Log_should_not_be_written_over_before_the_manifest_says_that_nothing_needs_it()
+    public async Task Log_should_not_be_recycled_before_the_manifest_marks_it_obsolete()
     {
         var store = Rows.Open(_files, Options with { MemtableLimitBytes = 4096 });
         var calls = new CallCounts();
@@ -221,7 +221,7 @@ public sealed class LogSpaceTests
         Assert.Equal(["a", "b", "c"], again.ScanAll().Select(row => row.Key));
     }
 
-    /// <summary>The power goes, or the disk refuses, at each call of the third log's beginning; several outcomes of each.</summary>
+    /// <summary>Injects a power loss or an I/O error at each call that starts the third log, with several outcomes for each.</summary>
     [Theory]
     [InlineData(IoFault.Crash)]
     [InlineData(IoFault.Fail)]
@@ -244,7 +244,7 @@ public sealed class LogSpaceTests
         await FillAsync(store, round: 0);
         await store.PutAsync("kept", "1");
 
-        // From the seal of the second log over the rename to the flush and the next spare.
+        // Covers sealing the second log, the rename, the flush and the next spare.
         var numbers = new HashSet<string>(Logs(files));
         var failAt = files.Calls + step;
         files.OnCall = call =>

@@ -11,7 +11,7 @@ public sealed class SyncIntervalTests
     private static readonly StorageOptions Often = new() { SyncInterval = TimeSpan.FromMilliseconds(1) };
 
     [Fact]
-    public async Task Commit_should_be_readable_before_it_is_durable_and_not_be_called_durable()
+    public async Task Commit_should_be_readable_but_not_reported_durable_before_the_sync()
     {
         var files = new FaultInjectionFileSystem();
         await using var store = Rows.Open(files, Seldom);
@@ -90,7 +90,7 @@ public sealed class SyncIntervalTests
     }
 
     [Fact]
-    public async Task Failed_sync_should_stop_commits_and_never_be_tried_again()
+    public async Task Failed_sync_should_stop_commits_and_never_be_retried()
     {
         var files = new FaultInjectionFileSystem();
         await using var store = Rows.Open(files, Often);
@@ -109,7 +109,7 @@ public sealed class SyncIntervalTests
     }
 
     [Fact]
-    public async Task Crash_should_lose_the_newest_commits_only_and_none_that_was_called_synced()
+    public async Task Crash_should_lose_only_the_newest_commits_and_none_reported_as_synced()
     {
         await Seeded.RunAsync(300, async seed =>
         {

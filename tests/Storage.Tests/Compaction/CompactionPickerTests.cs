@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The cases are files that a person can read and write: see testdata/compaction/README.md.</summary>
+/// <summary>The cases are human-readable text files: see testdata/compaction/README.md.</summary>
 public sealed class CompactionPickerTests
 {
     private static readonly StorageOptions Options = new() { LevelZeroTables = 2, LevelMultiplier = 10 };
@@ -41,7 +41,7 @@ public sealed class CompactionPickerTests
                 levels[words[0][1] - '0'] = [.. words[1..].Chunk(3).Select(Table)];
         }
 
-        // The tables of the cases are small, so that their bytes can be read: a base of 100 bytes is scaled up to what the options allow.
+        // The cases use small sizes for readability, so a 100-byte base is scaled up to a size that the options allow.
         var picked = new CompactionPicker(Options with { LevelBaseBytes = 100 * Scale }).Pick([.. levels], stuck, drops);
 
         Assert.True(lines[^1] == $"=> {Text(picked)}", $"{file}, {lines[0]}: {lines[^1]}, but the choice was {Text(picked)}");

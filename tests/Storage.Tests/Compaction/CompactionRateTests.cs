@@ -9,11 +9,11 @@ public sealed class CompactionRateTests
     private const int BytesPerSecond = 64 << 10;
 
     /// <summary>
-    /// Time passes only by being asked for: a quarter of a second each time that the compaction thread looks at its clock. A merge that
-    /// does not wait looks at most three times for every 64 KiB; one that waits looks until the second that they may take is over.
+    /// The clock advances 250 ms each time the compaction thread reads it. An unthrottled compaction reads it at most three times per 64
+    /// KiB; a throttled one keeps reading it until the second allotted to those bytes has passed.
     /// </summary>
     [Fact]
-    public async Task Merge_should_take_as_long_as_its_rate_says()
+    public async Task Compaction_should_respect_its_rate_limit()
     {
         var clock = new AskedClock();
         var options = new StorageOptions
@@ -30,7 +30,7 @@ public sealed class CompactionRateTests
 
         await store.CompactAsync();
 
-        // Four times 64 KiB are paced, a tenth of a second is saved up.
+        // Four 64 KiB chunks are throttled, with a burst allowance of 100 ms.
         Assert.InRange(clock.Elapsed, TimeSpan.FromSeconds(3.9), TimeSpan.FromSeconds(9));
         Assert.Equal(Values, store.ScanAll().Count);
     }

@@ -6,7 +6,7 @@ public sealed class CompactionTests
 {
     private static readonly StorageOptions Manual = new() { BlockBytes = 256, LevelZeroTables = int.MaxValue };
 
-    /// <summary>Everything is so small that a few hundred rows fill several levels.</summary>
+    /// <summary>Sizes so small that a few hundred rows fill several levels.</summary>
     private static readonly StorageOptions Tiny = new()
     {
         MemtableLimitBytes = 4096,
@@ -41,7 +41,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task Merging_should_begin_later_after_an_opening_where_that_was_asked_for()
+    public async Task Compaction_should_honor_the_configured_startup_delay()
     {
         await using (var store = Rows.Open(_files, Manual))
         {
@@ -54,7 +54,7 @@ public sealed class CompactionTests
 
         var time = new HandClock();
         await using var opened = LsmStore.Open(Rows.Directory, Tiny with { CompactionDelay = TimeSpan.FromSeconds(10) }, _files, time);
-        // It has looked for something to merge by then, and writers do not wait for it.
+        // By then the compaction thread has checked for work, and writers do not wait for it.
         await opened.PutAsync("5", "x");
         await opened.FlushAsync();
         Assert.Equal(5, opened.Statistics.Tables.CountPerLevel[0]);
@@ -65,7 +65,7 @@ public sealed class CompactionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Deletions_that_were_moved_to_the_last_level_should_go(bool isAsked)
+    public async Task Tombstones_moved_to_the_last_level_should_be_removed(bool isAsked)
     {
         await using (var store = Rows.Open(_files, Tiny with { LevelZeroTables = 1 }))
         {
@@ -107,7 +107,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task Scan_should_show_its_moment_while_its_tables_are_merged_away()
+    public async Task Scan_should_stay_consistent_while_its_tables_are_compacted()
     {
         await using var store = Rows.Open(_files, Manual);
         await store.PutAsync("a", "old");
@@ -129,7 +129,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public Task Store_should_equal_its_model_while_merges_run_through_all_levels() => Seeded.RunOnceAsync(Settings.Seed, async random =>
+    public Task Store_should_match_its_model_while_all_levels_compact() => Seeded.RunOnceAsync(Settings.Seed, async random =>
     {
         var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
         for (var run = 0; run < 3; run++)
@@ -182,7 +182,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task Full_disk_should_stop_a_merge_but_not_commits()
+    public async Task Full_disk_should_stop_compaction_but_not_commits()
     {
         await using var store = await StoreOfTwoTablesAsync(Manual);
         _files.OnCall = io => io.Operation == IoOperation.Append && io.Path.EndsWith(".sst") ? IoFault.Fail : IoFault.None;
@@ -200,7 +200,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task Damaged_input_should_stay_where_it_is_and_be_named()
+    public async Task Corrupt_input_should_be_kept_and_reported()
     {
         string path;
         await using (var store = await StoreOfTwoTablesAsync(Manual))
@@ -256,14 +256,14 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task Writers_should_wait_while_merging_is_behind_and_go_on_when_it_is_not()
+    public async Task Writers_should_stall_until_compaction_catches_up()
     {
         var options = Tiny with { SlowedWriteBytesPerSecond = 1 << 20 };
         await using var store = Rows.Open(_files, options);
         using var merging = new ManualResetEventSlim();
         _files.OnCall = io =>
         {
-            // Every read of a table is a merge's: nobody else reads.
+            // Only compaction reads tables here.
             if (io.Operation == IoOperation.Read && Thread.CurrentThread.Name!.StartsWith("compaction"))
                 merging.Wait();
             return IoFault.None;
@@ -274,11 +274,11 @@ public sealed class CompactionTests
             for (var i = 0; i < 400; i++)
                 await store.PutAsync($"{i % 7}", new string('x', 200));
         });
-        // It stalls for a memtable that is being written as well: that ends by itself, and this does not.
+        // Writers also stall during a memtable flush, but that stall ends by itself and this one does not.
         while (store.Statistics is var now && (!now.Commits.IsStalled || now.Tables.ClosedMemtables > 0 || now.Tables.CountPerLevel[0] < options.StopTables))
             await Task.Yield();
         var (tables, isWritten) = (store.Statistics.Tables.CountPerLevel[0], writing.IsCompleted);
-        // Before anything is asserted: the store cannot close while a merge stands still.
+        // Do this before asserting, because the store cannot close while a compaction is blocked.
         merging.Set();
         await writing;
         // Memtables that were full before the writers stalled still become tables.
@@ -290,7 +290,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Rate_should_be_kept_by_the_clock_it_is_given()
+    public void Rate_limit_should_use_the_injected_clock()
     {
         var clock = new StoppedClock();
         var rate = new RateLimit(1_000, clock);
@@ -303,7 +303,7 @@ public sealed class CompactionTests
         Assert.Equal(TimeSpan.Zero, new RateLimit(0, clock).Take(long.MaxValue));
     }
 
-    /// <summary>Stands still until it is set.</summary>
+    /// <summary>A clock that advances only when it is set.</summary>
     private sealed class HandClock : TimeProvider
     {
         public long Ticks { get; set; }

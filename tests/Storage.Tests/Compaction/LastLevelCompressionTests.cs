@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Which merges use the compression of the last level, as seen in the files.</summary>
+/// <summary>Inspects the files to see which compactions use the last level's compression.</summary>
 public sealed class LastLevelCompressionTests
 {
     private static readonly StorageOptions Options = new()
@@ -15,7 +15,7 @@ public sealed class LastLevelCompressionTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Merge_into_the_last_level_should_write_zstd_and_a_flush_should_not()
+    public async Task Compaction_into_the_last_level_should_write_zstd_and_a_flush_should_not()
     {
         await using var store = Rows.Open(_files, Options);
         await PutAsync(store, 0);
@@ -41,7 +41,7 @@ public sealed class LastLevelCompressionTests
         await PutAsync(store, 0);
         await store.FlushAsync();
 
-        // Whoever asks for a merge waits for the one that the flush began.
+        // A manual compaction waits for the one that the flush triggered.
         await store.CompactAsync();
 
         Assert.Equal(1, store.Statistics.Tables.CountPerLevel[StoreVersion.LastLevel]);
@@ -82,7 +82,7 @@ public sealed class LastLevelCompressionTests
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
-    public void Level_of_effort_should_be_checked(int level) =>
+    public void Compression_level_should_be_validated(int level) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => Rows.Open(_files, Options with { ZstdLevel = level }));
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class LastLevelCompressionTests
             await store.PutAsync($"key-{key:D2}", $"a value that repeats itself, a value that repeats itself: {key}");
     }
 
-    /// <summary>The compressions of all blocks of all tables, each once, in alphabetical order.</summary>
+    /// <summary>The distinct compression types of all blocks in all tables, in alphabetical order.</summary>
     private string CompressionsOnDisk()
     {
         var compressions = new SortedSet<string>(StringComparer.Ordinal);

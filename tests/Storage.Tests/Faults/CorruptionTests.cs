@@ -2,12 +2,14 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>One flipped bit at a time, in every byte of every file: never a wrong row, and the error names the place.</summary>
+/// <summary>
+/// Flips one bit at a time in every byte of every file. No read may return a wrong row, and errors must name the location.
+/// </summary>
 public sealed class CorruptionTests
 {
     private const int Keys = 60;
 
-    /// <summary>Enough for all logs of a test, so the last one lies in the space of the first.</summary>
+    /// <summary>Large enough for every log in a test, so the last log recycles the first.</summary>
     private const long UsedSpace = 4 << 10;
 
     private static readonly StorageOptions Options =
@@ -42,7 +44,7 @@ public sealed class CorruptionTests
     [Theory]
     [InlineData(0)]
     [InlineData(UsedSpace)]
-    public async Task Damage_before_the_last_group_of_a_log_should_never_pass_for_a_torn_end(long space)
+    public async Task Corruption_before_the_last_group_of_a_log_should_never_be_mistaken_for_a_torn_tail(long space)
     {
         var files = await BuildAsync(closeInOrder: false, space: space);
         var path = NewestLog(files);
@@ -63,7 +65,7 @@ public sealed class CorruptionTests
     [Theory]
     [InlineData(0)]
     [InlineData(UsedSpace)]
-    public async Task Cut_anywhere_in_the_last_group_of_a_log_should_be_reported_as_a_cut_end(long space)
+    public async Task Truncation_in_the_last_group_of_a_log_should_be_reported_as_a_torn_tail(long space)
     {
         var files = await BuildAsync(closeInOrder: false, space: space);
         var path = NewestLog(files);
@@ -99,7 +101,7 @@ public sealed class CorruptionTests
     [Fact]
     public async Task Missing_log_between_two_others_should_be_noticed()
     {
-        // The flush that would make the first logs superfluous fails, so several remain.
+        // The flush that would make the first logs obsolete fails, so several remain.
         var files = new FaultInjectionFileSystem
         {
             OnCall = io => io.Operation == IoOperation.Create && io.Path.EndsWith(".sst") ? IoFault.Fail : IoFault.None,

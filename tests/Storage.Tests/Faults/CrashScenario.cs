@@ -3,9 +3,8 @@ using System.Collections.Immutable;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// A sequence of operations drawn from a seed (commits one by one and many at once, flushes, merges, dropped ranges, orderly restarts),
-/// the model of what it makes of the store, and the check of a store that was found after the sequence was cut short: it must hold the
-/// model's state at some batch that is not older than the last acknowledged one.
+/// A seeded sequence of operations (single and concurrent commits, flushes, compactions, range drops, clean restarts) and a model of its
+/// effects. After an interrupted run, the recovered store must equal the model at some batch no older than the last acknowledged one.
 /// </summary>
 internal sealed class CrashScenario
 {
@@ -15,10 +14,10 @@ internal sealed class CrashScenario
     private readonly Random _random;
     private readonly StorageOptions _options;
 
-    /// <summary>The rows after every batch that was ever handed in, by the sequence of its last row.</summary>
+    /// <summary>The rows after each submitted batch, by the sequence number of its last row.</summary>
     private readonly Dictionary<ulong, ImmutableSortedDictionary<string, string>> _states = [];
 
-    /// <summary>A drop that was handed in and not acknowledged, and the rows before it: it has no sequence of its own.</summary>
+    /// <summary>A submitted but unacknowledged drop, and the rows before it. A drop has no sequence number of its own.</summary>
     private (ulong Sequence, ImmutableSortedDictionary<string, string> Rows)? _beforeDrop;
 
     private ulong _handedIn;
@@ -31,7 +30,7 @@ internal sealed class CrashScenario
         _states[0] = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
     }
 
-    /// <summary>Runs to the end, or until the disk fails. The store is left as it is then; its threads are gone on return.</summary>
+    /// <summary>Runs to the end or until the disk fails, and leaves the store in that state. Its threads have exited on return.</summary>
     public async Task RunAsync(IFileSystem files)
     {
         LsmStore? store = null;
@@ -66,7 +65,7 @@ internal sealed class CrashScenario
         }
         catch (Exception failure) when (failure is IOException or StorageReadOnlyException or CompactionFailedException)
         {
-            // That is where this run ends.
+            // The injected fault ends this run.
         }
         finally
         {
@@ -75,7 +74,7 @@ internal sealed class CrashScenario
         }
     }
 
-    /// <summary>Commits one row more, which must succeed.</summary>
+    /// <summary>Commits one more row, which must succeed.</summary>
     public Task CommitOneMoreAsync(LsmStore store)
     {
         _handedIn = store.SyncedSequence;

@@ -5,7 +5,7 @@ namespace AkkaKv.Storage.Tests;
 
 public sealed class CrashTests(ITestOutputHelper output)
 {
-    /// <summary>Nothing happens behind the sequence's back, so a seed and the number of a call name one run exactly.</summary>
+    /// <summary>No background work runs, so a seed and a call number identify a run exactly.</summary>
     private static readonly StorageOptions Deterministic = new()
     {
         MemtableLimitBytes = 1 << 20,
@@ -16,8 +16,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     };
 
     /// <summary>
-    /// Memtables are full after a few batches and levels after a few tables, so flushes and merges run beside commits, and commits wait for
-    /// them.
+    /// Memtables fill after a few batches and levels after a few tables, so flushes and compactions overlap with commits and stall them.
     /// </summary>
     private static readonly StorageOptions Overlapping = new()
     {
@@ -38,7 +37,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_at_any_io_call() => CrashEverywhereAsync(Deterministic);
 
     [Fact]
-    public Task Store_should_keep_every_acknowledged_batch_after_a_crash_while_flushes_and_merges_run() =>
+    public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_flushes_and_compactions() =>
         CrashEverywhereAsync(Overlapping);
 
     /// <summary>Proves that the two tests above can fail.</summary>
@@ -95,7 +94,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         var files = new FaultInjectionFileSystem(seed) { OnCall = io => io.Number == call ? IoFault.Crash : IoFault.None };
         await scenario.RunAsync(files);
 
-        // The recovery crashes too, every other time, and so does the recovery of the recovery.
+        // In half of the runs, recovery also crashes, and so does the recovery after that.
         var random = new Random(seed + call);
         var disk = files.AfterCrash();
         while (random.Next(2) == 0)
@@ -139,7 +138,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         }
         catch (SimulatedCrashException)
         {
-            // As planned.
+            // The injected crash.
         }
     }
 }

@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>What is damaged can be asked for, fits what cannot be read, and can be mended by a drop and new writes.</summary>
+/// <summary>Corrupt ranges are reported, match the unreadable keys, and can be repaired by dropping and rewriting them.</summary>
 public sealed class DamagedRangeTests
 {
     private const int Keys = 200;
@@ -21,7 +21,7 @@ public sealed class DamagedRangeTests
         Assert.Empty(store.DamagedRanges());
     }
 
-    /// <summary>A bit of every block in turn: a key is in the range exactly if it cannot be read.</summary>
+    /// <summary>Flips a bit in each block in turn. A key is in the range if and only if it is unreadable.</summary>
     [Fact]
     public async Task Range_of_a_damaged_block_should_be_the_keys_that_cannot_be_read()
     {
@@ -79,7 +79,7 @@ public sealed class DamagedRangeTests
     [Theory]
     [InlineData(8)]
     [InlineData(100)]
-    public async Task Table_that_cannot_be_opened_should_be_a_range_as_a_whole(int fromEnd)
+    public async Task Table_that_cannot_be_opened_should_be_reported_as_one_range(int fromEnd)
     {
         await BuildAsync();
         var (path, content) = TheTable();
@@ -94,7 +94,7 @@ public sealed class DamagedRangeTests
     }
 
     [Fact]
-    public async Task Merge_should_name_the_range_and_leave_the_damaged_table_in_place()
+    public async Task Compaction_should_report_the_range_and_keep_the_corrupt_table()
     {
         await BuildAsync();
         var (path, content) = TheTable();
@@ -120,7 +120,7 @@ public sealed class DamagedRangeTests
     }
 
     [Fact]
-    public async Task Dropping_the_range_and_writing_it_anew_should_mend_the_store()
+    public async Task Dropping_and_rewriting_the_range_should_repair_the_store()
     {
         await BuildAsync();
         var expected = await RowsOfAsync();
@@ -141,7 +141,7 @@ public sealed class DamagedRangeTests
     }
 
     [Fact]
-    public async Task Table_with_many_damaged_blocks_should_be_told_as_a_whole()
+    public async Task Table_with_many_corrupt_blocks_should_be_reported_as_one_range()
     {
         var options = Options with { BlockBytes = 64 };
         await BuildAsync(options);

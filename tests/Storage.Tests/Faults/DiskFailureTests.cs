@@ -35,7 +35,7 @@ public sealed class DiskFailureTests
         Assert.Equal([("a", "1")], store.ScanAll());
     }
 
-    /// <summary>The rows of such a group are in the memtable when its sync fails.</summary>
+    /// <summary>A large group's rows are already in the memtable when its fsync fails.</summary>
     [Fact]
     public async Task Large_group_whose_sync_failed_should_never_be_seen()
     {
@@ -158,7 +158,7 @@ public sealed class DiskFailureTests
         files.OnCall = null;
         files.CapacityBytes = null;
 
-        // The process starts again with the system's cache as it is; then the power goes.
+        // The process restarts with the page cache intact, and then power is lost.
         await using (var restarted = Rows.Open(files, Options))
             scenario.Verify(restarted, $"{context}, restart");
         await using var recovered = Rows.Open(files.AfterCrash(), Options);

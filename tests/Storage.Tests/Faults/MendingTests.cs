@@ -2,7 +2,10 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>A damaged block in the middle of a table: what can be read of its range is kept, the rest goes, nothing older shows.</summary>
+/// <summary>
+/// Repair of a corrupt block in the middle of a table: readable rows in its range are kept, the rest are dropped, and no older row
+/// reappears.
+/// </summary>
 public sealed class MendingTests
 {
     private const int Keys = 200;
@@ -13,7 +16,7 @@ public sealed class MendingTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Damaged_block_should_be_mended_with_what_can_be_read_and_what_is_fetched()
+    public async Task Corrupt_block_should_be_repaired_from_readable_and_fetched_rows()
     {
         await using var store = await DamagedAsync();
         var (lost, kept, range) = await RepairAsync(store);
@@ -32,7 +35,7 @@ public sealed class MendingTests
         Assert.False(_files.FileExists(range.File), "the damaged table is still there");
     }
 
-    /// <summary>[A,7] was in the damaged block, [A,5] is in an older table: neither [A,5] nor a purged value may show.</summary>
+    /// <summary>[A,7] was in the corrupt block and [A,5] is in an older table. Neither [A,5] nor a purged value may reappear.</summary>
     [Fact]
     public async Task Older_row_under_a_dropped_block_should_not_come_back()
     {
@@ -51,7 +54,7 @@ public sealed class MendingTests
     }
 
     [Fact]
-    public async Task Mended_store_should_be_so_after_opening_it_again_before_any_merge()
+    public async Task Repair_should_survive_reopening_before_any_compaction()
     {
         await using (var store = await DamagedAsync()) await RepairAsync(store);
         await using var again = Rows.Open(_files.Copy(), Options);

@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The same operations under different options give the same answers, and those are the model's.</summary>
+/// <summary>The same operations must return the model's results under any options.</summary>
 public sealed class MetamorphicTests
 {
     private const int Seeds = 12;
 
     [Fact]
-    public async Task Options_should_change_no_answer()
+    public async Task Options_should_not_change_any_result()
     {
         for (var seed = Settings.Seed; seed < Settings.Seed + Seeds; seed++)
         {
@@ -32,7 +32,7 @@ public sealed class MetamorphicTests
         }
     }
 
-    /// <summary>The defaults, each option at its extremes, and a few drawn by lot.</summary>
+    /// <summary>The defaults, each option at its extremes, and a few random combinations.</summary>
     private static IEnumerable<StorageOptions> Variants(int seed)
     {
         var tiny = new StorageOptions { MemtableLimitBytes = 4 << 10, BlockBytes = 128 };

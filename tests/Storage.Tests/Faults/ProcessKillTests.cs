@@ -27,7 +27,7 @@ public sealed class ProcessKillTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    /// <summary>Starts a writer, kills it after so many acknowledgements, and returns all that it gave until then.</summary>
+    /// <summary>Starts a writer, kills it after the given number of acknowledgments, and returns all of its acknowledgments.</summary>
     private async Task<List<long>> WriteUntilKilledAsync(long first, int acknowledgements)
     {
         var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")

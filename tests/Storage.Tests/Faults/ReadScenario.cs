@@ -4,8 +4,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// A sequence of writes, flushes, restarts, snapshots and reads of every kind, drawn from a seed alone. Every answer is compared with a
-/// model's and noted, so that the notes of two runs of one seed can be compared too.
+/// A seeded sequence of writes, flushes, restarts, snapshots and reads of every kind. Each result is compared with a model and recorded, so
+/// that two runs of one seed can also be compared.
 /// </summary>
 internal sealed class ReadScenario
 {
@@ -28,7 +28,7 @@ internal sealed class ReadScenario
         _store = Rows.Open(_files, options);
     }
 
-    /// <summary>The answers, as text.</summary>
+    /// <summary>The results, as text.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(int seed, StorageOptions options)
     {
         var scenario = new ReadScenario(seed, options);
@@ -162,7 +162,7 @@ internal sealed class ReadScenario
     private static string Join(IEnumerable<StorageRow> rows) =>
         string.Join(' ', rows.Select(row => $"{Rows.Text(row.Key)}={Rows.Text(row.Value)}"));
 
-    /// <summary>Keys of several lengths with long common beginnings, some the beginning of others.</summary>
+    /// <summary>Keys of several lengths with long common prefixes. Some are prefixes of others.</summary>
     private string KeyName()
     {
         var key = _random.Next(Keys);

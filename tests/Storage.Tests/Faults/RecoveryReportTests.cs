@@ -7,14 +7,14 @@ public sealed class RecoveryReportTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task New_store_should_say_that_it_is_one()
+    public async Task New_store_should_be_reported_as_new()
     {
         await using var store = Rows.Open(_files);
         Assert.Equal("a new store", store.Recovery.ToString());
     }
 
     [Fact]
-    public async Task Orderly_stop_should_say_what_was_replayed()
+    public async Task Clean_stop_should_report_what_was_replayed()
     {
         await using (var store = Rows.Open(_files))
         {
@@ -27,7 +27,7 @@ public sealed class RecoveryReportTests
     }
 
     [Fact]
-    public async Task Crash_in_an_append_should_say_what_was_cut()
+    public async Task Crash_in_an_append_should_report_what_was_truncated()
     {
         await using var store = Rows.Open(_files, new StorageOptions { CommitLogSpaceBytes = 0 });
         await store.PutAsync("a", "1");

@@ -3,8 +3,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// The formats are frozen. A store written by the first release is in testdata; it must open for ever, and the same input must give the
-/// same bytes until the format's version is raised (then the old files stay, and new ones join them).
+/// The formats are frozen. The store in testdata, written by the first release, must always open. The same input must produce the same
+/// bytes until the format version is raised; new golden files are then added next to the old ones.
 /// </summary>
 public sealed class GoldenFileTests
 {
@@ -27,7 +27,7 @@ public sealed class GoldenFileTests
         Assert.All(written, name => Assert.Equal(Golden(PlainStore, name), files.Peek($"{Rows.Directory}/{name}")));
     }
 
-    /// <summary>A log that is sealed and kept for its space, and one in the space of an earlier log, as a process leaves them that is killed.</summary>
+    /// <summary>The files that a killed process leaves: a sealed log kept for recycling, and a recycled log.</summary>
     [Fact]
     public async Task Writer_should_leave_the_golden_bytes_when_it_is_killed()
     {
@@ -56,7 +56,7 @@ public sealed class GoldenFileTests
         Assert.Equal([("a", $"second {new string('x', 200)}"), ("b", "third")], store.ScanAll());
     }
 
-    /// <summary>A newer compressor may find shorter matches, so of compressed tables only their reading is frozen.</summary>
+    /// <summary>A newer compressor may produce different bytes, so compressed tables are only required to stay readable.</summary>
     [Theory]
     [InlineData(BlockCompression.Lz4)]
     [InlineData(BlockCompression.Zstd)]
@@ -90,7 +90,7 @@ public sealed class GoldenFileTests
         Assert.Null(store.Get("key-03"));
     }
 
-    /// <summary>A log of the first version has no hash of record headers; what is damaged in it is found all the same.</summary>
+    /// <summary>Version 1 logs have no record header checksum, but corruption must still be detected.</summary>
     [Fact]
     public async Task Flipped_bit_in_a_golden_log_should_be_noticed()
     {

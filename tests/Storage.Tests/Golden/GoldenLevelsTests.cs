@@ -3,8 +3,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// A store with tables in several levels, a dropped range that is still to be applied and a log, written by the first release that had
-/// them, and one with records of the second version: they open for ever.
+/// A store with several levels, a pending range drop and a log, written by the first release that supported them, and a store with version
+/// 2 records. Both must always open.
 /// </summary>
 public sealed class GoldenLevelsTests
 {

@@ -2,7 +2,9 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>A store whose log is of version 3, with batches that have notes and one that has none: written to the byte, and opened for ever.</summary>
+/// <summary>
+/// A store with a version 3 log, containing batches with and without notes. It must be reproduced byte for byte and must always open.
+/// </summary>
 public sealed class GoldenNotesTests
 {
     private const string Store = "store-v3";
@@ -29,7 +31,7 @@ public sealed class GoldenNotesTests
     }
 
     [Fact]
-    public async Task Golden_store_should_tell_its_notes_and_hold_its_rows()
+    public async Task Golden_store_should_replay_its_notes_and_hold_its_rows()
     {
         var files = new FaultInjectionFileSystem();
         foreach (var path in Directory.EnumerateFiles(GoldenStore.DirectoryOf(Store)))

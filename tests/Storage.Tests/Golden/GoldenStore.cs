@@ -5,7 +5,7 @@ namespace AkkaKv.Storage.Tests;
 /// <summary>Stores that earlier releases have written, in <c>testdata</c>. They never change.</summary>
 internal static class GoldenStore
 {
-    /// <summary>The folder of a store: the copy beside the tests, or the source tree if a new store is to be written.</summary>
+    /// <summary>A store's folder: the copy in the test output, or the source tree when writing a new store.</summary>
     public static string DirectoryOf(string name) =>
         Settings.WriteGolden ? SourceOf(name) : Path.Combine(AppContext.BaseDirectory, "testdata", name);
 

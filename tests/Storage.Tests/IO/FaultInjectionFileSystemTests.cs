@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>What the simulated disk leaves of a file that is written over, allocated and cut.</summary>
+/// <summary>What the simulated disk preserves of a file that is overwritten, preallocated or truncated.</summary>
 public sealed class FaultInjectionFileSystemTests
 {
     private const int SectorBytes = 512;

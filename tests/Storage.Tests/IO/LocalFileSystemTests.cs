@@ -33,7 +33,7 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void File_should_be_written_over_allocated_and_cut()
+    public void File_should_support_overwriting_preallocation_and_truncation()
     {
         _files.CreateDirectory(_directory);
         var path = Path.Combine(_directory, "file");
@@ -61,7 +61,7 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Space_that_no_disk_has_should_leave_the_file_as_it_was()
+    public void Failed_preallocation_should_leave_the_file_unchanged()
     {
         _files.CreateDirectory(_directory);
         var path = Path.Combine(_directory, "file");
@@ -74,7 +74,7 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Names_of_a_file_should_be_counted_where_the_system_can()
+    public void Hard_links_should_be_counted_where_supported()
     {
         _files.CreateDirectory(_directory);
         string one = Path.Combine(_directory, "one"), two = Path.Combine(_directory, "two");
@@ -107,7 +107,7 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Lock_should_be_held_by_one_at_a_time()
+    public void Lock_should_be_exclusive()
     {
         _files.CreateDirectory(_directory);
         var path = Path.Combine(_directory, "LOCK");
@@ -117,7 +117,7 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Refusals_should_arrive_as_io_exceptions()
+    public void Errors_should_surface_as_io_exceptions()
     {
         Assert.ThrowsAny<IOException>(() => _files.SyncDirectory(Path.Combine(_directory, "missing")));
         Assert.ThrowsAny<IOException>(() => _files.Create(Path.Combine(_directory, "missing", "file")));

@@ -2,7 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The verifier passes what is sound, and finds every flipped bit, every missing and every superfluous file.</summary>
+/// <summary>The verifier accepts a valid store, and finds every flipped bit, missing file and extra file.</summary>
 public sealed class StoreVerifierTests
 {
     private const int Keys = 60;
@@ -120,14 +120,14 @@ public sealed class StoreVerifierTests
         await using var store = Rows.Open(files, Options);
         await store.PutAsync("key", "value");
 
-        // The lock is known by its file.
+        // The lock is detected by its file.
         files.Overwrite(Path.Combine(Rows.Directory, FileNames.Lock), []);
 
         Assert.Throws<IOException>(() => Verify(files));
     }
 
     [Fact]
-    public void Directory_without_a_store_should_be_said_to_be_one()
+    public void Directory_without_a_store_should_be_reported()
     {
         Assert.Contains("no store", Assert.Single(Verify(new FaultInjectionFileSystem()).Faults).What);
     }
@@ -148,7 +148,7 @@ public sealed class StoreVerifierTests
         }
     }
 
-    /// <summary>Two tables, and rows that are in the log alone.</summary>
+    /// <summary>Two tables, and rows that are only in the log.</summary>
     private static async Task<FaultInjectionFileSystem> BuildAsync(bool closeInOrder)
     {
         var files = new FaultInjectionFileSystem();

@@ -48,9 +48,9 @@ public sealed class SkipListTests
         memtable.Release();
     });
 
-    /// <summary>Keys shorter and longer than a word, that agree in their first words or not, more than there are lanes.</summary>
+    /// <summary>Keys shorter and longer than a word, with and without a common first word, and more keys than lanes.</summary>
     [Fact]
-    public void Many_keys_should_be_found_as_each_of_them_is() => Gen.Select(
+    public void Batched_lookup_should_match_single_lookups() => Gen.Select(
         Gen.String[Gen.Char["ab"], 1, 12].Array[0, 60], Gen.String[Gen.Char["ab"], 1, 12].Array[1, InterleavedSearch.Width], Gen.Int[0, 12], Gen.ULong[0, 70])
         .Sample((held, asked, prefix, snapshot) =>
     {
@@ -106,8 +106,8 @@ public sealed class SkipListTests
     }
 
     /// <summary>
-    /// Batches go in by lanes, single rows by the one finger, in any mixture, with keys that occur again, that agree in their first bytes,
-    /// and that lie on the border of two lanes.
+    /// Mixes batches, which are inserted by lanes, with single rows, which use one search finger. Keys repeat, share prefixes and fall on
+    /// lane boundaries.
     /// </summary>
     [Fact]
     public void Rows_should_be_in_order_whatever_batches_they_came_in() => Gen.Select(

@@ -2,14 +2,14 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Reads on the edge of a range drop, where the usual run of a store seldom or never comes.</summary>
+/// <summary>Edge cases of reads around a range drop that a store rarely or never reaches in normal use.</summary>
 public sealed class HiddenRowTests
 {
     private readonly FaultInjectionFileSystem _files = new();
 
     /// <summary>
-    /// The format lets a table from before a drop hold rows from after it. This release writes none, so the view is made by hand: each
-    /// row is judged by its own sequence, not by that of its table.
+    /// The format allows a table created before a drop to hold rows written after it. This release writes no such table, so the test builds
+    /// the view directly. Visibility depends on each row's sequence number, not its table's.
     /// </summary>
     [Fact]
     public void Rows_of_one_table_should_be_hidden_each_by_its_own_sequence()
@@ -27,7 +27,7 @@ public sealed class HiddenRowTests
         Assert.Equal([RowKind.Delete, RowKind.Put, RowKind.Delete], kinds);
     }
 
-    /// <summary>A drop, and a write behind it, between the two steps with which a read begins.</summary>
+    /// <summary>A drop and a later write occur between the two steps that start a read.</summary>
     [Fact]
     public async Task Read_that_began_before_a_drop_should_show_nothing_from_after_it()
     {

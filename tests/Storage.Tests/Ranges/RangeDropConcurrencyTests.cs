@@ -18,11 +18,11 @@ public sealed class RangeDropConcurrencyTests
     };
 
     /// <summary>
-    /// Round after round everything is dropped, and then the keys are written in their order. So at every moment there is the beginning of
-    /// one round and nothing else; whoever mixed a view from before the drop with a sequence from after it would see two rounds.
+    /// Each round drops everything and then writes the keys in order, so the store always holds a prefix of one round. A scan that combined
+    /// a view from before the drop with a later sequence number would see two rounds.
     /// </summary>
     [Fact]
-    public async Task Scans_should_see_one_round_while_ranges_are_dropped_and_merges_run()
+    public async Task Scans_should_see_one_round_during_range_drops_and_compactions()
     {
         await using var store = Rows.Open(new FaultInjectionFileSystem(), Options);
         var writing = Task.Run(() => WriteAsync(store));

@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// One flipped bit in every byte of the manifest of a store with levels and dropped ranges: what was dropped does not come back unnoticed.
+/// Flips one bit in every byte of the manifest of a store with levels and dropped ranges. Dropped rows must never reappear silently.
 /// </summary>
 public sealed class RangeDropCorruptionTests
 {
@@ -56,7 +56,9 @@ public sealed class RangeDropCorruptionTests
         return files;
     }
 
-    /// <summary>Refused, or a read that fails, or the end of the manifest reported as cut and no wrong row.</summary>
+    /// <summary>
+    /// The acceptable outcomes: opening fails, a read fails, or the manifest is reported as truncated and no row is wrong.
+    /// </summary>
     private static async Task<bool> IsRefusedAsync(FaultInjectionFileSystem files, List<(string, string)> expected, int offset)
     {
         try

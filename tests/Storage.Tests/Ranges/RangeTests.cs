@@ -89,7 +89,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Tables_within_the_range_should_go_unread_and_others_be_written_anew()
+    public async Task Tables_within_the_range_should_be_deleted_unread_and_others_rewritten()
     {
         await using var store = await StoreOfKeysAsync(Manual, "a", "m");
         await store.FlushAsync();
@@ -115,7 +115,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Damaged_table_should_go_with_its_range()
+    public async Task Corrupt_table_should_be_dropped_with_its_range()
     {
         await using (var store = await StoreOfKeysAsync(Manual, "b", "c"))
             await store.FlushAsync();
@@ -131,7 +131,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public Task Store_should_equal_its_model_while_ranges_are_dropped_and_merges_run() => Seeded.RunOnceAsync(Settings.Seed, async random =>
+    public Task Store_should_match_its_model_during_range_drops_and_compactions() => Seeded.RunOnceAsync(Settings.Seed, async random =>
     {
         var options = new StorageOptions
         {
@@ -175,7 +175,7 @@ public sealed class RangeTests
     });
 
     [Fact]
-    public async Task Size_of_a_range_should_be_right_to_a_block()
+    public async Task Size_of_a_range_should_be_accurate_to_one_block()
     {
         await using var store = Rows.Open(_files, Manual with { Compression = BlockCompression.None });
         for (var i = 0; i < 1_000; i++)

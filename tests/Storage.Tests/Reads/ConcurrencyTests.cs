@@ -10,8 +10,8 @@ public sealed class ConcurrencyTests
     private static readonly StorageOptions Options = new() { MemtableLimitBytes = 8 << 10, BlockBytes = 256 };
 
     /// <summary>
-    /// Money moves between accounts, two rows a batch, while memtables are switched and flushed all the time. Whoever looks sees the same
-    /// sum.
+    /// Transfers money between accounts, two rows per batch, while memtables are constantly rotated and flushed. Every scan must see the
+    /// same total.
     /// </summary>
     [Fact]
     public async Task Scans_should_be_consistent_while_writes_and_flushes_go_on()
@@ -63,7 +63,7 @@ public sealed class ConcurrencyTests
         }
     }
 
-    /// <summary>Readers that keep busy would starve the pool on which the writer goes on.</summary>
+    /// <summary>Busy readers would starve the thread pool that the writer's continuations need.</summary>
     private static Task OnOwnThread(Action action) => Task.Factory.StartNew(action, TaskCreationOptions.LongRunning);
 
     private static void ScanUntil(LsmStore store, Task end)

@@ -8,7 +8,7 @@ public sealed class SnapshotTests
     private readonly FaultInjectionFileSystem _files = new();
 
     [Fact]
-    public async Task Snapshot_should_show_its_moment_whatever_happens_to_the_store()
+    public async Task Snapshot_should_be_unaffected_by_later_changes()
     {
         var store = Rows.Open(_files);
         await store.PutAsync("a", "old");
@@ -62,7 +62,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task Table_should_be_let_go_with_the_last_snapshot_that_shows_it()
+    public async Task Table_should_be_released_with_its_last_snapshot()
     {
         var store = Rows.Open(_files);
         await store.PutAsync("a", "1");
@@ -80,7 +80,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task Forgotten_snapshots_and_scans_should_be_let_go_by_the_collector()
+    public async Task Leaked_snapshots_and_scans_should_be_released_by_the_garbage_collector()
     {
         var store = Rows.Open(_files);
         await store.PutAsync("a", "1");

@@ -3,7 +3,7 @@ namespace AkkaKv.Storage.Tests;
 public sealed class StripedCountTests
 {
     [Fact]
-    public void Last_one_out_should_be_told_once()
+    public void Last_release_should_be_signaled_once()
     {
         var count = new StripedCount();
         Assert.True(count.TryEnter(out var one));
@@ -20,7 +20,7 @@ public sealed class StripedCountTests
     }
 
     [Fact]
-    public void Owner_should_be_the_last_where_nobody_is_inside()
+    public void Owner_should_be_last_when_there_are_no_readers()
     {
         var count = new StripedCount();
         Assert.True(count.TryEnter(out var stripe));
@@ -29,7 +29,7 @@ public sealed class StripedCountTests
     }
 
     [Fact]
-    public async Task Nobody_should_be_inside_after_the_end_and_the_end_should_come_once()
+    public async Task Count_should_end_once_and_admit_no_readers_afterward()
     {
         for (var round = 0; round < 300; round++)
         {

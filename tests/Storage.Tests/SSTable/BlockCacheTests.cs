@@ -8,7 +8,7 @@ public sealed class BlockCacheTests
     [InlineData(10_000, 100)]
     [InlineData(1 << 20, 4 << 10)]
     [InlineData(1 << 20, 64)]
-    public void Cache_should_keep_to_its_bytes_whatever_the_blocks_have(long limit, int blockBytes)
+    public void Cache_should_respect_its_capacity_for_any_block_size(long limit, int blockBytes)
     {
         var cache = new BlockCache(limit, blockBytes);
         var random = new Random(1);
@@ -22,7 +22,7 @@ public sealed class BlockCacheTests
     }
 
     [Fact]
-    public async Task Cache_should_keep_to_its_bytes_when_many_threads_fill_it()
+    public async Task Cache_should_respect_its_capacity_under_concurrent_inserts()
     {
         const int Limit = 200_000;
         var cache = new BlockCache(Limit, 1_000);
@@ -44,7 +44,7 @@ public sealed class BlockCacheTests
     }
 
     [Fact]
-    public void Blocks_that_are_asked_for_should_outlive_those_that_are_not()
+    public void Hot_blocks_should_outlive_cold_ones()
     {
         var cache = new BlockCache(100_000, 1_000);
         var missed = 0;

@@ -40,7 +40,7 @@ public sealed class BlockIOTests
     }
 
     [Fact]
-    public void Content_that_zstd_shrinks_more_than_readers_believe_should_be_left_to_lz4()
+    public void Content_that_exceeds_the_readers_zstd_ratio_limit_should_use_lz4()
     {
         var (files, handle) = Write(new byte[1_000_000], BlockCompression.Zstd);
         Assert.Equal(BlockCompression.Lz4, (BlockCompression)files.Peek(Path)[^BlockIO.TrailerBytes]);
@@ -66,7 +66,7 @@ public sealed class BlockIOTests
             ZstdBlocks.Decode(frame.AsSpan(0, length), result);
         }
 
-        // Tests beside this one may take the contexts; a new one is a few dozen bytes of ours.
+        // Concurrent tests may take the pooled contexts. A new one allocates a few dozen managed bytes.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20_000);
         Assert.Equal(content, result);
     }
@@ -74,7 +74,7 @@ public sealed class BlockIOTests
     [Theory]
     [InlineData(BlockCompression.Lz4)]
     [InlineData(BlockCompression.Zstd)]
-    public void Compressed_bytes_that_make_no_sense_should_be_damage_even_under_a_matching_checksum(BlockCompression compression)
+    public void Invalid_compressed_data_should_be_corruption_even_with_a_matching_checksum(BlockCompression compression)
     {
         var content = Rows.Bytes(string.Concat(Enumerable.Range(0, 60).Select(i => $"some text {i % 7}, ")));
         var (files, handle) = Write(content, compression);
@@ -97,7 +97,7 @@ public sealed class BlockIOTests
     [Theory]
     [InlineData(BlockCompression.Lz4)]
     [InlineData(BlockCompression.Zstd)]
-    public void Stated_length_should_not_be_believed(BlockCompression compression)
+    public void Stated_length_should_not_be_trusted(BlockCompression compression)
     {
         var lie = new byte[Varint.MaxBytes + 5];
         Varint.Write(lie, 1ul << 40);
@@ -112,7 +112,7 @@ public sealed class BlockIOTests
     [InlineData(0, int.MaxValue)]
     [InlineData(long.MaxValue, 10)]
     [InlineData(1_000_000, 10)]
-    public void Place_outside_the_file_should_be_damage(long offset, int length)
+    public void Offset_outside_the_file_should_be_corruption(long offset, int length)
     {
         var (files, _) = Write([1, 2, 3], BlockCompression.None);
         Assert.Throws<CorruptionException>(() => Read(files, new BlockHandle(offset, length)));
@@ -130,7 +130,7 @@ public sealed class BlockIOTests
         }
     }
 
-    /// <summary>Reads bytes that pass for compressed content: the checksum is right.</summary>
+    /// <summary>Reads arbitrary bytes as compressed content with a valid checksum.</summary>
     private static void ReadSealed(byte[] compressed, BlockCompression compression)
     {
         var block = new byte[Offset + compressed.Length + BlockIO.TrailerBytes];

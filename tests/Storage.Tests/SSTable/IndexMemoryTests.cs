@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>What FORMAT.md says about the memory of indexes and filters.</summary>
+/// <summary>Verifies the memory use of indexes and filters stated in FORMAT.md.</summary>
 public sealed class IndexMemoryTests(ITestOutputHelper output)
 {
     [Theory]

@@ -16,7 +16,7 @@ public sealed class TableTests
             Compression = compression,
         });
 
-    /// <summary>Keys that are each other's beginnings, or that differ only behind the eighth byte.</summary>
+    /// <summary>Keys that are prefixes of each other, or that differ only after the eighth byte.</summary>
     private static readonly Gen<SortedDictionary<string, string>> AnyRows =
         Gen.Select(
             Gen.Select(Gen.Bool.Select(isCommon => isCommon ? "common to many " : ""), Gen.String[Gen.Char['a', 'd'], 1, 8], (begin, end) => begin + end),

@@ -10,7 +10,7 @@ public sealed class StorageMeterTests
 
     private static readonly StorageOptions Manual = new() { LevelZeroTables = int.MaxValue };
 
-    /// <summary>Other tests have stores open at the same time: each here has a label of its own.</summary>
+    /// <summary>Other tests have stores open concurrently, so each store here has its own label.</summary>
     private readonly string _label = Guid.NewGuid().ToString();
     private readonly FaultInjectionFileSystem _files = new();
 
@@ -68,7 +68,7 @@ public sealed class StorageMeterTests
         Assert.Equal(1, Collect(_label)["read_only"]);
     }
 
-    /// <summary>A store that opened read-only has no threads, so nothing but the meter could keep it.</summary>
+    /// <summary>A store opened read-only has no threads, so only the meter could keep it alive.</summary>
     [Fact]
     public async Task Forgotten_store_should_not_be_kept_by_its_metrics()
     {
@@ -135,13 +135,13 @@ public sealed class StorageMeterTests
         {
             var named = new Dictionary<string, object?>(tags.ToArray());
             var level = named.TryGetValue("akkakv.storage.level", out var found) ? $" {found}" : "";
-            // Other tests measure meanwhile, on their threads, and some of it without a store.
+            // Other tests record measurements concurrently, some without a store label.
             if (Equals(named.GetValueOrDefault("akkakv.storage.store"), label))
                 seen.Add(instrument.Name[Prefix.Length..] + level, value);
         }
     }
 
-    /// <summary>Whatever is measured takes time.</summary>
+    /// <summary>A clock on which every measured operation takes time.</summary>
     private sealed class TickingClock : TimeProvider
     {
         private long _now;
