@@ -1,7 +1,8 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Half of a mixed load goes to one key. The others are compared with a run of the same total load in which no key is hot, on the same nodes.
+/// Sends half of a mixed workload to one key. The latency of the other keys is compared with a uniform run at the same total rate on the
+/// same nodes.
 /// </summary>
 internal sealed class HotKeySuite
 {
@@ -56,7 +57,7 @@ internal sealed class HotKeySuite
         var runner = new StepRunner(target, servers, rows);
         var (length, warmUp) = (TimeSpan.FromSeconds(_options.Seconds), TimeSpan.FromSeconds(_options.WarmUpSeconds));
 
-        // Which comes first changes from round to round: stores grow, and code gets faster.
+        // Alternate the order between rounds, because the stores grow and the JIT warms up.
         var (others, hot) = (runner.NewWindow(), runner.NewWindow());
         LoadStep? without = null;
         if (round % 2 == 0) without = await RunWithoutAsync();

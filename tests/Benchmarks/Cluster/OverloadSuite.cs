@@ -1,8 +1,8 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// More than the nodes can carry. Finds the peak of synced writes with a closed load; then an open one offers twice, five and ten times as
-/// much, one right after the other, and half of it after that, until the nodes answer as before. Each way to offer it has nodes of its own.
+/// Measures behavior under overload. A closed loop finds the peak rate of synced writes. An open loop then offers 2, 5 and 10 times that
+/// rate, followed by half of it until latency recovers. Each kind of client gets a new cluster.
 /// </summary>
 internal sealed class OverloadSuite
 {
@@ -10,10 +10,10 @@ internal sealed class OverloadSuite
 
     private static readonly int[] Factors = [2, 5, 10];
 
-    /// <summary>Within so long after the overload p99 has to be normal.</summary>
+    /// <summary>The time after the overload within which p99 must return to normal.</summary>
     private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(30);
 
-    /// <summary>Times the p99 at half load before the overload.</summary>
+    /// <summary>A p99 is normal up to this multiple of the p99 at half load before the overload.</summary>
     private const double NormalFactor = 2;
 
     private static readonly IReadOnlyList<Way> Ways =
@@ -33,7 +33,7 @@ internal sealed class OverloadSuite
         _root = SuiteRun.FolderIn(options.Directory);
     }
 
-    /// <summary>A way to offer the load.</summary>
+    /// <summary>A kind of client that generates the load.</summary>
     private sealed record Way(string Name, string Description, Func<AkkaKvServers, LoadRows, ClusterOptions, Task<OfferTarget>> ConnectAsync);
 
     public static Task<int> RunAsync(ClusterOptions options)

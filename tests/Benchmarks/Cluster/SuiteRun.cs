@@ -9,7 +9,7 @@ internal static class SuiteRun
 
     /// <param name="report">Printed at the end.</param>
     /// <param name="folder">Deleted at the end.</param>
-    /// <param name="jsonFile">Where the report is written as JSON too; null for nowhere.</param>
+    /// <param name="jsonFile">The file for a JSON copy of the report, or null for none.</param>
     /// <param name="runAsync">The run.</param>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(Report report, string folder, string? jsonFile, Func<CancellationToken, Task> runAsync)

@@ -4,8 +4,8 @@ using System.Numerics;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// The rows, a function of their number alone, so every system gets the same ones and nothing has to be kept. Keys are numbers of 16 digits.
-/// Half of a value is random, and the other half repeats it: a compressor that works saves about half.
+/// Generates each row from its number, so every system gets the same data and nothing needs storing. Keys are 16-digit numbers. Half of
+/// each value is random and the other half repeats it, so it compresses by about 50%.
 /// </summary>
 internal sealed class BenchmarkData(int rows, int valueBytes)
 {
@@ -50,7 +50,7 @@ internal sealed class BenchmarkData(int rows, int valueBytes)
         half.CopyTo(value[half.Length..]);
     }
 
-    /// <summary>The row at a place of a fixed shuffle: a bijection on [0, rows), so a random fill writes every key once.</summary>
+    /// <summary>The row at an index of a fixed permutation of [0, rows), so a random fill writes every key once.</summary>
     public int Shuffled(int place)
     {
         var mask = (1u << _bits) - 1;

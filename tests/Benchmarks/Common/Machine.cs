@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What a figure has to be read with.</summary>
+/// <summary>Describes the machine, as context for the results.</summary>
 internal static class Machine
 {
     public static string Describe()

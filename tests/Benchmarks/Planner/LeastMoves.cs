@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// The fewest copies that must move from one assignment of partitions to any that gives each node as many as another one does, on as many racks. That is
-/// the flow of least cost from partitions over their places on racks to nodes; it is found from the other assignment, by cancelling cycles until none costs
-/// less than nothing (Klein, 1967). It shares nothing with the planner, whose result it judges.
+/// Computes the minimum number of replica moves from one assignment to any assignment with the same node loads and rack spread as a second
+/// one. This is a minimum-cost flow from partitions through racks to nodes, solved from the second assignment by canceling negative cycles
+/// (Klein, 1967). It shares no code with the planner that it evaluates.
 /// </summary>
 internal sealed class LeastMoves
 {
@@ -23,7 +23,7 @@ internal sealed class LeastMoves
         _partitions = after.Length;
         _rackOf = rackOf;
         _racks = after.SelectMany(owners => owners).Select(node => rackOf[node]).Distinct().Count();
-        // Distinct racks where there are as many as copies; else one copy on each at least.
+        // Use distinct racks if there are at least as many racks as replicas. Otherwise put at least one replica on each rack.
         (_least, _most) = _racks >= replicas ? (0, 1) : (1, replicas - _racks + 1);
         _had = new bool[_partitions, rackOf.Length];
         _has = new bool[_partitions, rackOf.Length];
@@ -39,11 +39,11 @@ internal sealed class LeastMoves
         }
     }
 
-    /// <summary>Counts them.</summary>
-    /// <param name="before">The nodes of each partition, which hold it.</param>
-    /// <param name="after">An assignment with the loads that are meant.</param>
+    /// <summary>Returns the minimum number of moves.</summary>
+    /// <param name="before">The current owners of each partition.</param>
+    /// <param name="after">An assignment with the target loads.</param>
     /// <param name="rackOf">The rack of each node, numbered from 0.</param>
-    /// <param name="replicas">Copies of each partition.</param>
+    /// <param name="replicas">The number of replicas per partition.</param>
     public static int Between(ImmutableArray<ImmutableArray<int>> before, ImmutableArray<ImmutableArray<int>> after, int[] rackOf, int replicas)
     {
         var flow = new LeastMoves(before, after, rackOf, replicas);
@@ -70,7 +70,7 @@ internal sealed class LeastMoves
         }
     }
 
-    /// <summary>A cycle of changes that together move less (Bellman and Ford); none if this is the least.</summary>
+    /// <summary>Finds a cycle of changes that reduces the moves (Bellman-Ford). There is none if the assignment is optimal.</summary>
     private List<int> Cycle()
     {
         var distance = new int[PlaceOf(_rackOf.Length)];

@@ -6,27 +6,27 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>One change of a ring: a node comes to n others, or goes.</summary>
-/// <param name="Nodes">Nodes before.</param>
-/// <param name="Racks">Racks, which the nodes stand in by turns.</param>
-/// <param name="HasWeights">True for weights 1 to 8 by turns, false for equal ones.</param>
-/// <param name="IsJoin">True if a node comes, false if the last one goes.</param>
+/// <summary>One ring change: a node joins or leaves.</summary>
+/// <param name="Nodes">The node count before the change.</param>
+/// <param name="Racks">The number of racks, assigned round-robin.</param>
+/// <param name="HasWeights">True for weights that cycle from 1 to 8, false for equal weights.</param>
+/// <param name="IsJoin">True if a node joins, false if the last node leaves.</param>
 internal sealed record PlannerCase(int Nodes, int Racks, bool HasWeights, bool IsJoin)
 {
     private const int Replicas = 3;
     private const int PartitionsPerNode = 20;
     private const int HeaviestWeight = 8;
 
-    /// <summary>Q: at least 20 for each node there is at any time.</summary>
+    /// <summary>The partition count Q: at least 20 per node, both before and after the change.</summary>
     public int Partitions => (int)BitOperations.RoundUpToPowerOf2((uint)(PartitionsPerNode * Math.Max(Nodes, After)));
 
     private int After => IsJoin ? Nodes + 1 : Nodes - 1;
 
-    /// <summary>In a few words.</summary>
+    /// <summary>A short description.</summary>
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"{Nodes} -> {After} nodes, {Racks} racks, {(HasWeights ? "weights 1..8" : "equal weights")}, Q={Partitions}");
 
-    /// <summary>Plans the change, and measures what came out.</summary>
+    /// <summary>Plans the change and measures the result.</summary>
     public PlannerFigures Run()
     {
         var all = Math.Max(Nodes, After);
@@ -58,8 +58,8 @@ internal sealed record PlannerCase(int Nodes, int Racks, bool HasWeights, bool I
     }
 
     /// <summary>
-    /// The least greatest load per weight of any assignment of whole partitions, found by trying: under a bound b a node takes at most Q and
-    /// floor(b * weight), a rack at most Q where there are N racks; where there are fewer, each takes at least Q.
+    /// The lowest achievable maximum load per weight, found by search. Under a bound b, a node takes at most Q and at most floor(b *
+    /// weight) partitions. With at least N racks, a rack takes at most Q; with fewer, each takes at least Q.
     /// </summary>
     private double Best(ImmutableArray<RingMember> members)
     {
@@ -86,9 +86,9 @@ internal sealed record PlannerCase(int Nodes, int Racks, bool HasWeights, bool I
     }
 }
 
-/// <summary>How good a plan is.</summary>
-/// <param name="LoadByMean">The greatest load per weight, by the mean.</param>
-/// <param name="LoadByBest">The same by the least that N, weights and racks allow.</param>
-/// <param name="MovesByLeast">Copies of partitions that move, by the fewest with which N distinct nodes on distinct racks can come to these loads.</param>
-/// <param name="Moves">Copies of partitions that move.</param>
+/// <summary>The quality of a plan.</summary>
+/// <param name="LoadByMean">The maximum load per weight, divided by the mean.</param>
+/// <param name="LoadByBest">The maximum load per weight, divided by the optimum for N, the weights and the racks.</param>
+/// <param name="MovesByLeast">The replica moves, divided by the minimum that reaches these loads with distinct nodes and racks.</param>
+/// <param name="Moves">The number of replica moves.</param>
 internal sealed record PlannerFigures(double LoadByMean, double LoadByBest, double MovesByLeast, int Moves);

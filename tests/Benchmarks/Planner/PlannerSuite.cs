@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Prints how well the claim planner does when a node comes or goes: n from 3 to 100, with and without weights, on 1 to 5 racks.</summary>
+/// <summary>
+/// Reports the claim planner's quality when a node joins or leaves, for 3 to 100 nodes on 1 to 5 racks, with and without weights.
+/// </summary>
 internal static class PlannerSuite
 {
     public const string Usage = """
@@ -17,7 +19,7 @@ internal static class PlannerSuite
 
     private static readonly bool[] NoAndYes = [false, true];
 
-    /// <summary>Every change of rings of so many nodes.</summary>
+    /// <summary>All cases for the given ring sizes.</summary>
     public static IEnumerable<PlannerCase> Cases(IEnumerable<int> nodes) =>
         from hasWeights in NoAndYes
         from racks in Enumerable.Range(1, RacksMost)

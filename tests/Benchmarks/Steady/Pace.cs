@@ -4,9 +4,9 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// The moments at which one thread begins its operations, fixed before it starts. A thread that is late begins at once, and its latencies
-/// count from the moment that was fixed: an operation that waits for a slow one before it is slow as well (Tene, "How not to measure
-/// latency"). Sleeps to some ten microseconds, which timers do not; Linux only.
+/// A fixed schedule for one thread's operations. A late thread starts immediately and measures latency from the scheduled time, which
+/// avoids coordinated omission (Tene, "How not to measure latency"). Sleeps with a precision of tens of microseconds, unlike timers. Linux
+/// only.
 /// </summary>
 internal sealed class Pace(TimeSpan interval, TimeSpan offset)
 {
@@ -20,7 +20,7 @@ internal sealed class Pace(TimeSpan interval, TimeSpan offset)
 
     private TimeSpan Scheduled => offset + interval * (_operations - 1);
 
-    /// <summary>Waits for the next moment; false if there is to be none any more.</summary>
+    /// <summary>Waits for the next scheduled time. Returns false when the run is over.</summary>
     public bool WaitForNext(CancellationToken stop)
     {
         _operations++;

@@ -2,14 +2,14 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What process and directory hold at one moment. From /proc; Linux only.</summary>
-/// <param name="ResidentBytes">Of the whole process.</param>
+/// <summary>The resource usage of the process and its directory at one moment. Read from /proc; Linux only.</summary>
+/// <param name="ResidentBytes">The resident memory of the whole process.</param>
 /// <param name="HeapBytes">Managed heap after its last collection.</param>
-/// <param name="MemtableBytes">Native memory of the memtables, open and closed.</param>
+/// <param name="MemtableBytes">The native memory of active and immutable memtables.</param>
 /// <param name="CacheBytes">Block cache, indexes and filters; part of the managed heap.</param>
-/// <param name="Files">In the directory.</param>
+/// <param name="Files">The number of files in the directory.</param>
 /// <param name="DiskBytes">Sizes of the files in the directory.</param>
-/// <param name="OpenFiles">Descriptors of the process.</param>
+/// <param name="OpenFiles">The number of open file descriptors.</param>
 internal sealed record SteadyGauges(
     long ResidentBytes, long HeapBytes, long MemtableBytes, long CacheBytes, int Files, long DiskBytes, int OpenFiles)
 {
@@ -27,7 +27,7 @@ internal sealed record SteadyGauges(
             Directory.GetFileSystemEntries("/proc/self/fd").Length);
     }
 
-    /// <summary>The higher of each.</summary>
+    /// <summary>The maximum of each gauge.</summary>
     public SteadyGauges Max(SteadyGauges other) => new(
         Math.Max(ResidentBytes, other.ResidentBytes),
         Math.Max(HeapBytes, other.HeapBytes),
@@ -37,7 +37,7 @@ internal sealed record SteadyGauges(
         Math.Max(DiskBytes, other.DiskBytes),
         Math.Max(OpenFiles, other.OpenFiles));
 
-    /// <summary>A file that was deleted since it was listed has none.</summary>
+    /// <summary>Returns 0 for a file that was deleted after it was listed.</summary>
     private static long Length(FileInfo file)
     {
         try

@@ -5,15 +5,15 @@ using HdrHistogram;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// The threads that read, write and scan, each at its own pace, and how long it took them. Every row that is read is checked. The first
-/// failure of any of them ends all.
+/// Runs reader, writer and scanner threads at fixed rates and records their latencies. Every row read is verified, and the first failure
+/// stops all threads.
 /// </summary>
 internal sealed class SteadyLoad : IDisposable
 {
     private const int FillBatchRows = 1_000;
     private const int ScanRows = 100;
 
-    /// <summary>Keys that a scan may have to pass for its rows; the rest are deleted.</summary>
+    /// <summary>The number of keys that a scan may need to cover, allowing for deleted ones.</summary>
     private const int ScanKeys = 2 * ScanRows;
 
     private readonly LsmStore _store;
@@ -61,14 +61,14 @@ internal sealed class SteadyLoad : IDisposable
         Start(1, _options.ScansPerSecond, Scans, ScanSomewhere);
     }
 
-    /// <summary>Ends the threads; throws what ended them before, if something did.</summary>
+    /// <summary>Stops the threads, and rethrows any failure that stopped them earlier.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_threads);
     }
 
-    /// <summary>With nobody writing: every key is at its last version, and there are no other keys.</summary>
+    /// <summary>Verifies that every key has its latest version and no other keys exist. Writers must be stopped.</summary>
     public void CheckAll() => CheckScan(0, _rows.Count, int.MaxValue, new byte[VersionedRows.ValueLimitBytes]);
 
     public void Dispose() => _stop.Dispose();
@@ -110,7 +110,7 @@ internal sealed class SteadyLoad : IDisposable
         _rows.Check(row, acknowledged, _store.Get(worker.Key), worker.Value);
     }
 
-    /// <summary>One of the keys that are this writer's own, so that nobody else counts up its versions.</summary>
+    /// <summary>Writes one of this writer's own keys, so no other thread increments its version.</summary>
     private void WriteSomeRow(Worker worker)
     {
         var row = worker.Random.Next(_rows.Count / _options.Writers) * _options.Writers + worker.Number;
@@ -172,7 +172,7 @@ internal sealed class SteadyLoad : IDisposable
         return key;
     }
 
-    /// <summary>What one thread has to itself.</summary>
+    /// <summary>One thread's private state.</summary>
     private sealed record Worker(int Number, Random Random)
     {
         public WriteBatch Batch { get; } = new();
@@ -182,7 +182,7 @@ internal sealed class SteadyLoad : IDisposable
         public byte[] Value { get; } = new byte[VersionedRows.ValueLimitBytes];
     }
 
-    /// <summary>Latencies of one kind of operation, in microseconds, up to ten minutes; what is longer counts as that.</summary>
+    /// <summary>The latencies of one kind of operation, in microseconds, clamped to ten minutes.</summary>
     internal sealed class Latencies
     {
         private const long LimitMicroseconds = 600_000_000;
@@ -192,7 +192,7 @@ internal sealed class SteadyLoad : IDisposable
 
         public void Add(TimeSpan latency) => _recorder.RecordValue(Math.Clamp((long)latency.TotalMicroseconds, 1, LimitMicroseconds));
 
-        /// <summary>What was added since the last call.</summary>
+        /// <summary>Returns the latencies recorded since the last call.</summary>
         public HistogramBase Take() => _recorder.GetIntervalHistogram();
     }
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What the command line asks for.</summary>
+/// <summary>The steady run's command-line options.</summary>
 internal sealed record SteadyOptions
 {
     public const string Usage = """
@@ -41,7 +41,7 @@ internal sealed record SteadyOptions
 
     public int Windows => Math.Max(1, (int)Math.Round(TimeSpan.FromMinutes(Minutes) / Window));
 
-    /// <summary>Windows that are run and not judged.</summary>
+    /// <summary>The number of initial windows excluded from the trends.</summary>
     public int WarmUpWindows => (int)Math.Ceiling(Windows / 10.0);
 
     public static SteadyOptions Parse(IReadOnlyList<string> args)

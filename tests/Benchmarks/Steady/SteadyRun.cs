@@ -7,12 +7,12 @@ using AkkaKv.Testing;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// The same load for a long time over a fixed set of keys: whatever grows is a leak. Memtables and levels are small, so that flushes and
-/// merges run all the time. Prints one row per window, and at the end how each column went.
+/// A soak test: a constant workload over a fixed set of keys, so any growth is a leak. Small memtables and levels keep flushes and
+/// compactions running. Prints one row per window, then each column's trend.
 /// </summary>
 internal sealed class SteadyRun
 {
-    /// <summary>A run that needs more has kept what it should have deleted, or was asked for more rows than fit.</summary>
+    /// <summary>A run that exceeds this has leaked files or was configured with too many rows.</summary>
     private const long DiskLimitBytes = 4L << 30;
     private const int ColumnWidth = 11;
 
@@ -37,7 +37,7 @@ internal sealed class SteadyRun
         _directory = Path.Combine(options.Directory, $"akkakv-steady-{Environment.ProcessId}");
     }
 
-    /// <returns>0, or 1 if a row was wrong or the run could not be brought to its end.</returns>
+    /// <returns>0 on success, or 1 if a row was wrong or the run did not finish.</returns>
     public static async Task<int> RunAsync(SteadyOptions options)
     {
         var run = new SteadyRun(options);
@@ -48,7 +48,7 @@ internal sealed class SteadyRun
             run.WriteJson(file, failure);
         Console.WriteLine(failure is null ? "All rows were correct." : $"FAILED: {failure}");
 
-        // What a failed run leaves is evidence.
+        // Keep a failed run's files for investigation.
         if (failure is null)
             Directory.Delete(run._directory, recursive: true);
         else

@@ -4,7 +4,7 @@ using HdrHistogram;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>One window: a figure for each of <see cref="Columns"/>, and the tables of the levels at its end.</summary>
+/// <summary>One window's value for each of <see cref="Columns"/>, and the tables per level at its end.</summary>
 internal sealed record SteadyWindow(ImmutableArray<double> Figures, ImmutableArray<int> TablesPerLevel)
 {
     public static ImmutableArray<string> Columns { get; } =
@@ -13,13 +13,13 @@ internal sealed record SteadyWindow(ImmutableArray<double> Figures, ImmutableArr
         "rss MB", "heap MB", "native MB", "cache MB", "files", "disk MB", "open", "slowed ms", "stalls", "stalled ms", "merges", "merged MB",
     ];
 
-    /// <param name="elapsed">How long the window was.</param>
-    /// <param name="reads">Latencies of the window in microseconds; so are the next two.</param>
-    /// <param name="writes">Of the synced writes.</param>
-    /// <param name="scans">Of the scans.</param>
-    /// <param name="highest">The highest of each gauge.</param>
-    /// <param name="before">The store's counts at the beginning.</param>
-    /// <param name="after">And at the end.</param>
+    /// <param name="elapsed">The window's duration.</param>
+    /// <param name="reads">The read latencies, in microseconds.</param>
+    /// <param name="writes">The synced write latencies, in microseconds.</param>
+    /// <param name="scans">The scan latencies, in microseconds.</param>
+    /// <param name="highest">The maximum of each gauge.</param>
+    /// <param name="before">The store's statistics at the start of the window.</param>
+    /// <param name="after">The store's statistics at the end of the window.</param>
     public static SteadyWindow Of(
         TimeSpan elapsed,
         HistogramBase reads,

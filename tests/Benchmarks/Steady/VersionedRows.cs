@@ -2,14 +2,13 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>A row that a read gave and that no write can have left there.</summary>
+/// <summary>Thrown when a read returns a row that no write can explain.</summary>
 internal sealed class WrongRowException(string message) : Exception(message);
 
 /// <summary>
-/// What the store must hold: every key has a version that its one writer counts up, and what a version is (a value of 100 to 1,000 bytes, or
-/// one time in 16 a deletion) follows from seed, key and version. So a read can tell a wrong row, a lost write and an old row from a right one
-/// while writers are at work: it must give a version between the last one acknowledged before it began and the last one handed in before it
-/// ended.
+/// The store's expected content. Each key has one writer that increments its version. A version's content (100 to 1,000 bytes, or a
+/// deletion one time in 16) is derived from the seed, key and version. Reads can therefore detect wrong, lost and stale rows during writes:
+/// a read must return a version between the last one acknowledged before it began and the last one submitted before it ended.
 /// </summary>
 internal sealed class VersionedRows(int rows, int seed)
 {
@@ -23,7 +22,7 @@ internal sealed class VersionedRows(int rows, int seed)
 
     public int Count => rows;
 
-    /// <summary>On the key's writer: the version that it hands in now.</summary>
+    /// <summary>Returns the next version to submit. Called by the key's writer.</summary>
     public int HandIn(int row)
     {
         var version = _handedIn[row] + 1;
@@ -31,15 +30,15 @@ internal sealed class VersionedRows(int rows, int seed)
         return version;
     }
 
-    /// <summary>On the key's writer: the store has acknowledged what was handed in.</summary>
+    /// <summary>Records that the store acknowledged the submitted version. Called by the key's writer.</summary>
     public void Acknowledge(int row) => Volatile.Write(ref _acknowledged[row], _handedIn[row]);
 
-    /// <summary>To be asked before a read begins; what it gives is to be passed to the check.</summary>
+    /// <summary>Call this before a read, and pass the result to <see cref="Check"/>.</summary>
     public int Acknowledged(int row) => Volatile.Read(ref _acknowledged[row]);
 
     public bool IsDeletion(int row, int version) => version == 0 || Hash(row, version) % DeletionEvery == 0;
 
-    /// <summary>Writes the value of a version; its length is the result.</summary>
+    /// <summary>Writes a version's value and returns its length.</summary>
     public int Value(int row, int version, Span<byte> value)
     {
         var state = Hash(row, version);
@@ -56,8 +55,8 @@ internal sealed class VersionedRows(int rows, int seed)
         return length;
     }
 
-    /// <summary>Checks what a read that began at an acknowledged version has given.</summary>
-    /// <exception cref="WrongRowException">It cannot be.</exception>
+    /// <summary>Checks a read's result against the version that was acknowledged when the read began.</summary>
+    /// <exception cref="WrongRowException">No write explains the result.</exception>
     public void Check(int row, int acknowledged, ReadOnlyMemory<byte>? found, Span<byte> buffer)
     {
         var handedIn = Volatile.Read(ref _handedIn[row]);

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// One workload on one system, done by a process of its own, so that no system leaves the next one its heap, its threads or its warm code.
+/// One workload for one system. It runs in its own process, so no system inherits another's heap, threads or compiled code.
 /// </summary>
 internal sealed record ChildRequest(
     string Work, string System, string Directory, int Rows, int ValueBytes, long CacheBytes, int Threads, double Seconds, int BatchRows)
@@ -17,7 +17,7 @@ internal sealed record ChildRequest(
     public string[] ToArguments() => [Verb, JsonSerializer.Serialize(this)];
 }
 
-/// <summary>The workloads, in the order in which they are done on one directory.</summary>
+/// <summary>The workloads, in the order in which they run on one directory.</summary>
 internal static class Workloads
 {
     public const string RandomFill = "random fill";
@@ -31,7 +31,7 @@ internal static class Workloads
     public const string ReadWhileWriting = "read while writing";
     public const string OpenAfterKill = "open after kill";
 
-    /// <summary>Not a workload of its own: writes until it is killed.</summary>
+    /// <summary>A helper step, not a workload: writes until the process is killed.</summary>
     public const string WriteUntilKilled = "write until killed";
 
     public static IReadOnlyList<string> All { get; } =
@@ -39,7 +39,7 @@ internal static class Workloads
         RandomFill, ReadInCache, ReadOutOfCache, MissingRead, Scan, ReadWhileWriting, OpenAfterKill, SequentialFill, SyncedOne, SyncedMany,
     ];
 
-    /// <summary>These read what the random fill of the same round has left.</summary>
+    /// <summary>True for workloads that read the data from the same round's random fill.</summary>
     public static bool NeedsRandomFill(string workload) =>
         workload is ReadInCache or ReadOutOfCache or MissingRead or Scan or ReadWhileWriting or OpenAfterKill;
 }

@@ -5,8 +5,8 @@ using System.Globalization;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// What this whole process used since the meter was made, native memory and background threads included, so that it means the same for a
-/// system in C++ and for one in C#. From /proc; Linux only.
+/// Measures the whole process, including native memory and background threads, so that C++ and C# engines are comparable. Read from /proc;
+/// Linux only.
 /// </summary>
 internal sealed class ProcessMeter : IDisposable
 {
@@ -16,11 +16,11 @@ internal sealed class ProcessMeter : IDisposable
 
     public ProcessMeter()
     {
-        // 5 sets the peak of the resident memory back to what it is now.
+        // Writing 5 resets the peak resident memory to its current value.
         File.WriteAllText("/proc/self/clear_refs", "5");
     }
 
-    /// <summary>Bytes that were sent to the disk: pages made dirty, so a page that is synced twice counts twice.</summary>
+    /// <summary>The bytes written to disk, counted as dirtied pages. A page that is synced twice counts twice.</summary>
     public long WrittenBytes => Io("write_bytes") - _written;
 
     public long AllocatedBytes => GC.GetTotalAllocatedBytes(precise: true) - _allocated;
@@ -30,7 +30,7 @@ internal sealed class ProcessMeter : IDisposable
     public static long PeakMemoryBytes => Number(File.ReadLines("/proc/self/status"), "VmHWM:") * 1024;
 
     /// <summary>
-    /// Waits until this process has written nothing for a while: merging in the background has come to its end, whatever system does it.
+    /// Waits until this process has written nothing for a while, which means that background compaction has finished in any engine.
     /// </summary>
     public static async Task SettleAsync(TimeSpan quiet)
     {
@@ -55,7 +55,7 @@ internal sealed class ProcessMeter : IDisposable
         long.Parse(lines.First(line => line.StartsWith(name, StringComparison.Ordinal)).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
             CultureInfo.InvariantCulture);
 
-    /// <summary>From the moment the collector begins to stop the threads until they run again.</summary>
+    /// <summary>Measures GC pauses, from the start of thread suspension until the threads resume.</summary>
     private sealed class PauseListener : EventListener
     {
         private const EventKeywords Collections = (EventKeywords)1;

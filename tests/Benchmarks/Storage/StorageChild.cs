@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Does one workload and prints its figures, one line of JSON each. The same code runs for every system.</summary>
+/// <summary>Runs one workload and prints each measurement as a line of JSON. The same code runs for every system.</summary>
 internal sealed class StorageChild(ChildRequest request)
 {
     private const int WarmUpRows = 200_000;
@@ -36,7 +36,7 @@ internal sealed class StorageChild(ChildRequest request)
     private IPeer Open(string? directory = null) => Peers.Open(
         request.System, new PeerOptions(directory ?? request.Directory, request.CacheBytes, BenchmarkData.KeyBytes + request.ValueBytes));
 
-    /// <summary>Every key once, in synced batches, by one writer; then a flush, and merging comes to rest.</summary>
+    /// <summary>Writes every key once in synced batches from one writer, then flushes and waits for compaction to finish.</summary>
     private async Task FillAsync(bool isRandom)
     {
         await WarmUpAsync();
@@ -69,8 +69,8 @@ internal sealed class StorageChild(ChildRequest request)
         var written = 0L;
         var started = Stopwatch.GetTimestamp();
 
-        // A writer begins on a thread of its own. A system whose call blocks keeps it there; after one whose call does not, the writer goes
-        // on where its task does.
+        // Each writer starts on a dedicated thread. It stays there if the engine's calls block, and otherwise continues wherever its task
+        // completes.
         await Task.WhenAll(Enumerable.Range(0, writers).Select(writer =>
             Task.Factory.StartNew(() => WriteAsync(writer), TaskCreationOptions.LongRunning).Unwrap()));
         PrintRate(request.Work, written, started);
@@ -156,7 +156,7 @@ internal sealed class StorageChild(ChildRequest request)
             throw new InvalidDataException($"row {row} does not match the written value");
     }
 
-    /// <summary>Writes at one rate whatever the system could do, so that a faster writer does not make for slower readers.</summary>
+    /// <summary>Writes at a fixed rate, so that an engine with faster writes is not penalized with slower reads.</summary>
     private async Task<long> WritePacedAsync(IPeer peer, CancellationToken stop)
     {
         var batch = peer.NewBatch();
@@ -190,7 +190,7 @@ internal sealed class StorageChild(ChildRequest request)
         PrintRate(request.Work, (long)scans * _data.Rows, started);
     }
 
-    /// <summary>Adds a tenth of the rows again, says so, and waits for its end.</summary>
+    /// <summary>Rewrites a tenth of the rows, reports that, and waits to be killed.</summary>
     private async Task WriteUntilKilledAsync()
     {
         await using var peer = Open();
@@ -208,7 +208,7 @@ internal sealed class StorageChild(ChildRequest request)
         Print(null, Stopwatch.GetElapsedTime(started).TotalMilliseconds, "ms", false);
     }
 
-    /// <summary>The code of system and runtime is compiled before anything is measured, in a directory of its own.</summary>
+    /// <summary>Warms up the JIT in a separate directory before anything is measured.</summary>
     private async Task WarmUpAsync()
     {
         var directory = request.Directory + "-warm";

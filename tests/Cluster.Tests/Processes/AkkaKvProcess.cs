@@ -5,7 +5,7 @@ using System.Threading.Channels;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>A run of the command line in a process of its own, with its lines as events.</summary>
+/// <summary>The CLI running as a child process, with its output lines as events.</summary>
 internal sealed class AkkaKvProcess : IAsyncDisposable
 {
     private readonly Process _process;
@@ -31,10 +31,10 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>What the process reads.</summary>
+    /// <summary>The process's standard input.</summary>
     public Stream Input => _process.StandardInput.BaseStream;
 
-    /// <summary>Everything it has said, for the message of a failing test.</summary>
+    /// <summary>All output so far, for failure messages.</summary>
     public string Log
     {
         get
@@ -50,27 +50,28 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
 
     public static AkkaKvProcess Start(params IEnumerable<string> arguments) => new([.. Program, .. arguments]);
 
-    /// <summary>Starts one that was built elsewhere (<see cref="ReleasedBuild"/>); null for this build.</summary>
+    /// <summary>Starts another build (<see cref="ReleasedBuild"/>), or this build if the program is null.</summary>
     public static AkkaKvProcess StartBuild(string? program, params IEnumerable<string> arguments) =>
         new(program is null ? [.. Program, .. arguments] : ["dotnet", program, .. arguments]);
 
-    /// <summary>Starts one on a host of its own (<see cref="NetworkNamespaces"/>).</summary>
+    /// <summary>Starts the CLI in a network namespace (<see cref="NetworkNamespaces"/>).</summary>
     public static AkkaKvProcess StartIn(string networkNamespace, params IEnumerable<string> arguments) =>
-        // The process of ip becomes that of the command.
+        // ip execs the command, so the process ID stays the same.
         new(["ip", "netns", "exec", networkNamespace, .. Program, .. arguments]);
 
-    /// <summary>Starts one on a terminal of its own: what is written to <see cref="Input"/> is typed there.</summary>
+    /// <summary>Starts the CLI on a pseudoterminal. Data written to <see cref="Input"/> is typed there.</summary>
     public static AkkaKvProcess StartOnTerminal(params IEnumerable<string> arguments) =>
-        // Whoever runs the tests may let its children ignore Ctrl-C; a terminal does not. A shell that stayed beside the program would die of it.
+        // Restore the default SIGINT handler, which the test runner may have disabled. Use exec, because Ctrl-C would kill a remaining
+        // shell.
         new(["script", "-qec", $"exec env --default-signal=INT {string.Join(' ', Program.Concat(arguments).Select(Quoted))}", "/dev/null"]);
 
-    /// <summary>Starts one whose output goes through a pipe to a shell command. The last line is "ended with" and its exit code.</summary>
+    /// <summary>Starts the CLI with its output piped to a shell command. The last line is "ended with" and the exit code.</summary>
     public static AkkaKvProcess StartInto(string reader, params IEnumerable<string> arguments) =>
         new(["bash", "-c", $"\"$@\" | {reader}; echo \"ended with ${{PIPESTATUS[0]}}\"", "bash", .. Program, .. arguments]);
 
     private static string Quoted(string word) => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    /// <summary>Waits for a line that holds a text.</summary>
+    /// <summary>Waits for an output line that contains the text.</summary>
     public async Task WaitForLineAsync(string text, TimeSpan limit)
     {
         using var timeout = new CancellationTokenSource(limit);
@@ -88,7 +89,7 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         throw new InvalidOperationException($"The process did not say '{text}' within {limit}, or before its end. It said:\n{Log}");
     }
 
-    /// <summary>Waits for its end.</summary>
+    /// <summary>Waits for the process to exit.</summary>
     public async Task<int> WaitForExitAsync(TimeSpan limit)
     {
         using var timeout = new CancellationTokenSource(limit);
@@ -104,23 +105,23 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>kill -9, and it is gone when this returns.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
         await WaitForExitAsync(TimeSpan.FromSeconds(30));
     }
 
-    /// <summary>Holds the process up, as a machine does that has no time for it.</summary>
+    /// <summary>Pauses the process, as an overloaded machine would.</summary>
     public void Pause() => Signal("-STOP");
 
-    /// <summary>Lets it go on.</summary>
+    /// <summary>Resumes the process.</summary>
     public void Continue() => Signal("-CONT");
 
-    /// <summary>What Ctrl-C sends; where whoever runs the tests lets its children ignore that, what a service manager sends.</summary>
+    /// <summary>Sends SIGINT, or SIGTERM if the test runner's children ignore SIGINT.</summary>
     public void Interrupt() => Signal(IgnoresInterrupt() ? "-TERM" : "-INT");
 
-    /// <summary>What a service manager and Kubernetes send to stop it.</summary>
+    /// <summary>Sends SIGTERM, as a service manager or Kubernetes would.</summary>
     public void Terminate() => Signal("-TERM");
 
     private void Signal(string signal)
@@ -136,7 +137,7 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    /// <summary>A shell starts background jobs with SIGINT ignored, and so do their children's children.</summary>
+    /// <summary>A shell starts background jobs with SIGINT ignored, and their descendants inherit that.</summary>
     private bool IgnoresInterrupt()
     {
         const string Field = "SigIgn:";
@@ -151,7 +152,7 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
     {
         if (line is null)
         {
-            // Both of its streams end when it does: nobody waits for a line any more.
+            // Both streams close when the process exits, which releases any waiters.
             if (Interlocked.Decrement(ref _openStreams) == 0) _lines.Writer.TryComplete();
             return;
         }

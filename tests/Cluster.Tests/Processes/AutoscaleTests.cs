@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>A local cluster that goes by its load: node processes come and go, and clients notice none of it.</summary>
+/// <summary>A local cluster that scales with its load, without affecting clients.</summary>
 [Trait("Category", "Slow")]
 public sealed class AutoscaleTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    /// <summary>20 requests a second for each node are too many, and 8 few; the windows are short.</summary>
+    /// <summary>Scales out at 20 requests per second per node and in at 8, with short windows.</summary>
     private static readonly string[] Settings =
     [
         "akkakv.cluster.partitions = 64",

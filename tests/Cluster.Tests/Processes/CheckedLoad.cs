@@ -7,12 +7,12 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Clients that write and read back, at a pace that can be changed: each key has one writer, so whatever is read is the latest value that was
-/// acknowledged, or it is lost.
+/// Clients that write and read back at an adjustable rate. Each key has one writer, so a read that misses the latest acknowledged value
+/// indicates a lost write.
 /// </summary>
 /// <remarks>
-/// Owners alone count (<c>strict</c>): else a stand-in for an owner that is late makes a read right that misses the write. On a machine that has no time
-/// for its nodes too few of them may be on time; then a request is refused, and asked again, as clients do.
+/// Requests are <c>strict</c>, because with a sloppy quorum a read may legitimately miss a write. On an overloaded machine too few owners
+/// may respond in time; the rejected request is then retried, as real clients do.
 /// </remarks>
 internal sealed class CheckedLoad : IAsyncDisposable
 {
@@ -30,9 +30,9 @@ internal sealed class CheckedLoad : IAsyncDisposable
     private volatile int _perSecond = 1;
     private int _askedAgain;
 
-    /// <summary>Begins, slowly.</summary>
-    /// <param name="doors">The HTTP doors of nodes that stay.</param>
-    /// <param name="clients">How many ask at once.</param>
+    /// <summary>Starts the clients at a low rate.</summary>
+    /// <param name="doors">The HTTP addresses of nodes that remain in the cluster.</param>
+    /// <param name="clients">The number of concurrent clients.</param>
     public CheckedLoad(Uri[] doors, int clients = 4)
     {
         _doors = doors;
@@ -40,27 +40,27 @@ internal sealed class CheckedLoad : IAsyncDisposable
         _clients = [.. Enumerable.Range(0, clients).Select(client => Task.Run(() => RunAsync(client)))];
     }
 
-    /// <summary>What was not answered as it should have been.</summary>
+    /// <summary>The unexpected responses.</summary>
     public ConcurrentQueue<string> Failures { get; } = new();
 
-    /// <summary>Requests in a second, of all clients together.</summary>
+    /// <summary>The total request rate of all clients.</summary>
     public int PerSecond
     {
         get => _perSecond;
         set => _perSecond = value;
     }
 
-    /// <summary>How many requests were refused for now, and asked again.</summary>
+    /// <summary>The number of requests retried after a transient rejection.</summary>
     public int AskedAgain => _askedAgain;
 
-    /// <summary>How many requests were answered.</summary>
+    /// <summary>The number of completed requests.</summary>
     public int Count => _times.Count;
 
-    /// <summary>Requests that began between two timestamps, in a second.</summary>
+    /// <summary>The requests per second that began between two timestamps.</summary>
     public double Rate(long from, long until) =>
         _times.Count(time => time.At >= from && time.At < until) / Stopwatch.GetElapsedTime(from, until).TotalSeconds;
 
-    /// <summary>99 in 100 of the requests between two timestamps took no longer, in milliseconds.</summary>
+    /// <summary>The p99 latency of the requests between two timestamps, in milliseconds.</summary>
     public double P99(long from, long until)
     {
         var times = _times.Where(time => time.At >= from && time.At < until).Select(time => time.Milliseconds).Order().ToList();
@@ -73,7 +73,7 @@ internal sealed class CheckedLoad : IAsyncDisposable
         await Task.WhenAll(_clients);
     }
 
-    /// <summary>Every key must have the latest value at every door, from all owners.</summary>
+    /// <summary>Verifies that a read of all owners through every node returns each key's latest value.</summary>
     public async Task VerifyAsync()
     {
         foreach (var (key, value) in _written)
@@ -136,7 +136,7 @@ internal sealed class CheckedLoad : IAsyncDisposable
 
     private void Note(long begun) => _times.Enqueue((begun, Stopwatch.GetElapsedTime(begun).TotalMilliseconds));
 
-    /// <summary>The rest of a turn, which ends early where the pace is raised or the load stopped.</summary>
+    /// <summary>Waits for the rest of an iteration. Returns early if the rate increases or the workload stops.</summary>
     private async Task PauseAsync(long begun, TimeSpan turn)
     {
         var pace = _perSecond;

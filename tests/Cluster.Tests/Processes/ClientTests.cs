@@ -16,7 +16,7 @@ public class ClientTests
     public async Task Client_outside_the_cluster_should_put_get_and_delete()
     {
         await using var cluster = await ProcessCluster.StartAsync();
-        // The first contact is one where nobody listens: the client goes on to the next.
+        // Nothing listens on the first contact point, so the client moves on to the next.
         string[] contacts = [$"127.0.0.1:{ProcessCluster.FreePorts(1)[0].ToString(CultureInfo.InvariantCulture)}", .. cluster.Contacts];
         await ActorShouldPutAndGetAsync(contacts);
 
@@ -26,7 +26,7 @@ public class ClientTests
         Assert.Equal("john", Encoding.UTF8.GetString(found!.Value.Span));
         Assert.Equal(written.Version, found.Version);
 
-        // With one context, two writes are concurrent; both are shown, and a write with the context of that read replaces both.
+        // Two writes with the same context are concurrent. A read returns both, and a write with that read's context replaces both.
         await client.PutAsync(new Put("name", "jane") { Context = found.Context });
         await client.PutAsync(new Put("name", "jack") { Context = found.Context });
         var siblings = await client.GetAsync("name");
@@ -44,7 +44,7 @@ public class ClientTests
         var refused = await Assert.ThrowsAsync<AkkaKvException>(() => client.PutAsync(new Put("name", "x") { Context = new byte[30] }));
         Assert.IsType<BadContext>(refused.Failure);
 
-        // So many at once no node refuses, however slow the machine is.
+        // No node rejects requests at this concurrency, however slow the machine is.
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = 200 };
         await Parallel.ForEachAsync(Enumerable.Range(0, 2000), atOnce, async (i, _) => await client.PutAsync($"key-{i}", $"value-{i}", CancellationToken.None));
         await Parallel.ForEachAsync(Enumerable.Range(0, 2000), atOnce, async (i, _) =>
@@ -52,7 +52,7 @@ public class ClientTests
     }
 
     [Fact]
-    public async Task Client_without_a_node_should_say_so_when_its_time_is_up()
+    public async Task Client_without_a_node_should_report_that_on_timeout()
     {
         var nobody = ProcessCluster.FreePorts(1)[0].ToString(CultureInfo.InvariantCulture);
         await using var client = AkkaKvClient.Connect($"127.0.0.1:{nobody}");
@@ -63,7 +63,7 @@ public class ClientTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.GetAsync("name", cancelled.Token));
     }
 
-    /// <summary>An actor in somebody else's actor system uses the client and pipes the answers to itself.</summary>
+    /// <summary>An actor in an application's actor system uses the client and pipes the responses to itself.</summary>
     private static async Task ActorShouldPutAndGetAsync(string[] contacts)
     {
         using var system = ActorSystem.Create("elsewhere", ConfigurationFactory.ParseString("""

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Runs other programs to their end.</summary>
+/// <summary>Runs other programs to completion.</summary>
 internal static class Command
 {
     /// <summary>The folder of the repository in which the tests were built.</summary>

@@ -2,10 +2,10 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Free ports that follow each other, as `akkakv dev` needs them.</summary>
+/// <summary>Finds the consecutive free ports that <c>akkakv dev</c> needs.</summary>
 internal static class DevPorts
 {
-    /// <summary>So many in a row, twice: the first of those for HTTP and the first of those for Akka.</summary>
+    /// <summary>Reserves two ranges, and returns the first HTTP port and the first Akka port.</summary>
     public static (int Http, int Akka) Find(int nodes)
     {
         var first = LoopbackPorts.Reserve(2 * nodes);

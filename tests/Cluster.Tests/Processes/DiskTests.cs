@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes whose data folder is gone, old, or another's: recognised, and whole again without a command.</summary>
+/// <summary>Real processes whose data folder is missing, outdated or another node's detect that and recover automatically.</summary>
 [Trait("Category", "Slow")]
 public class DiskTests
 {
@@ -12,9 +12,9 @@ public class DiskTests
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    /// <summary>rm -rf and a restart, and nothing else.</summary>
+    /// <summary>The folder is deleted and the node restarted, with no other intervention.</summary>
     [Fact]
-    public async Task Node_whose_data_folder_is_gone_should_be_whole_again_without_a_command()
+    public async Task Node_whose_data_folder_is_missing_should_recover_automatically()
     {
         await using var cluster = await ProcessCluster.StartAsync();
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
@@ -26,7 +26,7 @@ public class DiskTests
         await cluster.StartAsync(2);
         Assert.NotEqual(old, await ReplicaOfAsync(cluster, 2));
         await Wait.UntilAsync(Limit, async () => await MovesAsync(cluster, 2) == 0, "n2 has all partitions of the replica before it");
-        // What it answers alone it holds itself.
+        // With the other nodes down, it can only serve data that it holds itself.
         await cluster.KillAsync(0, 1);
         using var http = new HttpClient();
         for (var key = 0; key < Keys; key++)
@@ -37,7 +37,7 @@ public class DiskTests
     }
 
     [Fact]
-    public async Task Restored_backup_should_be_recognised_and_moved_aside()
+    public async Task Restored_backup_should_be_recognized_and_moved_aside()
     {
         await using var cluster = await ProcessCluster.StartAsync();
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
@@ -47,7 +47,7 @@ public class DiskTests
         Copy(cluster.PathOf("n2"), cluster.PathOf("backup"));
         await cluster.StartAsync(2);
         await FillAsync(client, "today");
-        // Its peers are told every two seconds, and keep what they are told every five.
+        // Peers receive its progress every two seconds and persist it every five.
         var synced = (await DisksAsync(cluster, 2)).GetProperty("stores")[0].GetProperty("syncedSequence").GetInt64();
         await Wait.UntilAsync(Limit, async () => await IsRememberedAsync(cluster, old, synced), "a peer remembers how far n2 has come");
         await cluster.KillAsync(2);
@@ -62,7 +62,7 @@ public class DiskTests
     }
 
     [Fact]
-    public async Task Folder_of_another_node_should_be_recognised()
+    public async Task Folder_of_another_node_should_be_recognized()
     {
         await using var cluster = await ProcessCluster.StartAsync();
         await cluster.KillAsync(1, 2);
@@ -96,12 +96,12 @@ public class DiskTests
         }
         catch (HttpRequestException)
         {
-            // It is being started again.
+            // The node is restarting.
             return "";
         }
     }
 
-    /// <summary>Partitions that are on their way, as a node knows it.</summary>
+    /// <summary>The number of partition moves in progress, as reported by a node.</summary>
     private static async Task<int> MovesAsync(ProcessCluster cluster, int node)
     {
         using var http = new HttpClient();

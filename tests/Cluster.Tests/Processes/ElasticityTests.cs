@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes: nodes join, leave and are killed in the middle of that, and the data follows. Clients notice none of it.</summary>
+/// <summary>Real processes join, leave and are killed during partition moves, without affecting clients.</summary>
 [Trait("Category", "Slow")]
 public sealed partial class ElasticityTests(ITestOutputHelper output)
 {
@@ -16,7 +16,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private const int ValueBytes = 1_000;
     private const string TransferMegabytes = "AKKAKV_TRANSFER_MEGABYTES";
 
-    /// <summary>What a row has beside the value: key, vector, dot, stamp, write id.</summary>
+    /// <summary>The overhead of a row: key, version vector, dot, timestamp and write ID.</summary>
     private const int RowBytes = 120;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -26,7 +26,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     [Fact]
     public async Task Cluster_should_grow_from_three_to_five_and_shrink_to_three_under_load()
     {
-        // So slow that each pull takes some seconds.
+        // Throttle streaming so that each transfer takes several seconds.
         await using var cluster = await StartAsync(spares: 2, bytesPerSecond: 262_144);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await FillAsync(http, cluster);
@@ -62,9 +62,9 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await AllAreThereAsync(http, cluster, 2);
         output.WriteLine($"moves {string.Join(", ", moves)}; {pulled} bytes pulled; p99 {load.P99(quiet, begun):0.0} ms before, {load.P99(begun, ended):0.0} ms meanwhile; {load.Count} requests, {load.AskedAgain} asked again");
 
-        // Twice as much is the goal, for a machine that has nothing else to do; on one that shares its processors nothing may stand still.
+        // The goal on an idle machine is at most twice the baseline p99. On a shared machine, only require that nothing stalls.
         Assert.InRange(load.P99(begun, ended), 0, Math.Max(2 * load.P99(quiet, begun), 1000));
-        // The share of a node that comes; what the two had that go.
+        // The ideal moves: each joining node's share, then the shares of the two leaving nodes.
         double[] ideal = [Partitions * 3 / 4.0, Partitions * 3 / 5.0, Partitions * 3 * 2 / 5.0];
         Assert.All(moves.Zip(ideal), move => Assert.InRange(move.First, 1, 1.1 * move.Second + 1));
         var bytes = ideal.Sum() / Partitions * Keys * (ValueBytes + RowBytes);
@@ -97,9 +97,9 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         Assert.True(load.Count > 100, $"Only {Text(load.Count)} requests were answered.");
     }
 
-    /// <summary>How fast a node that comes pulls its share, beside what the disk and a plain connection can do.</summary>
+    /// <summary>Compares a joining node's streaming speed with raw disk and loopback throughput.</summary>
     [HeavyFact(TransferMegabytes)]
-    public async Task Transfer_should_be_measured_beside_its_disk_and_its_way()
+    public async Task Transfer_should_be_measured_against_disk_and_network_speed()
     {
         const int RowLength = 10_000;
         var rows = HeavyFactAttribute.NumberOf(TransferMegabytes) * 1_000_000 / RowLength;
@@ -169,7 +169,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         Assert.Equal(ValueOf(key), body.RootElement.GetProperty("value").GetString());
     });
 
-    /// <summary>Starts a node, and stages that it comes in.</summary>
+    /// <summary>Starts a node and stages its join.</summary>
     private static async Task JoinAsync(HttpClient http, ProcessCluster cluster, int node)
     {
         cluster.Begin(node);
@@ -181,14 +181,14 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await CommandAsync(cluster, "join", $"n{Text(node)}");
     }
 
-    /// <summary>Staged at the second node: the first one is to go.</summary>
+    /// <summary>Sends the command to the second node, because the first one will leave.</summary>
     private static async Task CommandAsync(ProcessCluster cluster, params string[] arguments)
     {
         await using var run = AkkaKvProcess.Start(["cluster", .. arguments, "--server", cluster.AddressOf(1).ToString()]);
         Assert.True(await run.WaitForExitAsync(Limit) == 0, run.Log);
     }
 
-    /// <summary>Begins what is staged, and returns how many copies of partitions move by it.</summary>
+    /// <summary>Commits the staged change and returns the number of partition replicas that it moves.</summary>
     private static async Task<int> CommitAsync(HttpClient http, ProcessCluster cluster)
     {
         using var answer = await http.PostAsync(cluster.HttpOf(1, "/cluster/commit"), null);
@@ -203,7 +203,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         () => RingMoves.AreDoneAsync(http, nodes.Select(cluster.AddressOf)), what,
         async () => string.Join('\n', await Task.WhenAll(nodes.Select(node => http.GetStringAsync(cluster.HttpOf(node, "/cluster/moves"))))));
 
-    /// <summary>Bytes that nodes have pulled since they were started.</summary>
+    /// <summary>The bytes that the nodes have received by streaming since they started.</summary>
     private static async Task<long> PulledAsync(HttpClient http, ProcessCluster cluster, params int[] nodes)
     {
         var sum = 0L;

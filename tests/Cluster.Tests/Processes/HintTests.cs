@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes: one that is killed under writes and started again gets what it missed.</summary>
+/// <summary>A real process that is killed during writes receives the missed writes after it restarts.</summary>
 [Trait("Category", "Slow")]
 public sealed class HintTests(ITestOutputHelper output)
 {
@@ -15,9 +15,9 @@ public sealed class HintTests(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Killed_node_should_hold_what_was_written_while_it_was_away()
+    public async Task Killed_node_should_receive_what_was_written_while_it_was_down()
     {
-        // Nothing else brings it there.
+        // Only hinted handoff may deliver the writes.
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
         using var http = new HttpClient { Timeout = Limit };
         for (var key = 0; key < Keys; key++)
@@ -36,9 +36,9 @@ public sealed class HintTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>While clients ask as fast as they are answered, a node is killed, is away for a while, and gets what it missed.</summary>
+    /// <summary>Under a closed-loop workload, a node is killed, stays down for a while, and then catches up.</summary>
     [HeavyFact(AwaySeconds)]
-    public async Task Clients_should_notice_neither_that_a_node_is_away_nor_that_it_catches_up()
+    public async Task Clients_should_notice_neither_that_a_node_is_down_nor_that_it_catches_up()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
         using var http = new HttpClient { Timeout = Limit };
@@ -46,7 +46,7 @@ public sealed class HintTests(ITestOutputHelper output)
         await PassAsync(TimeSpan.FromSeconds(30), "what is hot is compiled");
         var quiet = Stopwatch.GetTimestamp();
         await PassAsync(TimeSpan.FromSeconds(10), "there are figures to compare with");
-        // On this machine a process that starts takes a processor from those that it comes back to: what that alone does.
+        // A starting process competes for CPU with the other nodes on this machine, so measure that effect alone as a baseline.
         var busy = Stopwatch.GetTimestamp();
         await KeepBusyAsync(TimeSpan.FromSeconds(10));
 
@@ -99,7 +99,7 @@ public sealed class HintTests(ITestOutputHelper output)
 
     private static async Task PutAsync(ProcessCluster cluster, HttpClient http, int key)
     {
-        // The node that is asked may not know yet that the other one is gone; it finds out within the request.
+        // The coordinator may not know yet that the other node is down. It finds out during the request.
         using var content = new StringContent($"value {key}");
         using var answer = await http.PutAsync(cluster.HttpOf(key % 2, $"/kv/key-{key}?timeout=20000"), content);
         Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);

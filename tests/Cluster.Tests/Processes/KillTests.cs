@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes, killed with -9: nothing that was acknowledged is lost, nothing is refused that W nodes can take.</summary>
+/// <summary>Real processes killed with SIGKILL: no acknowledged write is lost, and no write is rejected while W nodes are up.</summary>
 [Trait("Category", "Slow")]
 public class KillTests
 {
@@ -17,14 +17,14 @@ public class KillTests
     {
         var whole = await File.ReadAllLinesAsync(UnicodeData);
         Assert.True(whole.Length > 34_000, $"{UnicodeData} has {whole.Length} lines");
-        // Every third: enough for three seconds or more on either side of each kill.
+        // Every third record gives at least three seconds of import before and after each kill.
         string[] lines = [.. whole.Where((_, number) => number % 3 == 0)];
         await using var cluster = await ProcessCluster.StartAsync();
 
         await using var import = AkkaKvProcess.Start(
             ["import", "-", "--format", "tsv", "--separator", ";", .. cluster.ServerOptions]);
         await FeedAsync(import, lines[..(lines.Length / 2)]);
-        // The import takes a line only when it has room, so about half of them are acknowledged now, and some are under way.
+        // The import applies backpressure, so about half of the lines are acknowledged by now and some are in flight.
         await cluster.KillAsync(1);
         await FeedAsync(import, lines[(lines.Length / 2)..(lines.Length * 3 / 4)]);
         await cluster.StartAsync(1);

@@ -4,14 +4,14 @@ using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes that are held up: routed around, removed, and back.</summary>
+/// <summary>Real processes that are paused, routed around, removed and readmitted.</summary>
 [Trait("Category", "Slow")]
 public sealed class LivenessTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [Fact]
-    public async Task Node_that_is_held_up_should_be_routed_around_and_come_back()
+    public async Task Paused_node_should_be_routed_around_and_come_back()
     {
         await using var cluster = await ProcessCluster.StartAsync();
         using var http = new HttpClient { Timeout = Limit };
@@ -36,7 +36,7 @@ public sealed class LivenessTests
     [Fact]
     public async Task quarantined_after_long_partition()
     {
-        // Twenty minutes in twenty seconds: what is out of reach for long is removed after two seconds instead of ten minutes.
+        // Simulate 20 minutes in 20 seconds: remove unreachable nodes after two seconds instead of ten minutes.
         await using var cluster = await ProcessCluster.StartAsync(
             """
             akkakv.downing.after = 2s
@@ -47,7 +47,7 @@ public sealed class LivenessTests
         await StatesAsync(cluster, http, 0, ["up", "up", "up"]);
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 0, "before", "&w=all"));
         cluster[2].Pause();
-        // Whichever of the two is first; the other finds it done.
+        // Either node may act first. The other then has nothing to do.
         await await Task.WhenAny(
             cluster[0].WaitForLineAsync("from the Akka cluster: ", Limit), cluster[1].WaitForLineAsync("from the Akka cluster: ", Limit));
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 1, "meanwhile", ""));
@@ -66,7 +66,7 @@ public sealed class LivenessTests
         return answer.StatusCode;
     }
 
-    /// <summary>Waits until a node gives its members these states.</summary>
+    /// <summary>Waits until a node reports these member states.</summary>
     private static async Task<List<JsonElement>> StatesAsync(ProcessCluster cluster, HttpClient http, int node, string[] expected)
     {
         var watch = Stopwatch.StartNew();

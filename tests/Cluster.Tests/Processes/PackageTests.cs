@@ -5,7 +5,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>The packages, made from what was built for the tests, and installed elsewhere as their users do.</summary>
+/// <summary>Packs the test build and installs the packages in an empty folder, as a user would.</summary>
 [Trait("Category", "Slow")]
 public sealed class PackageTests
 {
@@ -94,7 +94,7 @@ public sealed class PackageTests
     private static async Task<string> RunAsync(
         TemporaryFolder folder, string name, string framework, string[] packages, string program, params string[] arguments)
     {
-        // What these packages need is taken from the machine's cache; the new ones must not stay there.
+        // Restore dependencies from the machine's cache, but keep the new packages out of it.
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
         Directory.CreateDirectory(folder[name]);
         await File.WriteAllTextAsync(folder[$"{name}/App.csproj"], $"""

@@ -4,12 +4,12 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>What this machine can do where nothing else is in the way, in MB/s.</summary>
+/// <summary>The machine's raw disk and network throughput, in MB/s.</summary>
 internal static class PlainSpeed
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>Writes a file from its beginning to its end, and waits until it is durable.</summary>
+    /// <summary>Writes a file sequentially and waits until it is durable.</summary>
     public static async Task<double> OfDiskAsync(string path, long bytes)
     {
         var block = new byte[BlockBytes];
@@ -26,7 +26,7 @@ internal static class PlainSpeed
         return speed;
     }
 
-    /// <summary>Sends over one connection of the loopback interface.</summary>
+    /// <summary>Sends data over one loopback connection.</summary>
     public static async Task<double> OfLoopbackAsync(long bytes)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

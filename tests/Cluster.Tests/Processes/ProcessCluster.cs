@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Three nodes, each a process of its own, on free ports of the loopback interface and a temporary folder.</summary>
+/// <summary>Three node processes with free loopback ports and a temporary folder.</summary>
 internal sealed class ProcessCluster : IAsyncDisposable
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
@@ -24,17 +24,17 @@ internal sealed class ProcessCluster : IAsyncDisposable
         _programs = new string?[nodes];
     }
 
-    /// <summary>The servers as the command line takes them.</summary>
+    /// <summary>The CLI options that select these servers.</summary>
     public IEnumerable<string> ServerOptions => _httpPorts.SelectMany(port => new[] { "--server", $"http://127.0.0.1:{Text(port)}" });
 
-    /// <summary>The Akka ports as the client takes them.</summary>
+    /// <summary>The Akka addresses, as contact points for the client.</summary>
     public string[] Contacts => [.. _akkaPorts.Select(port => $"127.0.0.1:{Text(port)}")];
 
-    /// <summary>The URL of a path at a node's HTTP door.</summary>
+    /// <summary>The URL of a path on a node's HTTP listener.</summary>
     public Uri HttpOf(int node, string path) => new($"http://127.0.0.1:{Text(_httpPorts[node])}{path}");
 
     /// <summary>Starts three nodes and waits until they are ready, so that any one of them may be killed.</summary>
-    /// <param name="hocon">Settings beside the usual ones.</param>
+    /// <param name="hocon">Additional settings.</param>
     /// <param name="spares">Nodes that may be started later.</param>
     public static async Task<ProcessCluster> StartAsync(string hocon = "", int spares = 0)
     {
@@ -55,7 +55,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Stops a node in order and starts this build on what it has left.</summary>
+    /// <summary>Stops a node gracefully and starts this build on its data.</summary>
     public async Task UpgradeAsync(int node)
     {
         _nodes[node]!.Terminate();
@@ -66,7 +66,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     public string PathOf(string file) => Path.Combine(_folder, file);
 
-    /// <summary>Waits until nodes are ready. One that serves may not have reached the others yet.</summary>
+    /// <summary>Waits until nodes are ready. A node that is serving may not have connected to its peers yet.</summary>
     public async Task UntilReadyAsync(params int[] nodes)
     {
         using var http = new HttpClient();
@@ -87,16 +87,16 @@ internal sealed class ProcessCluster : IAsyncDisposable
         foreach (var node in nodes) await _nodes[node]!.WaitForLineAsync($"n{node} serves", StartLimit);
     }
 
-    /// <summary>Starts a node that may not come to serve.</summary>
+    /// <summary>Starts a node without waiting for it to serve.</summary>
     public void Begin(int node) => _nodes[node] = AkkaKvProcess.StartBuild(_programs[node], "node", "--config", PathOf($"n{node}.conf"));
 
     /// <summary>The process of a node.</summary>
     public AkkaKvProcess this[int node] => _nodes[node]!;
 
-    /// <summary>The HTTP door of a node.</summary>
+    /// <summary>A node's HTTP address.</summary>
     public Uri AddressOf(int node) => new($"http://127.0.0.1:{Text(_httpPorts[node])}");
 
-    /// <summary>kill -9, at once for all of them.</summary>
+    /// <summary>Sends SIGKILL to all the given nodes at once.</summary>
     public Task KillAsync(params int[] nodes) => Task.WhenAll(nodes.Select(node => _nodes[node]!.KillAsync()));
 
     public async ValueTask DisposeAsync()
@@ -109,7 +109,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Ports that nobody listens on.</summary>
+    /// <summary>Reserves free ports.</summary>
     public static int[] FreePorts(int count) => [.. Enumerable.Range(LoopbackPorts.Reserve(count), count)];
 
     private void WriteConfiguration(int node, string hocon) => File.WriteAllText(PathOf($"n{node}.conf"), $$"""

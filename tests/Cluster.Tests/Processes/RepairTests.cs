@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Real processes: a node that missed writes gets them by comparing trees, although no client reads.</summary>
+/// <summary>A real process that missed writes receives them through anti-entropy, without any client reads.</summary>
 [Trait("Category", "Slow")]
 public class RepairTests
 {
@@ -27,7 +27,7 @@ public class RepairTests
         await cluster.StartAsync(2);
         await UntilEqualAsync(cluster, http);
 
-        // With the others gone nobody else can answer for it.
+        // With the other nodes down, it can only serve data that it holds itself.
         await cluster.KillAsync(0, 1);
         for (var key = 0; key < Keys; key++)
         {
@@ -38,7 +38,7 @@ public class RepairTests
         }
     }
 
-    /// <summary>Waits until a whole round of comparisons, each begun after this, has found nothing at any node.</summary>
+    /// <summary>Waits until a full round of exchanges, all started after this call, finds no differences on any node.</summary>
     private static async Task UntilEqualAsync(ProcessCluster cluster, HttpClient http)
     {
         var since = DateTimeOffset.UtcNow;

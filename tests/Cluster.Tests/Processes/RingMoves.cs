@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>How far nodes are with what a change of the ring moves.</summary>
+/// <summary>Queries the progress of partition moves.</summary>
 internal static class RingMoves
 {
-    /// <summary>True if nothing moves and every one of these nodes holds what it owns, and nothing else.</summary>
-    /// <param name="http">An administrator's.</param>
-    /// <param name="doors">The HTTP doors of the nodes.</param>
+    /// <summary>True if no moves are in progress and each node holds exactly the data that it owns.</summary>
+    /// <param name="http">A client with admin access.</param>
+    /// <param name="doors">The nodes' HTTP addresses.</param>
     public static async Task<bool> AreDoneAsync(HttpClient http, IEnumerable<Uri> doors)
     {
         foreach (var door in doors)
@@ -18,7 +18,7 @@ internal static class RingMoves
         return true;
     }
 
-    /// <summary>What a node says; null if it does not answer.</summary>
+    /// <summary>A node's progress, or null if it does not respond.</summary>
     public static async Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> OfAsync(HttpClient http, Uri door)
     {
         using var answer = await http.GetAsync(new Uri(door, "/cluster/moves"));

@@ -7,8 +7,8 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>
-/// Every node of a cluster is restarted in turn by the signal that Kubernetes sends, under load, as soon as the one before says that it is ready. The
-/// load stands for a service: it goes to nodes that say that they are ready, and asks nothing twice.
+/// Restarts each node under load with SIGTERM, as soon as the previous one is ready. The workload mimics a Kubernetes service: it uses only
+/// ready nodes and never retries.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class RollingRestartTests
@@ -22,7 +22,7 @@ public sealed class RollingRestartTests
     [Fact]
     public async Task Rolling_restart_should_fail_no_request_and_stop_each_node_in_time()
     {
-        // As long as a busy machine may need to notice, not as long as Kubernetes does.
+        // Long enough for a busy machine to notice, but shorter than Kubernetes needs.
         await using var cluster = await ProcessCluster.StartAsync("akkakv.http.drain-time = 8s");
         using var stop = new CancellationTokenSource();
         using var probes = new Probes(cluster, stop.Token);
@@ -86,7 +86,7 @@ public sealed class RollingRestartTests
         }
     }
 
-    /// <summary>What a service knows of its nodes by asking them, a little more often than Kubernetes does.</summary>
+    /// <summary>Readiness probes, polled slightly more often than Kubernetes does.</summary>
     private sealed class Probes : IDisposable
     {
         private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(1) };

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The client from outside the cluster. Each one begins with another node.</summary>
+/// <summary>The client, running outside the cluster. Each instance starts with a different node.</summary>
 internal sealed class AkkaKvDriver : IClusterDriver
 {
     private readonly AkkaKvClient[] _clients;

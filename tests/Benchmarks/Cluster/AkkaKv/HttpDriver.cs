@@ -5,7 +5,7 @@ using System.Text;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The HTTP API through <see cref="HttpClient"/>, on connections that stay open, spread over the nodes.</summary>
+/// <summary>The HTTP API through <see cref="HttpClient"/>, with persistent connections spread across the nodes.</summary>
 internal sealed class HttpDriver : IClusterDriver
 {
     private const int ConnectionsLimit = 512;
@@ -15,7 +15,7 @@ internal sealed class HttpDriver : IClusterDriver
     private readonly HttpClient _http;
     private readonly string[] _nodes;
 
-    /// <summary>A client with as many connections as the most requests that it is to have in flight.</summary>
+    /// <summary>Creates a client with one connection for each request in flight at peak concurrency.</summary>
     public HttpDriver(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
     {
         Connections = Math.Max(ClusterWorkloads.PlainConnections, concurrencies.Where(many => many <= ConnectionsLimit).DefaultIfEmpty().Max());

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Asks the doors of the three nodes in turn, over Akka.Remote, from one actor system.</summary>
+/// <summary>Sends requests round-robin to the three nodes over Akka.Remote, from one actor system.</summary>
 internal sealed class DistributedDataDriver : IClusterDriver
 {
     private readonly ActorSystem _system;
@@ -77,7 +77,7 @@ internal sealed class DistributedDataDriver : IClusterDriver
         }
     }
 
-    /// <summary>Brings answers to who waits for them.</summary>
+    /// <summary>Delivers responses to the waiting callers.</summary>
     private sealed class Receiver : ReceiveActor
     {
         public Receiver(ConcurrentDictionary<long, TaskCompletionSource<DataAnswer>> inFlight) => Receive<DataAnswer>(answer =>

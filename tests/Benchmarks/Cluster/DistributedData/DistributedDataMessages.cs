@@ -5,38 +5,36 @@ using Akka.Serialization;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What the driver asks a node of Akka.DistributedData, which has no door for those outside its cluster.</summary>
+/// <summary>A request to an Akka.DistributedData node. DistributedData has no API for clients outside its cluster.</summary>
 internal abstract record DataMessage(long Number);
 
 /// <summary>Puts a value.</summary>
-/// <param name="Number">Comes back with the answer.</param>
+/// <param name="Number">The request number, echoed in the response.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Copies">Nodes that have it before the answer: 1 this one, 2 a majority, 3 all.</param>
+/// <param name="Copies">The write consistency: 1 for local, 2 for a majority, 3 for all.</param>
 internal sealed record DataPut(long Number, string Key, byte[] Value, byte Copies) : DataMessage(Number);
 
 /// <summary>Reads a key.</summary>
-/// <param name="Number">Comes back with the answer.</param>
+/// <param name="Number">The request number, echoed in the response.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Copies">Nodes that are asked: 1 this one, 2 a majority, 3 all.</param>
+/// <param name="Copies">The read consistency: 1 for local, 2 for a majority, 3 for all.</param>
 internal sealed record DataGet(long Number, string Key, byte Copies) : DataMessage(Number);
 
-/// <summary>What became of it.</summary>
-/// <param name="Number">Of the question.</param>
-/// <param name="Value">What a read found.</param>
-/// <param name="Failure">Its kind; empty if it was done.</param>
+/// <summary>The response to a request.</summary>
+/// <param name="Number">The request number.</param>
+/// <param name="Value">The value that a read returned.</param>
+/// <param name="Failure">The kind of failure, or empty on success.</param>
 internal sealed record DataAnswer(long Number, byte[] Value, string Failure) : DataMessage(Number);
 
-/// <summary>
-/// A few bytes around key and value. What Akka takes by itself is JSON: the column would be about that then, and not about the data.
-/// </summary>
+/// <summary>A minimal binary serializer. With Akka's default JSON serializer, the benchmark would mostly measure serialization.</summary>
 internal sealed class DataMessageSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string PutManifest = "p";
     private const string GetManifest = "g";
     private const string AnswerManifest = "a";
 
-    /// <summary>The number, the copies, the length of the text.</summary>
+    /// <summary>The request number, the consistency and the text length.</summary>
     private const int HeadBytes = sizeof(long) + 2;
 
     public override int Identifier => 4712;
@@ -70,7 +68,7 @@ internal sealed class DataMessageSerializer(ExtendedActorSystem system) : Serial
         };
     }
 
-    /// <summary>Makes an actor system use it.</summary>
+    /// <summary>Registers the serializer with an actor system.</summary>
     public static void AddTo(ActorSystem system) =>
         Protocol.SerializerRegistration.Add<DataMessageSerializer>(system, "benchmark-data", typeof(DataMessage));
 

@@ -6,9 +6,9 @@ using Akka.DistributedData;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>A node of Akka.DistributedData: a process that the benchmark starts of itself.</summary>
-/// <param name="Port">Where it listens, on the loopback interface.</param>
-/// <param name="Seed">The port of the node that the others join.</param>
+/// <summary>An Akka.DistributedData node, run as a child process of the benchmark.</summary>
+/// <param name="Port">The loopback port to listen on.</param>
+/// <param name="Seed">The seed node's port.</param>
 internal sealed record DistributedDataNode(int Port, int Seed)
 {
     public const string SystemName = "distributed-data";
@@ -50,14 +50,14 @@ internal sealed record DistributedDataNode(int Port, int Seed)
 }
 
 /// <summary>
-/// Keys as Akka's documentation recommends for many of them: in maps under a bounded number of top-level keys, so that neither the gossip has
-/// too many of these nor a map too many entries.
+/// Stores keys in maps under a bounded number of top-level keys, as Akka's documentation recommends for large key sets. This limits both
+/// the gossip and the size of each map.
 /// </summary>
 internal sealed class DistributedDataDoor : ReceiveActor
 {
     /// <summary>
-    /// Far from the 100,000 that the documentation names as the most: gossip costs by the number of these (20,000 took it more than twice the
-    /// processor time of 1,000), a read by the entries of a map.
+    /// Well below the documented maximum of 100,000. Gossip cost grows with the number of top-level keys (20,000 use more than twice the
+    /// CPU of 1,000), and read cost with the size of a map.
     /// </summary>
     public const int TopLevelKeys = 5_000;
 
@@ -83,7 +83,7 @@ internal sealed class DistributedDataDoor : ReceiveActor
         Receive<GetFailure>(failure => Answer(failure.Request, [], TimedOut));
     }
 
-    /// <summary>Who asked, and what for: comes back with the replicator's answer.</summary>
+    /// <summary>The caller and its request, echoed in the replicator's response.</summary>
     private sealed record Question(IActorRef Caller, long Number, string Key);
 
     public static Props Props(IActorRef replicator) => Akka.Actor.Props.Create(() => new DistributedDataDoor(replicator));

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Three processes of this program, each a node of an Akka.Cluster with DistributedData, in memory.</summary>
+/// <summary>Three child processes that form an Akka cluster with in-memory DistributedData.</summary>
 internal sealed class DistributedDataServers : ServerGroup
 {
-    /// <summary>The word on the command line that makes a process such a node.</summary>
+    /// <summary>The command-line verb that runs a node.</summary>
     public const string Verb = "distributed-data-node";
 
-    /// <summary>What a node says when all are there.</summary>
+    /// <summary>The line that a node prints once all members are up.</summary>
     public const string Ready = "serves";
 
     public const int Nodes = 3;

@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// etcd's own API. A read with R=1 is a serializable one, which the member answers from its own copy; with more it is linearizable.
+/// etcd's native API. A read with R=1 is serializable and served from the member's local copy; any other read is linearizable.
 /// </summary>
 internal sealed class EtcdDriver : IClusterDriver
 {

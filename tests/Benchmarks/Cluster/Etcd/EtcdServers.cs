@@ -6,14 +6,14 @@ using Grpc.Net.Client;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Three members with etcd's defaults: a write is synced by a majority before the answer.</summary>
+/// <summary>Three members with etcd's defaults: a majority fsyncs each write before it is acknowledged.</summary>
 internal sealed class EtcdServers : ServerGroup
 {
     public const string Program = "etcd";
 
     private const int Members = 3;
 
-    // Every version of a row is kept; the default of 2 GiB would end a long run.
+    // etcd keeps every version of a row, so a long run would exceed the default quota of 2 GiB.
     private const long QuotaBytes = 8L << 30;
 
     private readonly int[] _clientPorts = FreePorts(Members);

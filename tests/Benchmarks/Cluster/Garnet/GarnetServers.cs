@@ -4,8 +4,8 @@ using System.Net;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// One node of Garnet, which speaks the protocol of Redis; there is one copy. Every write is in the file of its log before the answer, past the
-/// kernel's cache, but that is not synced: it survives the process and not a loss of power.
+/// A single Garnet node, accessed through the Redis protocol. Each write reaches the log file before the response, bypassing the page cache
+/// but without an fsync. It survives a process crash but not a power loss.
 /// </summary>
 internal sealed class GarnetServers : ServerGroup
 {

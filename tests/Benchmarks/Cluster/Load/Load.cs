@@ -1,9 +1,9 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Drives one client. Closed: a fixed number of requests is always in flight, and each begins when one ends; that finds the throughput, but
-/// a server that stands still delays its own questions. Paced: requests are due at fixed times whatever the answers do, and a latency counts
-/// from when the request was due, so that a standstill is felt by every request that fell due meanwhile.
+/// Drives one client. A closed loop keeps a fixed number of requests in flight. It measures throughput, but a stalled server delays the
+/// requests that would reveal the stall. A paced load schedules requests at fixed times and measures latency from the scheduled time, which
+/// avoids this coordinated omission.
 /// </summary>
 internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows rows)
 {
@@ -16,14 +16,14 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Where closed operations are counted when they end; changed by who watches.</summary>
+    /// <summary>The window that counts completed closed-loop operations. The measuring task replaces it.</summary>
     private volatile LoadWindow _window = new();
 
     private volatile bool _isStopping;
     private int _inFlight;
 
     /// <summary>Puts every row once.</summary>
-    /// <exception cref="InvalidOperationException">A row could not be put.</exception>
+    /// <exception cref="InvalidOperationException">A row could not be written.</exception>
     public async Task FillAsync(CancellationToken stop)
     {
         var next = -1;
@@ -43,7 +43,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         }
     }
 
-    /// <summary>Keeps so many requests in flight.</summary>
+    /// <summary>Keeps a fixed number of requests in flight.</summary>
     public async Task<LoadResult> RunClosedAsync(ClusterWorkload workload, int concurrency, LoadLength length, CancellationToken stop)
     {
         var (start, steady) = (new LoadWindow(), new LoadWindow());
@@ -73,14 +73,14 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         }
     }
 
-    /// <summary>Begins so many requests a second, evenly spaced.</summary>
+    /// <summary>Starts requests at a fixed rate, evenly spaced.</summary>
     public async Task<LoadResult> RunPacedAsync(ClusterWorkload workload, double perSecond, LoadLength length, CancellationToken stop)
     {
         var (start, steady) = (new LoadWindow(), new LoadWindow());
         var choice = RowChoice.Of(workload, rows.Count);
         _isStopping = false;
         var allEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        // The pacer counts as one, so that it is not over before the pacer is.
+        // The pacer counts as one request in flight, so the run cannot end before it does.
         _inFlight = 1;
         var pacer = Task.Factory.StartNew(Pace, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
@@ -127,7 +127,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         }
     }
 
-    /// <summary>Lets it warm up, then measures.</summary>
+    /// <summary>Waits for the warm-up, then measures.</summary>
     private async Task<LoadResult> WatchAsync(LoadWindow start, LoadWindow steady, LoadLength length, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(WatchInterval);
@@ -139,7 +139,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         await UntilAsync(steady, warm.At + (long)length.Duration.TotalNanoseconds, length.OperationsLimit);
         steady.Used = await Usage.OfAsync(servers, stop) - warm;
         var result = new LoadResult(start, steady, servers.MemoryBytes);
-        // What ends later is nobody's.
+        // Discard operations that complete after the measurement.
         _window = new LoadWindow();
         return result;
 

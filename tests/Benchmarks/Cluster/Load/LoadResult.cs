@@ -4,25 +4,25 @@ using HdrHistogram;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>How long a workload is done.</summary>
-/// <param name="WarmUp">Before it is measured.</param>
-/// <param name="Duration">While it is measured.</param>
-/// <param name="OperationsLimit">The measurement ends with so many operations if that is sooner.</param>
+/// <summary>How long a workload runs.</summary>
+/// <param name="WarmUp">The unmeasured time at the start.</param>
+/// <param name="Duration">The measured time.</param>
+/// <param name="OperationsLimit">The measurement ends early after this many operations.</param>
 internal sealed record LoadLength(TimeSpan WarmUp, TimeSpan Duration, int OperationsLimit);
 
-/// <summary>What was used until a moment, by everybody who takes part.</summary>
-/// <param name="At">The moment, <see cref="MonotonicClock"/>.</param>
-/// <param name="ClientCpuSeconds">This process: driver and client.</param>
-/// <param name="ServerCpuSeconds">All processes of the system together.</param>
-/// <param name="LoopbackBytes">On the loopback interface, with headers; from client and from servers.</param>
-/// <param name="WrittenBytes">What the servers sent to the disk.</param>
-/// <param name="AllocatedBytes">What the servers' garbage collectors have handed out; null where there are none.</param>
+/// <summary>The cumulative resource usage of the client and servers at one moment.</summary>
+/// <param name="At">The <see cref="MonotonicClock"/> time.</param>
+/// <param name="ClientCpuSeconds">The CPU time of this process, which runs the driver and client.</param>
+/// <param name="ServerCpuSeconds">The total CPU time of the server processes.</param>
+/// <param name="LoopbackBytes">The loopback traffic of the client and servers, including headers.</param>
+/// <param name="WrittenBytes">The bytes that the servers wrote to disk.</param>
+/// <param name="AllocatedBytes">The servers' managed allocations, or null for unmanaged servers.</param>
 internal readonly record struct Usage(
     long At, double ClientCpuSeconds, double ServerCpuSeconds, long LoopbackBytes, long WrittenBytes, long? AllocatedBytes = null)
 {
     public static async Task<Usage> OfAsync(ServerGroup servers, CancellationToken stop)
     {
-        // First: to ask takes a moment, and is not to be counted.
+        // Query this first, so that the query's own cost is not counted.
         var allocated = await servers.AllocatedBytesAsync(stop);
         return new Usage(
             MonotonicClock.Now, Environment.CpuUsage.TotalTime.TotalSeconds, servers.CpuSeconds, LoopbackBytesNow(), servers.WrittenBytes, allocated);
@@ -43,7 +43,7 @@ internal readonly record struct Usage(
     }
 }
 
-/// <summary>What was counted in a stretch of time. Its counts are anybody's to raise.</summary>
+/// <summary>Thread-safe counters for one measurement window.</summary>
 internal sealed class LoadWindow
 {
     private readonly ConcurrentDictionary<string, long> _failures = new();
@@ -52,20 +52,20 @@ internal sealed class LoadWindow
 
     public HistogramBase Latencies { get; } = LatencyHistogram.Create();
 
-    /// <summary>Operations that did what was asked.</summary>
+    /// <summary>The number of successful operations.</summary>
     public long Done => Volatile.Read(ref _done);
 
     public long Failed => Volatile.Read(ref _failed);
 
-    /// <summary>How often by kind.</summary>
+    /// <summary>The failure counts, by kind.</summary>
     public IReadOnlyDictionary<string, long> Failures => _failures;
 
-    /// <summary>From its first moment to its last.</summary>
+    /// <summary>The resources used during the window.</summary>
     public Usage Used { get; set; }
 
     public double DonePerSecond => Used.At == 0 ? 0 : Done / (Used.At / 1e9);
 
-    /// <summary>One that failed has a latency too, or a system that times out would look fast.</summary>
+    /// <summary>Failed operations record a latency too. Otherwise a system that times out would look fast.</summary>
     public void Count(string? failure, long latencyNanoseconds)
     {
         Latencies.RecordLatency(TimeSpan.FromTicks(latencyNanoseconds / TimeSpan.NanosecondsPerTick));
@@ -80,13 +80,13 @@ internal sealed class LoadWindow
     }
 }
 
-/// <summary>What a workload gave.</summary>
-/// <param name="Start">While it warmed up.</param>
-/// <param name="Steady">After that.</param>
+/// <summary>The result of a workload.</summary>
+/// <param name="Start">The warm-up window.</param>
+/// <param name="Steady">The measured window.</param>
 /// <param name="MemoryBytes">Resident memory of the servers at the end.</param>
 internal sealed record LoadResult(LoadWindow Start, LoadWindow Steady, long MemoryBytes)
 {
-    /// <summary>Null if every operation did what was asked.</summary>
+    /// <summary>A summary of the failures, or null if there were none.</summary>
     public string? Failures
     {
         get
@@ -100,8 +100,9 @@ internal sealed record LoadResult(LoadWindow Start, LoadWindow Steady, long Memo
         }
     }
 
-    /// <param name="workload">What was done.</param>
-    /// <param name="askedPerSecond">The rate of a paced workload; a driver that did not keep it was itself too slow, not the system.</param>
+    /// <param name="workload">The workload.</param>
+    /// <param name="askedPerSecond">The target rate of a paced workload. If it was missed, the driver was the bottleneck, not the
+    /// system.</param>
     public IEnumerable<Figure> FiguresOf(ClusterWorkload workload, double? askedPerSecond)
     {
         var (name, used) = (workload.Name, Steady.Used);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>All rows of a run, made once, so that making them costs no system anything while it is measured.</summary>
+/// <summary>All rows of a run, generated in advance so that generation is not measured.</summary>
 internal sealed class LoadRows
 {
     private readonly byte[] _keys;
@@ -27,7 +27,7 @@ internal sealed class LoadRows
 
     public ReadOnlyMemory<byte> Value(int row) => _values.AsMemory(row * _valueBytes, _valueBytes);
 
-    /// <summary>The length always, the bytes if asked for.</summary>
+    /// <summary>Always checks the length, and optionally the content.</summary>
     public bool IsValue(int row, ReadOnlyMemory<byte> found, bool isCompared) =>
         found.Length == _valueBytes && (!isCompared || found.Span.SequenceEqual(Value(row).Span));
 }

@@ -3,8 +3,7 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Waiting for a point in time to some 50 microseconds, which the runtime's timers (milliseconds) do not offer. Blocks the thread. Linux
-/// only.
+/// Blocks the thread until a given time, with about 50 microseconds of precision. The runtime's timers offer only milliseconds. Linux only.
 /// </summary>
 internal static partial class MonotonicClock
 {
@@ -22,11 +21,11 @@ internal static partial class MonotonicClock
         }
     }
 
-    /// <summary>Returns at once if that is past.</summary>
+    /// <summary>Returns immediately if the time has passed.</summary>
     public static void WaitUntil(long nanoseconds)
     {
         var until = new Timespec { Seconds = (nint)(nanoseconds / NanosecondsPerSecond), Nanoseconds = (nint)(nanoseconds % NanosecondsPerSecond) };
-        // Not 0 if a signal came in between: then it is asked for the same time again.
+        // A nonzero result means that a signal interrupted the sleep, so retry with the same deadline.
         while (Sleep(Monotonic, AbsoluteTime, in until, 0) != 0)
         {
         }

@@ -1,23 +1,23 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Which rows requests are for.</summary>
+/// <summary>A key distribution.</summary>
 internal abstract class RowChoice
 {
-    /// <summary>The next one.</summary>
+    /// <summary>Returns the next row.</summary>
     public abstract int Next(Random random);
 
-    /// <summary>The choice of a workload.</summary>
+    /// <summary>Returns a workload's distribution.</summary>
     public static RowChoice Of(ClusterWorkload workload, int rows) => workload.IsSkewed ? new Zipf(rows) : new Even(workload.IsOneRow ? 1 : rows);
 
-    /// <summary>All alike.</summary>
+    /// <summary>A uniform distribution.</summary>
     private sealed class Even(int rows) : RowChoice
     {
         public override int Next(Random random) => random.Next(rows);
     }
 
     /// <summary>
-    /// The k-th most wanted row is asked for 1 / k^0.99 times as often as the first, as in the Yahoo! Cloud Serving Benchmark; drawn by the method of Gray
-    /// and others ("Quickly generating billion-record synthetic databases", 1994).
+    /// A Zipf distribution with exponent 0.99, as in the Yahoo! Cloud Serving Benchmark. Uses the method of Gray et al., "Quickly
+    /// generating billion-record synthetic databases", 1994.
     /// </summary>
     private sealed class Zipf : RowChoice
     {

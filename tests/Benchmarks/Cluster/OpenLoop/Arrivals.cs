@@ -1,18 +1,17 @@
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// When requests of an open load fall due: evenly, whatever happens to those before them. A driver that is late begins what is overdue at
-/// once, under the moment at which it was due; what is overdue by more than the limit is not offered but counted, so that a driver that
-/// cannot keep the rate is not taken for a slow system.
+/// The evenly spaced schedule of an open-loop workload. A late driver starts overdue requests immediately and keeps their scheduled times.
+/// Requests overdue by more than the limit are skipped and counted, so that a slow driver is not mistaken for a slow system.
 /// </summary>
 /// <param name="perSecond">The rate, above 0.</param>
-/// <param name="begin">When the first one is due, in nanoseconds of the caller's clock.</param>
-/// <param name="lateLimit">Nanoseconds.</param>
+/// <param name="begin">When the first request is due, in nanoseconds on the caller's clock.</param>
+/// <param name="lateLimit">How overdue a request may be, in nanoseconds.</param>
 internal sealed class Arrivals(double perSecond, long begin, long lateLimit)
 {
     private long _next;
 
-    /// <summary>How many were never offered, because the driver came too late.</summary>
+    /// <summary>The number of requests skipped because the driver was late.</summary>
     public long Skipped { get; private set; }
 
     /// <summary>When the next one is due.</summary>

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Instances of <see cref="AkkaKvClient"/> with bounds so wide that they keep nothing back. They do as they always do: a refusal is tried
-/// again after a back-off while their budget for that lasts, so what is counted as refused was refused each time.
+/// <see cref="AkkaKvClient"/> instances with limits high enough that they never throttle. They still retry rejections with backoff while
+/// their retry budget lasts, so a request counts as rejected only if every attempt was.
 /// </summary>
 internal sealed class ClientTarget : OfferTarget
 {

@@ -1,21 +1,21 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>A stretch of open load at one rate, and what became of it.</summary>
-/// <param name="Name">As the table names it.</param>
-/// <param name="Window">How its requests ended.</param>
-/// <param name="Used">What was used meanwhile, and how long it took.</param>
-/// <param name="Skipped">Requests that fell due and were not offered, because the driver had no time.</param>
-/// <param name="MostMemoryBytes">Resident memory of all nodes together, the most that was seen.</param>
+/// <summary>One period of open-loop load at a fixed rate, and its results.</summary>
+/// <param name="Name">The name in the report.</param>
+/// <param name="Window">The outcomes of its requests.</param>
+/// <param name="Used">The resources used and the elapsed time.</param>
+/// <param name="Skipped">The number of requests skipped because the driver was late.</param>
+/// <param name="MostMemoryBytes">The peak total resident memory of the nodes.</param>
 internal sealed record LoadStep(string Name, OfferWindow Window, Usage Used, long Skipped, long MostMemoryBytes)
 {
     private double Seconds => Used.At / 1e9;
 
-    /// <summary>Null if nothing failed but by refusal or timeout.</summary>
+    /// <summary>A summary of failures other than rejections and timeouts, or null if there were none.</summary>
     public string? Failures => Window.Failures.Count == 0
         ? null
         : string.Join(", ", Window.Failures.OrderByDescending(kind => kind.Value).Select(kind => FormattableString.Invariant($"{kind.Key} {kind.Value:N0}")));
 
-    /// <param name="peakPerSecond">What the nodes carry at most.</param>
+    /// <param name="peakPerSecond">The cluster's peak throughput.</param>
     public IEnumerable<Figure> FiguresOf(double peakPerSecond)
     {
         yield return Rate("offered", Window.Sent, isMoreBetter: true);

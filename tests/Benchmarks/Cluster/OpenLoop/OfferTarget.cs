@@ -1,23 +1,23 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>A request of an open load.</summary>
-/// <param name="Row">Whose key.</param>
-/// <param name="IsWrite">A synced write of the row's value with W=2; else a read with R=2.</param>
-/// <param name="Due">When it fell due, <see cref="MonotonicClock"/>; its latency counts from then.</param>
-/// <param name="Window">Where its end is counted.</param>
+/// <summary>A request in an open-loop workload.</summary>
+/// <param name="Row">The row to read or write.</param>
+/// <param name="IsWrite">True for a synced write with W=2, false for a read with R=2.</param>
+/// <param name="Due">The scheduled <see cref="MonotonicClock"/> time, from which latency is measured.</param>
+/// <param name="Window">The window that counts its outcome.</param>
 internal readonly record struct Offer(int Row, bool IsWrite, long Due, OfferWindow Window);
 
-/// <summary>Who brings the requests of an open load to the nodes. Called by one thread; nothing here waits for an answer.</summary>
-/// <param name="deadline">From the moment when a request is due; who asked has given up then.</param>
+/// <summary>Sends open-loop requests to the nodes. Called from one thread, and never waits for a response.</summary>
+/// <param name="deadline">How long after a request's scheduled time the caller gives up.</param>
 internal abstract class OfferTarget(TimeSpan deadline) : IAsyncDisposable
 {
-    /// <summary>From the moment when a request is due; who asked has given up then.</summary>
+    /// <summary>How long after a request's scheduled time the caller gives up.</summary>
     public TimeSpan Deadline { get; } = deadline;
 
-    /// <summary>Begins a request, now or with the next <see cref="Flush"/>.</summary>
+    /// <summary>Sends a request, either now or with the next <see cref="Flush"/>.</summary>
     public abstract void Begin(in Offer offer);
 
-    /// <summary>Sends what has gathered.</summary>
+    /// <summary>Sends the buffered requests.</summary>
     public virtual void Flush()
     {
     }

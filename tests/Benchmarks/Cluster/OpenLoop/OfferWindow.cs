@@ -3,7 +3,7 @@ using HdrHistogram;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>How the requests that fell due in a stretch of time ended. Its counts are anybody's to raise.</summary>
+/// <summary>Thread-safe outcome counters for the requests scheduled in one time window.</summary>
 internal sealed class OfferWindow(long deadlineNanoseconds)
 {
     private readonly ConcurrentDictionary<string, long> _failures = new();
@@ -17,37 +17,34 @@ internal sealed class OfferWindow(long deadlineNanoseconds)
     /// <summary>Requests that were handed to a client or a lane.</summary>
     public long Sent => Volatile.Read(ref _sent);
 
-    /// <summary>Requests that the driver's own bounds kept back.</summary>
+    /// <summary>Requests that the driver's own limits held back.</summary>
     public long Unsent => Volatile.Read(ref _unsent);
 
-    /// <summary>Answered with what was asked for, within the deadline.</summary>
+    /// <summary>Requests that succeeded within the deadline.</summary>
     public long Good => Volatile.Read(ref _good);
 
-    /// <summary>Refused by a node, <c>Overloaded</c>: nothing was done.</summary>
+    /// <summary>Requests that a node rejected as <c>Overloaded</c>, without executing them.</summary>
     public long Refused => Volatile.Read(ref _refused);
 
-    /// <summary>Answered with another failure.</summary>
+    /// <summary>Requests that failed for another reason.</summary>
     public long Failed => Volatile.Read(ref _failed);
 
-    /// <summary>Answered after the deadline, or not at all. Right once the deadline of the last one is past.</summary>
+    /// <summary>Requests with a late response or none. Accurate only after the last request's deadline.</summary>
     public long TimedOut => Sent - Good - Refused - Failed;
 
-    /// <summary>Of those that timed out: answered nevertheless.</summary>
+    /// <summary>Timed-out requests that received a late response.</summary>
     public long Late => Volatile.Read(ref _late);
 
-    /// <summary>How often by kind.</summary>
+    /// <summary>The failure counts, by kind.</summary>
     public IReadOnlyDictionary<string, long> Failures => _failures;
 
-    /// <summary>Of those that are good, from when they were due.</summary>
+    /// <summary>The latencies of successful requests, from their scheduled times.</summary>
     public HistogramBase GoodLatencies { get; } = LatencyHistogram.Create();
 
-    /// <summary>How long a node took to refuse, from when the request was due.</summary>
+    /// <summary>The latencies of rejections, from their scheduled times.</summary>
     public HistogramBase RefusalLatencies { get; } = LatencyHistogram.Create();
 
-    /// <summary>
-    /// The latency in milliseconds within which so many of all that were sent had a good answer: whoever had none waited for ever. Infinite if
-    /// fewer had one.
-    /// </summary>
+    /// <summary>A latency percentile in milliseconds over all sent requests. Unsuccessful requests count as infinitely slow.</summary>
     public double PercentileOfAll(double share)
     {
         var wanted = Math.Ceiling(Sent * share);
@@ -76,7 +73,7 @@ internal sealed class OfferWindow(long deadlineNanoseconds)
         Interlocked.Increment(ref _refused);
     }
 
-    /// <summary>A timeout that is told is one that is not told: <see cref="TimedOut"/> has both.</summary>
+    /// <summary>Counts a failure. Reported and silent timeouts both count toward <see cref="TimedOut"/>.</summary>
     public void CountFailed(string kind)
     {
         Interlocked.Increment(ref _failed);

@@ -1,33 +1,33 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Offers requests at a fixed rate from a thread with its own clock, whatever the answers do.</summary>
+/// <summary>Sends requests at a fixed rate from a dedicated thread, regardless of responses.</summary>
 internal sealed class OpenLoad(OfferTarget target)
 {
     private const int Seed = 1;
 
-    /// <summary>Sleeping for less costs the driver more than it gains in evenness.</summary>
+    /// <summary>Shorter sleeps cost more CPU than the smoother rate is worth.</summary>
     private const long ShortestSleepNanoseconds = 200_000;
 
     private const long LongestSleepNanoseconds = 20_000_000;
 
-    /// <summary>A driver that is further behind than that leaves requests out.</summary>
+    /// <summary>A driver that falls further behind than this skips requests.</summary>
     private const long LateLimitNanoseconds = 100_000_000;
 
-    /// <summary>So many overdue requests are begun before those that have gathered are sent.</summary>
+    /// <summary>The maximum number of overdue requests to start before flushing.</summary>
     private const int BurstLimit = 256;
 
-    /// <summary>What a thread of its own does at each moment at which a request is due.</summary>
-    /// <param name="random">For what it is.</param>
-    /// <param name="due">When.</param>
+    /// <summary>Creates each request, on the load thread.</summary>
+    /// <param name="random">The source of randomness.</param>
+    /// <param name="due">The request's scheduled time.</param>
     public delegate Offer Choice(Random random, long due);
 
-    /// <summary>Returns when the time is over, not when the answers are there; those that nobody offered are counted.</summary>
+    /// <summary>Runs the load for a duration, without waiting for the remaining responses.</summary>
     /// <param name="perSecond">The rate.</param>
-    /// <param name="begin">When it begins, <see cref="MonotonicClock"/>.</param>
-    /// <param name="duration">How long.</param>
-    /// <param name="choose">What is offered.</param>
-    /// <param name="isOver">Ends it sooner.</param>
-    /// <returns>Requests that fell due and were not offered, because the driver had no time.</returns>
+    /// <param name="begin">The <see cref="MonotonicClock"/> start time.</param>
+    /// <param name="duration">The duration.</param>
+    /// <param name="choose">Creates each request.</param>
+    /// <param name="isOver">Ends the run early.</param>
+    /// <returns>The number of requests skipped because the driver was late.</returns>
     public Task<long> RunAsync(double perSecond, long begin, TimeSpan duration, Choice choose, Func<bool> isOver)
     {
         var end = begin + (long)duration.TotalNanoseconds;
@@ -52,10 +52,10 @@ internal sealed class OpenLoad(OfferTarget target)
         }
     }
 
-    /// <summary>Returns when the deadline of all that was offered until now is past.</summary>
+    /// <summary>Waits until the deadlines of all requests sent so far have passed.</summary>
     public Task SettleAsync(CancellationToken stop) => WaitAsync(MonotonicClock.Now + (long)(target.Deadline.TotalNanoseconds * 1.5), stop);
 
-    /// <summary>Waits without a thread, to some milliseconds.</summary>
+    /// <summary>Waits asynchronously, with a precision of a few milliseconds.</summary>
     public static async Task WaitAsync(long until, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));

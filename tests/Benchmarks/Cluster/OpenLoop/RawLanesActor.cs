@@ -3,26 +3,26 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The lanes of one actor system to all nodes, and what is in flight on them.</summary>
+/// <summary>One actor system's lanes to all nodes, and the requests in flight on them.</summary>
 /// <remarks>
 /// <code>
 /// Offers            requests -> the lane to the first owner of each key
 /// LaneWelcome       a lane is open
-/// LaneRefused       it is not any more
-/// LaneFrame         answers -> the windows of their requests
-/// LaneAck           room for more
-/// Tick              hellos, signs of life
+/// LaneRefused       a lane has closed
+/// LaneFrame         responses -> their requests' windows
+/// LaneAck           frees flow-control capacity
+/// Tick              handshakes, heartbeats
 /// </code>
-/// <para>What is in flight stands in a ring of <see cref="SlotCount"/> places; a request whose place is needed again has timed out.</para>
+/// <para>Requests in flight occupy a ring buffer of <see cref="SlotCount"/> slots. A request whose slot is reused has timed out.</para>
 /// </remarks>
 internal sealed class RawLanesActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A second and more of what one system can send.</summary>
+    /// <summary>More requests than one actor system can send in a second.</summary>
     private const int SlotCount = 1 << 20;
 
     private const long HeartbeatMilliseconds = 500;
 
-    /// <summary>A node that is silent for so long has forgotten this lane, or is gone.</summary>
+    /// <summary>A node that is silent for this long has dropped the lane or is down.</summary>
     private const long SilenceMilliseconds = 2000;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
@@ -51,16 +51,16 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
     }
 
-    /// <summary>Requests for the nodes, in the order in which they fell due.</summary>
+    /// <summary>Requests for the nodes, in scheduled order.</summary>
     internal sealed record Offers(List<Offer> Items) : INoSerializationVerificationNeeded;
 
-    /// <summary>What is shared with the thread that offers.</summary>
+    /// <summary>The state shared with the load thread.</summary>
     internal sealed class Intake
     {
         private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _count;
 
-        /// <summary>Ends when all lanes are open and the owners of each key known.</summary>
+        /// <summary>Completes when all lanes are open and the owners of every key are known.</summary>
         public Task Connected => _connected.Task;
 
         public bool TryEnter(int count, int limit)
@@ -99,7 +99,7 @@ internal sealed class RawLanesActor : ReceiveActor, IWithTimers
                 ? (MessageKind.Put, RequestEncoder.Put(key.Span, _rows.Value(offer.Row).Span, _writeIds.Next()))
                 : (MessageKind.Get, RequestEncoder.Get(key.Span));
             var number = ++_last;
-            // A lane that is full or closed drops it: who asked hears nothing, as with a network that loses it.
+            // A full or closed lane drops the request silently, like a lossy network.
             if (_owners!.Of(Token.Of(key.Span))[0].Outbox.TryEnqueue(number, kind, body, offer.Due / 1_000_000 + _deadlineMilliseconds))
                 _slots[number % SlotCount] = (number, offer.Due, offer.Window);
             else

@@ -5,18 +5,18 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// A client that does not hold back: its requests go to their owners over lanes with windows so wide that a node's slowness is not felt, each
-/// once, and whatever is answered is the end of it.
+/// A client without backpressure or retries. It sends each request once to its owner, over lanes whose windows are too large for a slow
+/// node to throttle it.
 /// </summary>
 internal sealed class RawLanesTarget : OfferTarget
 {
-    /// <summary>Under way to a node that has not taken it yet: some 200,000 writes of 100 bytes.</summary>
+    /// <summary>The unacknowledged bytes per node: about 200,000 writes of 100 bytes.</summary>
     public const int WindowBytes = 32 * 1024 * 1024;
 
-    /// <summary>Waiting for that.</summary>
+    /// <summary>The bytes that may queue for a full window.</summary>
     public const int QueueBytes = 8 * 1024 * 1024;
 
-    /// <summary>Requests on their way to one of the systems.</summary>
+    /// <summary>The limit on requests buffered for one actor system.</summary>
     private const int GatheredLimit = 65_536;
 
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(30);
@@ -30,7 +30,7 @@ internal sealed class RawLanesTarget : OfferTarget
     {
     }
 
-    /// <summary>Opens lanes from so many actor systems to all nodes.</summary>
+    /// <summary>Opens lanes to all nodes from the given number of actor systems.</summary>
     public static async Task<OfferTarget> ConnectAsync(AkkaKvServers servers, LoadRows rows, int systems, TimeSpan deadline)
     {
         var target = new RawLanesTarget(deadline);

@@ -1,17 +1,16 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>When a system is back to normal.</summary>
+/// <summary>Measures the time to recover from overload.</summary>
 internal static class Recovery
 {
-    /// <summary>One good second may be chance.</summary>
+    /// <summary>A single good second may be a coincidence.</summary>
     public const int SecondsInARow = 3;
 
-    /// <summary>How many seconds it took.</summary>
-    /// <param name="p99s">Of each second since then, in milliseconds; infinite where too few had a good answer.</param>
-    /// <param name="limit">Up to this it is normal.</param>
-    /// <returns>
-    /// Seconds before the first of <see cref="SecondsInARow"/> that are all normal: 0 if it never was anything else. Null while there are none.
-    /// </returns>
+    /// <summary>Returns the recovery time in seconds.</summary>
+    /// <param name="p99s">The p99 of each second after the overload, in milliseconds; infinite if too few requests succeeded.</param>
+    /// <param name="limit">The highest p99 that counts as normal.</param>
+    /// <returns>The number of seconds before the first <see cref="SecondsInARow"/> consecutive normal seconds, or null if there are none
+    /// yet.</returns>
     public static int? SecondsUntilNormal(IReadOnlyList<double> p99s, double limit)
     {
         var inARow = 0;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Runs stretches of open load one right after the other, and sees what the nodes use meanwhile.</summary>
+/// <summary>Runs periods of open-loop load back to back, and measures the nodes' resource usage.</summary>
 internal sealed class StepRunner(OfferTarget target, ServerGroup servers, LoadRows rows)
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(100);
@@ -9,22 +9,22 @@ internal sealed class StepRunner(OfferTarget target, ServerGroup servers, LoadRo
 
     public OfferWindow NewWindow() => new((long)target.Deadline.TotalNanoseconds);
 
-    /// <summary>Returns when the deadline of all that was offered until now is past.</summary>
+    /// <summary>Waits until the deadlines of all requests sent so far have passed.</summary>
     public Task SettleAsync(CancellationToken stop) => _load.SettleAsync(stop);
 
-    /// <summary>A stretch of synced writes to keys at random. Its window is final when the deadline of its last request is past.</summary>
+    /// <summary>Runs synced writes to random keys. The step's window is final once its last request's deadline has passed.</summary>
     public Task<LoadStep> RunWritesAsync(string name, double perSecond, TimeSpan duration, CancellationToken stop)
     {
         var window = NewWindow();
         return RunAsync(name, perSecond, duration, window, (random, due) => new Offer(random.Next(rows.Count), IsWrite: true, due, window), stop);
     }
 
-    /// <param name="name">As the table names it.</param>
+    /// <param name="name">The name in the report.</param>
     /// <param name="perSecond">The rate.</param>
-    /// <param name="duration">How long.</param>
-    /// <param name="window">The one that the step is about; others may be counted in as well.</param>
-    /// <param name="choose">What is offered.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <param name="duration">The duration.</param>
+    /// <param name="window">The step's main window. Requests may also be counted in other windows.</param>
+    /// <param name="choose">Creates each request.</param>
+    /// <param name="stop">Cancels the step.</param>
     public async Task<LoadStep> RunAsync(
         string name, double perSecond, TimeSpan duration, OfferWindow window, OpenLoad.Choice choose, CancellationToken stop)
     {
@@ -50,12 +50,12 @@ internal sealed class StepRunner(OfferTarget target, ServerGroup servers, LoadRo
         return new LoadStep(name, window, await Usage.OfAsync(servers, stop) - used, await pacer, most);
     }
 
-    /// <summary>Offers a load that is no problem, until p99 is normal again.</summary>
+    /// <summary>Runs a sustainable load until p99 returns to normal.</summary>
     /// <param name="perSecond">The rate of synced writes.</param>
-    /// <param name="normal">Milliseconds of p99 that are normal.</param>
-    /// <param name="limit">How long it may take.</param>
-    /// <param name="stop">Ends it.</param>
-    /// <returns>The p99 of each second, milliseconds.</returns>
+    /// <param name="normal">The highest normal p99, in milliseconds.</param>
+    /// <param name="limit">The maximum duration.</param>
+    /// <param name="stop">Cancels the run.</param>
+    /// <returns>The p99 of each second, in milliseconds.</returns>
     public async Task<IReadOnlyList<double>> RunUntilNormalAsync(double perSecond, double normal, TimeSpan limit, CancellationToken stop)
     {
         var seconds = (int)limit.TotalSeconds + Recovery.SecondsInARow;

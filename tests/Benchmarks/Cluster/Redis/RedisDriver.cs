@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What both ways to talk to Redis share. Every read is answered by the master of its slot, whatever R is.</summary>
+/// <summary>The base of both Redis drivers. The slot's master serves every read, regardless of R.</summary>
 internal abstract class RedisDriver : IClusterDriver
 {
     public abstract int? Connections { get; }
@@ -42,7 +42,7 @@ internal abstract class RedisDriver : IClusterDriver
 
     protected static ConfigurationOptions OptionsFor(IEnumerable<EndPoint> addresses)
     {
-        // Only an administrator may ask which master has which slot.
+        // Querying the slot assignment requires admin mode.
         var options = new ConfigurationOptions { AsyncTimeout = (int)IClusterDriver.Timeout.TotalMilliseconds, AllowAdmin = true };
         foreach (var address in addresses)
             options.EndPoints.Add(address);
@@ -50,7 +50,7 @@ internal abstract class RedisDriver : IClusterDriver
     }
 }
 
-/// <summary>One multiplexer for everybody.</summary>
+/// <summary>Shares one multiplexer among all callers.</summary>
 internal sealed class PipelinedRedisDriver : RedisDriver
 {
     private readonly ConnectionMultiplexer _connections;
@@ -73,8 +73,8 @@ internal sealed class PipelinedRedisDriver : RedisDriver
 }
 
 /// <summary>
-/// Connections of its own for each lane, one to each master, chosen here by the key's slot: the multiplexers are kept from learning the
-/// cluster, or each would open connections to all nine processes.
+/// Gives each caller its own connection to each master, and routes by key slot itself. Cluster discovery is disabled, or each multiplexer
+/// would connect to all nine processes.
 /// </summary>
 internal sealed class PlainRedisDriver : RedisDriver
 {

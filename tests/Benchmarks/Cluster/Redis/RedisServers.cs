@@ -5,8 +5,8 @@ using System.Net;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Three masters with two replicas each: three copies of every row. Every process syncs its log before it answers, but a master does not
-/// wait for its replicas: a write is acknowledged with one synced copy.
+/// Three masters with two replicas each, for three copies of every row. Each process fsyncs its log before responding, but replication is
+/// asynchronous, so a write is acknowledged with one durable copy.
 /// </summary>
 internal sealed class RedisServers : ServerGroup
 {
@@ -17,7 +17,7 @@ internal sealed class RedisServers : ServerGroup
     private const int ReplicasOfMaster = 2;
     private const int Processes = Masters * (1 + ReplicasOfMaster);
 
-    // The processes talk to each other on ports that are higher by 10,000.
+    // The cluster bus uses each client port plus 10,000.
     private const int BusOffset = 10_000;
 
     private readonly int[] _ports = FreePorts(Processes, IPEndPoint.MaxPort - BusOffset);
@@ -61,7 +61,7 @@ internal sealed class RedisServers : ServerGroup
             "--save", "", "--repl-diskless-sync-delay", "0",
         ]));
 
-    /// <summary>A master with its two replicas in step, or a replica in step with its master.</summary>
+    /// <summary>True for a master with two synchronized replicas, or a replica synchronized with its master.</summary>
     private static async Task<bool> IsCopyingAsync(int port)
     {
         var state = await RunCliAsync(["-p", Text(port), "info", "replication"]);

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The processes of one product, and what they used together.</summary>
+/// <summary>One product's server processes and their combined resource usage.</summary>
 internal abstract class ServerGroup : IAsyncDisposable
 {
     protected static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
@@ -19,24 +19,24 @@ internal abstract class ServerGroup : IAsyncDisposable
 
     public long WrittenBytes => _processes.Sum(process => process.WrittenBytes);
 
-    /// <exception cref="InvalidOperationException">One has ended by itself; the message has its last words.</exception>
+    /// <exception cref="InvalidOperationException">A process exited unexpectedly. The message includes its last output.</exception>
     public void CheckAlive()
     {
         if (_processes.FirstOrDefault(process => process.HasExited) is { } ended)
             throw new InvalidOperationException($"A server exited unexpectedly. {ended.Tail()}");
     }
 
-    /// <summary>What their garbage collectors have handed out until now; null where there are none, or they do not say.</summary>
+    /// <summary>The servers' managed allocations so far, or null if they are not available.</summary>
     public virtual Task<long?> AllocatedBytesAsync(CancellationToken stop) => Task.FromResult<long?>(null);
 
-    /// <summary>What the servers say of themselves after the workloads, for a reader; empty for nothing.</summary>
+    /// <summary>The servers' own diagnostics after the workloads, or empty.</summary>
     public virtual Task<string> DescribeAsync(CancellationToken stop) => Task.FromResult("");
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()));
 
     protected void Add(ServerProcess process) => _processes.Add(process);
 
-    /// <summary>Starts what the group is made of; what was started is stopped if the rest fails.</summary>
+    /// <summary>Starts the group's processes. If one fails, those already started are stopped.</summary>
     protected static async Task<ServerGroup> StartedAsync(ServerGroup group, Func<Task> startAsync)
     {
         try
@@ -51,7 +51,7 @@ internal abstract class ServerGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks until the answer is yes.</summary>
+    /// <summary>Polls until a condition holds.</summary>
     protected async Task WaitAsync(Func<Task<bool>> isReadyAsync, string what, CancellationToken stop)
     {
         var started = Stopwatch.GetTimestamp();
@@ -65,7 +65,7 @@ internal abstract class ServerGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Ports of the loopback interface that nobody listens on now.</summary>
+    /// <summary>Returns loopback ports that are currently free.</summary>
     protected static int[] FreePorts(int count, int highest = IPEndPoint.MaxPort)
     {
         var listeners = new List<TcpListener>();

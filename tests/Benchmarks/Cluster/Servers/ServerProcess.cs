@@ -5,8 +5,8 @@ using System.Threading.Channels;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// One server, a process of its own that this one started, with its lines as events. It is asked to stop, and killed if it does not; nothing
-/// else is ever stopped.
+/// A server running as a child process, with its output lines as events. It is stopped gracefully if possible and killed otherwise. No
+/// other process is ever stopped.
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     private readonly Channel<string> _lines =
         Channel.CreateBounded<string>(new BoundedChannelOptions(1_000) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    /// <summary>The last lines, for the message of a failure; guarded by itself.</summary>
+    /// <summary>The last output lines, for failure messages. Lock the queue to access it.</summary>
     private readonly Queue<string> _tail = new();
 
     private ServerProcess(string name, ProcessStartInfo start)
@@ -41,7 +41,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         get
         {
-            // The name in parentheses may hold spaces; utime and stime are the 12th and 13th field behind it.
+            // The name in parentheses may contain spaces. utime and stime are the 12th and 13th fields after it.
             var stat = File.ReadAllText(Proc("stat"));
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
             return (long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture)) / TicksPerSecond;
@@ -54,7 +54,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>Bytes sent to the disk since it was started.</summary>
     public long WrittenBytes => Number("io", "write_bytes:");
 
-    /// <summary>The processors that servers started from now on keep to, as <c>taskset</c> takes them; empty for all.</summary>
+    /// <summary>The CPUs to pin new servers to, in <c>taskset</c> format, or empty for all.</summary>
     public static string Cpus { get; set; } = "";
 
     public static ServerProcess Start(string name, string program, string folder, params IEnumerable<string> arguments)
@@ -73,7 +73,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         return new ServerProcess(name, start);
     }
 
-    /// <summary>Waits for a line that holds a text.</summary>
+    /// <summary>Waits for an output line that contains the text.</summary>
     public async Task WaitForLineAsync(string text, TimeSpan limit, CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);

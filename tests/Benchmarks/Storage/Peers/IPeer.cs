@@ -1,18 +1,18 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>What every system is asked through. Nothing in a work may depend on which system answers.</summary>
+/// <summary>The common interface of the storage engines. Workloads must not depend on the implementation.</summary>
 internal interface IPeer : IAsyncDisposable
 {
-    /// <summary>A batch of its own for one writer, used again and again.</summary>
+    /// <summary>Creates a reusable batch for one writer.</summary>
     IPeerBatch NewBatch();
 
     /// <summary>The value, or null.</summary>
     ReadOnlyMemory<byte>? Get(byte[] key);
 
-    /// <summary>Reads every row in order; rows and bytes of keys and values.</summary>
+    /// <summary>Reads every row in order. Returns the row count and the total size of keys and values.</summary>
     (long Rows, long Bytes) ScanAll();
 
-    /// <summary>Moves what is in memory to tables and returns when that is done; background merging may go on.</summary>
+    /// <summary>Flushes memory to tables. Background compaction may continue afterward.</summary>
     Task FlushAsync();
 }
 
@@ -25,9 +25,9 @@ internal interface IPeerBatch
     ValueTask WriteSyncedAsync();
 }
 
-/// <summary>What the systems have in common to set.</summary>
-/// <param name="Directory">Where the data lies.</param>
-/// <param name="CacheBytes">Size of the cache of blocks.</param>
+/// <summary>The options common to all engines.</summary>
+/// <param name="Directory">The data directory.</param>
+/// <param name="CacheBytes">The size of the block cache.</param>
 /// <param name="RowBytes">Bytes of a key and its value, for systems that count rows instead of bytes.</param>
 internal sealed record PeerOptions(string Directory, long CacheBytes, int RowBytes)
 {

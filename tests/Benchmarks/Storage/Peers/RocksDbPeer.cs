@@ -37,7 +37,7 @@ internal sealed class RocksDbPeer : IPeer
         return new Batch(this, rows);
     }
 
-    // A bare null would become an empty memory: there is a conversion from a null array.
+    // A bare null would be implicitly converted from a null array to an empty memory.
     public ReadOnlyMemory<byte>? Get(byte[] key) => _db.Get(key) is { } value ? value : default(ReadOnlyMemory<byte>?);
 
     public (long Rows, long Bytes) ScanAll()

@@ -66,7 +66,7 @@ internal sealed class ZoneTreePeer : IPeer
         _tree.Dispose();
     }
 
-    /// <summary>The tree keeps what it is given, so every row is a copy.</summary>
+    /// <summary>The tree retains the buffers that it is given, so every row is copied.</summary>
     private sealed class Batch(IZoneTree<Memory<byte>, Memory<byte>> tree) : IPeerBatch
     {
         public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
