@@ -15,5 +15,5 @@ public static class ExternalPrograms
         programs.Where(program => Find(program) is null).ToList() is [_, ..] missing ? Missing(string.Join(", ", missing)) : null;
 
     /// <summary>Formats a skip reason. <c>.ci/run</c> looks for its first words, and fails if it finds them.</summary>
-    public static string Missing(string what) => $"Missing program: {what}. See docs/testing.md for how to install it.";
+    public static string Missing(string what) => $"Missing program: {what}. See docs/contributing.md for how to install it.";
 }

@@ -134,7 +134,8 @@ internal sealed class Checker
             throw new SimulationFault($"{call} has an invalid context but returned {Trace.Short(reply)}.");
         if (reply is Found or NotFound && !KnownBy(call.Key, reply).Holds(call.Floor))
             throw new SimulationFault(
-                $"{call} read older data than its context: {Trace.Short(reply)} lacks {HistoryOf(call.Key).Print(call.Floor.Except(KnownBy(call.Key, reply)))}.");
+                $"{call} read older data than its context: {Trace.Short(reply)} lacks "
+                + $"{HistoryOf(call.Key).Print(call.Floor.Except(KnownBy(call.Key, reply)))}.");
         if (reply is RequestFailure and not RequestTimeout) return;
         if (call.IsOfQuietDay && reply is RequestTimeout && !_simulation.IsScripted)
             throw new SimulationFault($"{call} returned {Trace.Short(reply)} in a run without faults.");

@@ -35,7 +35,7 @@ public sealed class DataCenterScenarios
     [InlineData("each-quorum", "dc2", 2, 0)]
     [InlineData("quorum", "", 4, 3)]
     [InlineData("all", "", 6, 3)]
-    public void Level_that_needs_the_remote_data_center_should_report_what_is_missing(string text, string dataCenter, int required, int reachable)
+    public void Level_that_needs_a_remote_data_center_should_report_the_gap(string text, string dataCenter, int required, int reachable)
     {
         Assert.True(Consistency.TryParse(text, out var level));
         CutApart();
