@@ -1,6 +1,6 @@
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>A heavy test that creates network namespaces. It is skipped if the process lacks the privileges.</summary>
+/// <summary>A soak test that creates network namespaces. It is skipped if the process lacks the privileges.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NetworkFactAttribute : HeavyFactAttribute
 {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>A heavy test (see docs/contributing.md), which runs only if an environment variable sets its duration or size.</summary>
+/// <summary>A soak test (see docs/contributing.md), which runs only if an environment variable sets its duration or size.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal class HeavyFactAttribute : FactAttribute
 {
@@ -10,7 +10,7 @@ internal class HeavyFactAttribute : FactAttribute
     /// <param name="variable">The name of an integer environment variable.</param>
     public HeavyFactAttribute(string variable)
     {
-        if (Environment.GetEnvironmentVariable(variable) is null) Skip = "Heavy test: see docs/contributing.md.";
+        if (Environment.GetEnvironmentVariable(variable) is null) Skip = "Soak test: see docs/contributing.md.";
     }
 
     /// <summary>The variable's value, or 0 if it is not set.</summary>
