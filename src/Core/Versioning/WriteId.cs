@@ -20,7 +20,7 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
     /// source. A client that keeps its source constant thus gets a separate writer for each write, and may have any number of writes in
     /// flight.
     /// </summary>
-    internal WriteId Alias
+    internal WriteId StoredForm
     {
         get
         {

@@ -28,14 +28,14 @@ internal sealed class WriterPool(WriteIdSource stamps)
         lock (idle) isReused = idle.TryPop(out writer);
         // Read the clock second: the stamp must be higher than that of the writer's previous write.
         var id = stamps.NextStamp();
-        return (id with { Source = isReused ? writer : NewWriter(id.Source) }).Alias;
+        return (id with { Source = isReused ? writer : NewWriter(id.Source) }).StoredForm;
     }
 
     /// <summary>
     /// Returns a later ID from the same writer. Call this only if no attempt of the rejected write can still take effect.
     /// </summary>
     public WriteId Restamp(WriteId rejected, StaleWrite stale) =>
-        (stamps.NextStamp(stale.Stamp) with { Source = rejected.Alias.Source }).Alias;
+        (stamps.NextStamp(stale.Stamp) with { Source = rejected.StoredForm.Source }).StoredForm;
 
     /// <summary>Completes a write. Unless it timed out, its ID must not be sent again.</summary>
     public void Complete(Token key, WriteId id, ClientReply reply)
@@ -44,11 +44,11 @@ internal sealed class WriterPool(WriteIdSource stamps)
         var idle = _idle[key.Value % StripeCount];
         lock (idle)
         {
-            if (idle.Count < IdleLimitPerStripe) idle.Push(id.Alias.Source);
+            if (idle.Count < IdleLimitPerStripe) idle.Push(id.StoredForm.Source);
         }
     }
 
-    /// <summary>Writers differ in their second half, which <see cref="WriteId.Alias"/> does not change.</summary>
+    /// <summary>Writers differ in their second half, which <see cref="WriteId.StoredForm"/> does not change.</summary>
     private Guid NewWriter(Guid source)
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -68,7 +68,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
-            StorageActor.Props(disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, HintKeeper(), disk.Gate)
+            StorageActor.Props(
+                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
@@ -154,7 +155,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Purges = _parts.Disk.Directory.Purges,
     };
 
-    private HintKeeper HintKeeper() => new(_parts.Disk.Hints, _parts.Context.Self, _parts.Context.IsWriter, _parts.Context.Time);
+    private HintStore CreateHintStore() => new(_parts.Disk.Hints, _parts.Context.Self, _parts.Context.IsWriter, _parts.Context.Time);
 
     /// <summary>Logs each store's recovery report, for operators who investigate a crash.</summary>
     private void LogRecovery(ILoggingAdapter log)

@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 internal static class Contexts
 {
     /// <summary>Verifies and decodes a context. Returns null on success, or the failure for the client.</summary>
-    public static RequestFailure? Open(Ring ring, Token key, ReadOnlyMemory<byte> token, out CausalContext context) =>
-        ring.Seal.Open(token, key, out context) switch
+    public static RequestFailure? Decode(Ring ring, Token key, ReadOnlyMemory<byte> token, out CausalContext context) =>
+        ring.ContextCodec.Open(token, key, out context) switch
         {
             ContextVerdict.Genuine => null,
             ContextVerdict.OtherKey => new BadContext("was issued for another key"),

@@ -125,7 +125,7 @@ internal sealed class Coordinator : IRegisterPort
         }
 
         // The router did not know that the key is now strong, and strong keys need write IDs that carry a timestamp.
-        if (request is WriteRequest routed && !RegisterWriters.IsStamp(routed.WriteId) && Ring.Conflicts.IsStrong(routed.Key.Span))
+        if (request is WriteRequest routed && !RegisterWriters.HasTimestamp(routed.WriteId) && Ring.Conflicts.IsStrong(routed.Key.Span))
         {
             _port.Reply(ticket, new StaleRing(Ring.Epoch));
             return;
@@ -317,7 +317,7 @@ internal sealed class Coordinator : IRegisterPort
     internal void SendOneWay(ReplicaId replica, ReplicaRequest request, long ringEpoch) =>
         _port.Send(replica, NewNumber(), request, Now + 1000, ringEpoch);
 
-    /// <summary>Responds to the client. The operation continues in the background until <see cref="End"/>.</summary>
+    /// <summary>Responds to the client. The operation continues in the background until <see cref="EndBackground"/>.</summary>
     internal void Respond(Operation operation, ClientReply reply)
     {
         if (!operation.IsInFlight || operation.HasResponded) return;
@@ -337,7 +337,7 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Ends an operation that has already responded.</summary>
-    internal void End(Operation operation)
+    internal void EndBackground(Operation operation)
     {
         if (!operation.IsInFlight) return;
         operation.IsInFlight = false;
@@ -346,7 +346,7 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Responds to the client and ends the operation.</summary>
-    internal void Finish(Operation operation, ClientReply reply)
+    internal void RespondAndEnd(Operation operation, ClientReply reply)
     {
         if (!operation.IsInFlight) return;
         operation.IsInFlight = false;

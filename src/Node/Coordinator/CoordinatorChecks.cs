@@ -11,7 +11,7 @@ internal static class CoordinatorChecks
     /// <summary>Checks a record before it is returned to a client or compared with a condition.</summary>
     public static RequestFailure? ValidateRecord(CoordinatorEnvironment environment, Ring ring, Record? record) =>
         record is null ? null
-        : !ring.Seal.Knows(record.Vector) ? new StaleRing(ring.Epoch)
+        : !ring.ContextCodec.Knows(record.Vector) ? new StaleRing(ring.Epoch)
         : record.DependsOnClock() && !environment.Clocks.CanCheckExpiry ? ClockFailure(environment, ring)
         : null;
 

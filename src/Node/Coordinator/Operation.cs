@@ -43,7 +43,7 @@ internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ri
     {
     }
 
-    public virtual void OnDeadline() => Finish(TimedOut());
+    public virtual void OnDeadline() => RespondAndEnd(TimedOut());
 
     /// <summary>
     /// A replica rejected a request because it has a newer ring. This node has that ring by now, or will receive it soon.
@@ -67,5 +67,5 @@ internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ri
     protected abstract void OnRingChanged();
 
     /// <summary>Responds to the client and ends the operation.</summary>
-    protected void Finish(ClientReply reply) => Coordinator.Finish(this, reply);
+    protected void RespondAndEnd(ClientReply reply) => Coordinator.RespondAndEnd(this, reply);
 }

@@ -16,7 +16,7 @@ internal static class Presenter
 
     /// <summary>Encodes the record's version vector as the signed token that a client sends back with its next write.</summary>
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Record record, ulong purgeNumber) =>
-        ring.Seal.Seal(new CausalContext(record.Vector, token, purgeNumber));
+        ring.ContextCodec.Seal(new CausalContext(record.Vector, token, purgeNumber));
 
     /// <summary>The names of the nodes that formed the quorum, if the request asks for them.</summary>
     public static ImmutableArray<string> Names(Ring ring, ClientRequest request, IEnumerable<ReplicaId> replicas) =>

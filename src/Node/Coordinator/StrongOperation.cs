@@ -23,7 +23,7 @@ internal sealed class StrongOperation : Operation
         _token = Token.Of(request.Key.Span);
     }
 
-    public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Register register) => ring.Seal.Seal(register switch
+    public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Register register) => ring.ContextCodec.Seal(register switch
     {
         { IsDeleted: true } => new CausalContext(VersionVector.Empty, token, 0),
         { Before: { } before } => new CausalContext(before.Vector, token, 0),
@@ -37,9 +37,9 @@ internal sealed class StrongOperation : Operation
         var (request, seen) = (_request, default(VersionVector));
         if (request is WriteRequest write && !write.Context.IsEmpty)
         {
-            if (Contexts.Open(Ring, _token, write.Context, out var context) is { } failure)
+            if (Contexts.Decode(Ring, _token, write.Context, out var context) is { } failure)
             {
-                Finish(failure);
+                RespondAndEnd(failure);
                 return;
             }
 
@@ -47,7 +47,7 @@ internal sealed class StrongOperation : Operation
             else seen = context.Vector;
         }
 
-        _call = new RegisterCall(request, reply => Finish(Explained(reply)), register => ContextOf(Ring, _token, register))
+        _call = new RegisterCall(request, reply => RespondAndEnd(Explained(reply)), register => ContextOf(Ring, _token, register))
         {
             Seen = seen,
             Deadline = Deadline,

@@ -35,7 +35,7 @@ internal interface IHintSide
         CancellationToken cancellation);
 
     /// <summary>Removes a hint that its target has acknowledged. Returns <see cref="ReplicaStored"/> once the removal is durable.</summary>
-    Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation);
+    Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation);
 }
 
 /// <summary>The result of replaying one target's hints.</summary>
@@ -167,7 +167,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     private async Task<ReplicaRefusal?> SettleAsync(ReplicaId target, ImmutableArray<HintedRecord> hints, CancellationToken cancellation)
     {
         var replies = await Task.WhenAll(hints.Select(
-            hint => local.SettleAsync(new SettleHint(hint.Key, target, hint.HintHash, hint.RecordHash), cancellation)))
+            hint => local.SettleAsync(new RemoveHintRequest(hint.Key, target, hint.HintHash, hint.RecordHash), cancellation)))
             .ConfigureAwait(false);
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) as ReplicaRefusal;
     }

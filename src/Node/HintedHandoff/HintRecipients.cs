@@ -23,8 +23,8 @@ internal static class HintRecipients
         var stays = IsIn(entry.Owners) && IsIn(entry.Target);
         if (stays) return [target];
         // Lost owners stay listed while strong keys wait for a recovery. They block the handoff only if no other owner remains.
-        var present = ring.WriterIdsOf(partition).RemoveAll(owner => ring.MemberOf(owner) is null);
-        return (present.IsEmpty ? ring.WriterIdsOf(partition) : present).Remove(self);
+        var present = ring.WriteOwnerIdsOf(partition).RemoveAll(owner => ring.MemberOf(owner) is null);
+        return (present.IsEmpty ? ring.WriteOwnerIdsOf(partition) : present).Remove(self);
 
         bool IsIn(ImmutableArray<int> members) => ring.MembersAt(members).Any(member => member.ReplicaId == target);
     }

@@ -51,7 +51,7 @@ internal sealed class StoredCopies(
     public Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation) => settleStores(cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation) => send(self, settle, cancellation);
+    public Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation) => send(self, settle, cancellation);
 
     private static IEnumerable<StorageRow> Records(ImmutableArray<IStorageEngine> stores, TokenRange range) =>
         StoreScan.Of(stores, RowKey.First(range.First), RowKey.EndOf(range.Last)).Where(row => RowKey.IsRecord(row.Key.Span));

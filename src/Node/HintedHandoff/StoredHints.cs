@@ -7,7 +7,8 @@ namespace AkkaKv.Node;
 /// <summary>The hints in a node's stores. Reads the disk on the calling thread.</summary>
 /// <param name="stores">The node's stores, selected by a token's low bits.</param>
 /// <param name="settle">Sends a request to the key's store.</param>
-internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<SettleHint, CancellationToken, Task<ReplicaReply>> settle)
+internal sealed class StoredHints(
+    ImmutableArray<IStorageEngine> stores, Func<RemoveHintRequest, CancellationToken, Task<ReplicaReply>> settle)
     : IHintSide
 {
     private readonly StoreRows _records = new(stores);
@@ -28,7 +29,7 @@ internal sealed class StoredHints(ImmutableArray<IStorageEngine> stores, Func<Se
     }
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> SettleAsync(SettleHint settled, CancellationToken cancellation) => settle(settled, cancellation);
+    public Task<ReplicaReply> SettleAsync(RemoveHintRequest settled, CancellationToken cancellation) => settle(settled, cancellation);
 
     private HintPage Read(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld)

@@ -31,7 +31,7 @@ internal interface ICopySide
     Task<ReplicaReply> SettleStoresAsync(CancellationToken cancellation);
 
     /// <summary>Removes a stray copy if nothing needs it: <see cref="ReplicaStored"/> when that is durable.</summary>
-    Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation);
+    Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation);
 }
 
 /// <summary>
@@ -67,7 +67,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     public async Task<ReplicaRefusal?> HandOffAsync(Ring ring, int partition, CancellationToken cancellation)
     {
         if (IsWriter(ring, partition)) return null;
-        return await GiveAndRemoveAsync(ring, partition, ring.WriterIdsOf(partition), () => { }, cancellation).ConfigureAwait(false);
+        return await GiveAndRemoveAsync(ring, partition, ring.WriteOwnerIdsOf(partition), () => { }, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Collapses the largest group of hints, by target and partition, into a hint range.</summary>
@@ -112,7 +112,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         return withheld;
     }
 
-    private bool IsWriter(Ring ring, int partition) => ring.WriterIdsOf(partition).Contains(self);
+    private bool IsWriter(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(self);
 
     private async Task<ReplicaRefusal?> SettleAsync(Ring ring, ReplicaId target, HintedRange range, CancellationToken cancellation)
     {
@@ -188,7 +188,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         foreach (var some in before.Records(range).Chunk(AtOnce))
         {
             var replies = await Task.WhenAll(some.Select(
-                copy => side.SettleAsync(new SettleHint(copy.Key, default, 0, copy.Hash), cancellation))).ConfigureAwait(false);
+                copy => side.SettleAsync(new RemoveHintRequest(copy.Key, default, 0, copy.Hash), cancellation))).ConfigureAwait(false);
             if (replies.FirstOrDefault(reply => reply is not ReplicaStored) is ReplicaRefusal refusal) return refusal;
         }
 

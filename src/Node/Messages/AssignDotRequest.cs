@@ -29,7 +29,7 @@ internal sealed record AssignDotRequest : ReplicaRequest
     /// <summary>
     /// True if the write supersedes every version that this store holds for the key: it has no context, or the last write wins.
     /// </summary>
-    public bool IsBlind { get; init; }
+    public bool SupersedesLocalVersions { get; init; }
 
     /// <summary>
     /// True if a put without a context should become a sibling of the stored versions. It supersedes them only if all of them are deleted
@@ -46,13 +46,13 @@ internal sealed record AssignDotRequest : ReplicaRequest
     /// True if the write must supersede every write that was acknowledged before it, on any replica. If its first attempt ended up as a
     /// sibling of other versions, it gets a second dot that supersedes them.
     /// </summary>
-    public bool ReplacesAll { get; init; }
+    public bool SupersedesAcknowledgedWrites { get; init; }
 
     /// <summary>
     /// The dot of the first attempt if the write needs a second dot; otherwise the default. Versions that have superseded the first attempt
     /// in the meantime are kept.
     /// </summary>
-    public Dot FirstDot { get; init; }
+    public Dot PreviousDot { get; init; }
 
     /// <summary>The lowest purge number (see <see cref="PurgeTable"/>) under which any part of <see cref="Seen"/> was read.</summary>
     public ulong SeenPurgeNumber { get; init; }

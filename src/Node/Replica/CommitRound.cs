@@ -14,7 +14,7 @@ internal sealed class RoundRow(byte[] key)
     public byte[] Key { get; } = key;
 
     /// <summary>Whether the row is in memory, absent or possibly on disk; null until it has been looked up.</summary>
-    public MemoryLookup? Place { get; private set; }
+    public MemoryLookup? LookupResult { get; private set; }
 
     /// <summary>The current record, decoded on first use; null if the key has none.</summary>
     /// <exception cref="InvalidDataException">The stored row is not a valid record.</exception>
@@ -28,7 +28,7 @@ internal sealed class RoundRow(byte[] key)
     }
 
     /// <summary>True if the row's content is known: it has been looked up and needs no disk read.</summary>
-    public bool IsLoaded => Place is MemoryLookup.Found or MemoryLookup.Absent;
+    public bool IsLoaded => LookupResult is MemoryLookup.Found or MemoryLookup.Absent;
 
     /// <summary>The record's hash; 0 if the key has no record.</summary>
     public ulong Hash => _encoded is { } bytes
@@ -49,31 +49,31 @@ internal sealed class RoundRow(byte[] key)
     public bool IsRegister => _encoded is { } bytes && RegisterCodec.IsRegister(bytes);
 
     /// <summary>Sets the row to an encoded record.</summary>
-    public void Set(ReadOnlyMemory<byte> encoded) => (Place, _encoded, _record) = (MemoryLookup.Found, encoded, null);
+    public void Set(ReadOnlyMemory<byte> encoded) => (LookupResult, _encoded, _record) = (MemoryLookup.Found, encoded, null);
 
     /// <summary>Sets the row from an in-memory lookup. The record is decoded lazily.</summary>
     public void Set(MemoryRow row)
     {
         // A plain null would become an empty ReadOnlyMemory, through the implicit conversion from an array.
         _encoded = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
-        Place = row.Lookup;
+        LookupResult = row.Lookup;
     }
 
     /// <summary>Sets the row from a disk read.</summary>
     public void Set(FetchedRow row) =>
-        (Place, _encoded, _record) = (row.Value is null ? MemoryLookup.Absent : MemoryLookup.Found, row.Value, null);
+        (LookupResult, _encoded, _record) = (row.Value is null ? MemoryLookup.Absent : MemoryLookup.Found, row.Value, null);
 
     /// <summary>Copies the row's state from the previous round.</summary>
     public void Set(RoundRow earlier)
     {
         Invariant.Assert(earlier.IsLoaded);
-        (_encoded, _record, Place) = (earlier._encoded, earlier._record, earlier.Place);
+        (_encoded, _record, LookupResult) = (earlier._encoded, earlier._record, earlier.LookupResult);
     }
 
     /// <summary>Sets the row to a decoded record, or marks it absent.</summary>
     public void Set(Record? record)
     {
-        (Place, _encoded) = (record is null ? MemoryLookup.Absent : MemoryLookup.Found, null);
+        (LookupResult, _encoded) = (record is null ? MemoryLookup.Absent : MemoryLookup.Found, null);
         _record = record;
     }
 }
@@ -159,7 +159,7 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     /// <summary>Removes a row's record.</summary>
     public void Remove(RoundRow row)
     {
-        Invariant.Assert(row.Place == MemoryLookup.Found);
+        Invariant.Assert(row.LookupResult == MemoryLookup.Found);
         Batch.Delete(row.Key);
         var before = HashOf(row);
         row.Set((Record?)null);

@@ -145,7 +145,7 @@ internal sealed class EpochTable
 
         public void RaiseStore() => table.Raise(store, TokenRange.All);
 
-        public void RaisePartition(Token token) => table.Raise(store, partitionOf(token));
+        public void AdvancePartitionEpoch(Token token) => table.Raise(store, partitionOf(token));
 
         public void RaiseRange(TokenRange range) => table.Raise(store, range);
     }

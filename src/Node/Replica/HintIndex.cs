@@ -205,7 +205,7 @@ internal sealed class HintIndex
     /// <param name="settle">The record that the target has acknowledged.</param>
     /// <param name="held">The hash of the current local record; 0 if there is none.</param>
     /// <param name="isOwned">True if this node is or is becoming a replica of the key, so the record must be kept.</param>
-    public HintOutcome Settle(SettleHint settle, ulong held, bool isOwned)
+    public HintOutcome Settle(RemoveHintRequest settle, ulong held, bool isOwned)
     {
         var token = Token.Of(settle.Key.Span);
         lock (_gate)

@@ -22,7 +22,7 @@ internal interface IEpochs
     /// Closes the epoch of the token's partition. Call this before removing a record with a dot from that epoch: a purged record, or a
     /// fallback copy that was handed off.
     /// </summary>
-    void RaisePartition(Token token);
+    void AdvancePartitionEpoch(Token token);
 
     /// <summary>Closes the epochs of a range that is about to be dropped. The range need not match a current partition.</summary>
     void RaiseRange(TokenRange range);
@@ -42,7 +42,7 @@ internal sealed class WholeEpoch(uint epoch, Func<uint> raise) : IEpochs
     public void RaiseStore() => _epoch = raise();
 
     /// <inheritdoc/>
-    public void RaisePartition(Token token) => RaiseStore();
+    public void AdvancePartitionEpoch(Token token) => RaiseStore();
 
     /// <inheritdoc/>
     public void RaiseRange(TokenRange range) => RaiseStore();

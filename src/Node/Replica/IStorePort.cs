@@ -16,16 +16,18 @@ internal interface IStorePort
     /// </summary>
     void DrainSoon();
 
-    /// <summary>Sends any earlier responses, makes the batch durable, then calls <see cref="StoreReplica.Committed"/>.</summary>
+    /// <summary>Sends any earlier responses, makes the batch durable, then calls <see cref="StoreReplica.OnCommitCompleted"/>.</summary>
     void Commit(WriteBatch batch);
 
-    /// <summary>Drops a range of rows, then calls <see cref="StoreReplica.Committed"/>.</summary>
+    /// <summary>Drops a range of rows, then calls <see cref="StoreReplica.OnCommitCompleted"/>.</summary>
     void Drop(RangeDropRequest drop);
 
-    /// <summary>Reads a row that a write needs from disk, then calls <see cref="StoreReplica.Fetched"/>.</summary>
+    /// <summary>Reads a row that a write needs from disk, then calls <see cref="StoreReplica.OnRowsFetched"/>.</summary>
     void Fetch(byte[] rowKey);
 
-    /// <summary>Reads a row from disk and responds with <see cref="StoreReplica.ReplyOf"/>. False if the read queue is full.</summary>
+    /// <summary>
+    /// Reads a row from disk and responds with <see cref="StoreReplica.CreateReadResponse"/>. False if the read queue is full.
+    /// </summary>
     bool TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
 
     void Scan(object caller, ulong number, ReplicaScan scan);

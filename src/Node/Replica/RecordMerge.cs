@@ -54,7 +54,7 @@ internal sealed class RecordMerge
     /// Rejects a record that was read under a stale purge number, because a later purge may have removed its versions. Returns null if the
     /// record is acceptable.
     /// </summary>
-    public ReplicaRefusal? RefusalOf(Token token, ulong purgeNumber)
+    public ReplicaRefusal? CheckPurgeNumber(Token token, ulong purgeNumber)
     {
         var current = Purges.NumberOf(token);
         if (purgeNumber >= current) return null;
@@ -66,33 +66,35 @@ internal sealed class RecordMerge
     }
 
     /// <summary>Assigns a dot to a write and adds it to the record. Retrying a write that already took effect changes nothing.</summary>
-    public WriteOutcome AssignDot(Record? held, AssignDotRequest request)
+    public WriteOutcome AssignDot(Record? stored, AssignDotRequest request)
     {
-        var before = held;
+        var before = stored;
         var token = Token.Of(request.Key.Span);
-        if (request.Seen is not null && RefusalOf(token, request.SeenPurgeNumber) is { } stale) return new WriteOutcome(null, false, stale);
-        if (request.Seen is { } seen) held = Store(token, held, seen).Record;
+        if (request.Seen is not null && CheckPurgeNumber(token, request.SeenPurgeNumber) is { } stale)
+            return new WriteOutcome(null, false, stale);
+        if (request.Seen is { } seen) stored = Store(token, stored, seen).Record;
         var actor = ActorOf(token);
         var written = request.Version(
-            new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(held?.LatestTimestamp ?? default));
+            new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(stored?.LatestTimestamp ?? default));
 
         // A retry is a no-op, unless it must replace all versions and its first attempt ended up as one sibling among others.
-        var isRetry = held is not null && (held.Knows(written) || (request.FirstDot != default && held.Vector.Covers(request.FirstDot)));
-        if (isRetry && !(request.ReplacesAll && HasConcurrentSiblings(held!, written)))
-            return new WriteOutcome(held, IsChanged: !held!.Equals(before));
+        var isRetry = stored is not null
+            && (stored.Knows(written) || (request.PreviousDot != default && stored.Vector.Covers(request.PreviousDot)));
+        if (isRetry && !(request.SupersedesAcknowledgedWrites && HasConcurrentSiblings(stored!, written)))
+            return new WriteOutcome(stored, IsChanged: !stored!.Equals(before));
         if (request.IsConditional && before is not null && !(request.Seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
-        var seenPast = request.Supersedes;
-        if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) seenPast = seenPast.Without(pruned.ToHashSet());
-        if (RaiseEpochsIfLost(token, held, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
+        var causalContext = request.Supersedes;
+        if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
+        if (AdvanceEpochsIfDataLost(token, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
-        var isBlind = request.IsBlind || (request.KeepsSiblings && held?.IsGone(request.ExpiredBy) == true);
-        var past = isBlind && held is not null ? seenPast.Merge(held.Vector) : seenPast;
+        var isBlind = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
+        var past = isBlind && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
         var record = isRetry
-            ? Record.WriteAgain(held!, past, written with { WriteId = written.WriteId.AsRetry() })
-            : Record.Write(held, past, written);
-        if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (held?.Vector.Entries.Length ?? 0))
+            ? Record.WriteAgain(stored!, past, written with { WriteId = written.WriteId.AsRetry() })
+            : Record.Write(stored, past, written);
+        if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
                 RefusalReason.VectorFull,
@@ -101,21 +103,21 @@ internal sealed class RecordMerge
         }
 
         if (!Pruning.PrunableOf(record).IsEmpty) Purges.LongVectors.Note(Purges.PartitionAround(token));
-        if (Limits.Refuses(held, record))
-            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{held?.Siblings.Length ?? 0}"));
-        var superseded = held is { Siblings.Length: > 1 } ? CountSuperseded(held, record, request.ExpiredBy) : 0;
+        if (Limits.Refuses(stored, record))
+            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{stored?.Siblings.Length ?? 0}"));
+        var superseded = stored is { Siblings.Length: > 1 } ? CountSuperseded(stored, record, request.ExpiredBy) : 0;
         return new WriteOutcome(record, IsChanged: true, Superseded: superseded);
     }
 
     /// <summary>Merges a record from another replica.</summary>
-    public WriteOutcome Store(Token token, Record? held, Record incoming)
+    public WriteOutcome Store(Token token, Record? stored, Record incoming)
     {
-        RaiseEpochsIfLost(token, held, incoming.Vector);
+        AdvanceEpochsIfDataLost(token, stored, incoming.Vector);
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) incoming = incoming.Without(pruned);
-        if (held is null) return new WriteOutcome(incoming, IsChanged: true);
-        if (Supersedes(incoming, held)) return new WriteOutcome(incoming, IsChanged: true);
-        var merged = Record.Merge(held, incoming);
-        return new WriteOutcome(merged, IsChanged: !merged.Equals(held));
+        if (stored is null) return new WriteOutcome(incoming, IsChanged: true);
+        if (Supersedes(incoming, stored)) return new WriteOutcome(incoming, IsChanged: true);
+        var merged = Record.Merge(stored, incoming);
+        return new WriteOutcome(merged, IsChanged: !merged.Equals(stored));
     }
 
     /// <summary>
@@ -123,14 +125,14 @@ internal sealed class RecordMerge
     /// the stored one, and false if <see cref="Store"/> must decide.
     /// </summary>
     /// <param name="token">The key's token.</param>
-    /// <param name="held">The encoded stored record, if any.</param>
+    /// <param name="stored">The encoded stored record, if any.</param>
     /// <param name="incoming">The encoded incoming record.</param>
-    public bool IsOverwrite(Token token, ReadOnlyMemory<byte>? held, ReadOnlyMemory<byte> incoming)
+    public bool IsOverwrite(Token token, ReadOnlyMemory<byte>? stored, ReadOnlyMemory<byte> incoming)
     {
         if (!Purges.PrunedOf(token).IsEmpty) return false;
         if (!PlainRecord.TryRead(incoming, stackalloc VectorEntry[PlainRecord.EntryLimit], out var next)) return false;
         var incomingCounter = next.CounterOf(ActorOf(token));
-        if (held is not { } bytes) return incomingCounter == 0;
+        if (stored is not { } bytes) return incomingCounter == 0;
         return PlainRecord.TryRead(bytes, stackalloc VectorEntry[PlainRecord.EntryLimit], out var before)
             && incomingCounter <= before.CounterOf(ActorOf(token)) && next.Supersedes(before);
     }
@@ -140,31 +142,31 @@ internal sealed class RecordMerge
     /// and no later purge has started.
     /// </summary>
     /// <param name="rowKey">The row key.</param>
-    /// <param name="held">The stored record, if any.</param>
+    /// <param name="stored">The stored record, if any.</param>
     /// <param name="remove">The purge request.</param>
     /// <param name="proposer">For a strong key, the proposer of the accepted ballot (<see cref="RegisterCodec.PurgeHashOf"/>).</param>
-    public bool MayRemove(ReadOnlySpan<byte> rowKey, Record? held, RemoveRequest remove, ulong proposer = 0) =>
-        held is not null
+    public bool MayRemove(ReadOnlySpan<byte> rowKey, Record? stored, RemoveRequest remove, ulong proposer = 0) =>
+        stored is not null
         && Purges.NumberOf(RowKey.TokenOf(rowKey)) == remove.PurgeNumber
-        && held.IsGone(remove.ExpiredBy)
-        && (held.Hash(rowKey[RowKey.TokenBytes..]) ^ proposer) == remove.Hash;
+        && stored.IsGone(remove.ExpiredBy)
+        && (stored.Hash(rowKey[RowKey.TokenBytes..]) ^ proposer) == remove.Hash;
 
     /// <summary>Returns the record with its version vector pruned, or null if nothing changes.</summary>
-    public Record? Pruned(ReadOnlySpan<byte> rowKey, Record? held, PruneRequest prune)
+    public Record? Pruned(ReadOnlySpan<byte> rowKey, Record? stored, PruneRequest prune)
     {
-        if (held is null || Purges.NumberOf(RowKey.TokenOf(rowKey)) != prune.PurgeNumber) return null;
-        var isUnchanged = held.Hash(rowKey[RowKey.TokenBytes..]) == prune.Hash;
-        var pruned = (isUnchanged ? held.WithoutForgettableCopies() : held).Without(prune.Actors);
-        return ReferenceEquals(pruned, held) ? null : pruned;
+        if (stored is null || Purges.NumberOf(RowKey.TokenOf(rowKey)) != prune.PurgeNumber) return null;
+        var isUnchanged = stored.Hash(rowKey[RowKey.TokenBytes..]) == prune.Hash;
+        var pruned = (isUnchanged ? stored.WithoutForgettableCopies() : stored).Without(prune.Actors);
+        return ReferenceEquals(pruned, stored) ? null : pruned;
     }
 
     /// <summary>
     /// Call before removing a record. If it has dots from the partition's current dot epoch, this closes the epoch, so that no dot is
     /// assigned twice.
     /// </summary>
-    public void BeforeRemoving(Token token, Record held)
+    public void BeforeRemoving(Token token, Record stored)
     {
-        if (held.Vector.CounterOf(ActorOf(token)) > 0) _epochs.RaisePartition(token);
+        if (stored.Vector.CounterOf(ActorOf(token)) > 0) _epochs.AdvancePartitionEpoch(token);
     }
 
     /// <summary>Call before removing all records in a range. Closes the range's dot epochs unconditionally.</summary>
@@ -174,27 +176,27 @@ internal sealed class RecordMerge
     /// Returns the merged record if the incoming version survives in it next to siblings that its writer has not seen; otherwise null.
     /// Duplicates of the same write do not count as unseen.
     /// </summary>
-    public static Record? UnseenBy(Record incoming, Record held)
+    public static Record? UnseenBy(Record incoming, Record stored)
     {
-        if (held.Siblings.Length == 1) return null;
+        if (stored.Siblings.Length == 1) return null;
         var (survives, isUnseen) = (false, false);
-        foreach (var sibling in held.Siblings)
+        foreach (var sibling in stored.Siblings)
         {
             if (incoming.Vector.Covers(sibling.Dot)) survives = true;
             else isUnseen |= !incoming.Siblings.Any(sibling.IsSameWriteAs);
         }
 
-        return survives && isUnseen ? held : null;
+        return survives && isUnseen ? stored : null;
     }
 
     /// <summary>
     /// True if an attempt of this write is a sibling of other versions, and no later write is known to have superseded another attempt.
     /// </summary>
-    private static bool HasConcurrentSiblings(Record held, Sibling written)
+    private static bool HasConcurrentSiblings(Record stored, Sibling written)
     {
-        if (held.Siblings.Length == 1) return false;
-        var copies = held.Siblings.Where(written.IsSameWriteAs).ToList();
-        return copies.Count > 0 && copies.Count < held.Siblings.Length && held.SupersededCopies.All(
+        if (stored.Siblings.Length == 1) return false;
+        var copies = stored.Siblings.Where(written.IsSameWriteAs).ToList();
+        return copies.Count > 0 && copies.Count < stored.Siblings.Length && stored.SupersededCopies.All(
             superseded => superseded.WriteId != written.WriteId.AsFirst() || copies.Exists(copy => copy.Past.Covers(superseded.Dot)));
     }
 
@@ -202,34 +204,34 @@ internal sealed class RecordMerge
     /// True if a merge would yield just the incoming record, as in a plain overwrite: its vector descends from the stored one, all of its
     /// versions are new, and the stored record tracks no retried writes.
     /// </summary>
-    private static bool Supersedes(Record incoming, Record held)
+    private static bool Supersedes(Record incoming, Record stored)
     {
-        if (!held.SupersededCopies.IsEmpty || !incoming.Vector.Descends(held.Vector)) return false;
-        foreach (var sibling in held.Siblings)
+        if (!stored.SupersededCopies.IsEmpty || !incoming.Vector.Descends(stored.Vector)) return false;
+        foreach (var sibling in stored.Siblings)
         {
             if (sibling.WriteId.IsRetry) return false;
         }
 
         foreach (var sibling in incoming.Siblings)
         {
-            if (held.Vector.Covers(sibling.Dot)) return false;
+            if (stored.Vector.Covers(sibling.Dot)) return false;
         }
 
         return true;
     }
 
     /// <summary>Counts the live values that a write superseded.</summary>
-    private static int CountSuperseded(Record held, Record written, long? expiredBy) => held.Versions.Count(version =>
+    private static int CountSuperseded(Record stored, Record written, long? expiredBy) => stored.Versions.Count(version =>
         !version.IsTombstone && version.DroppedValueHash is null && !(version.ExpiresAtUnixMilliseconds <= expiredBy)
         && written.Siblings.All(sibling => sibling.Dot != version.Dot));
 
     private VersionActor ActorOf(Token token) => new(_self, _epochs.Of(token));
 
     /// <summary>Advances the store's dot epochs if the vector proves that this replica has lost one of its own dots.</summary>
-    private bool RaiseEpochsIfLost(Token token, Record? held, VersionVector incoming)
+    private bool AdvanceEpochsIfDataLost(Token token, Record? stored, VersionVector incoming)
     {
         var actor = ActorOf(token);
-        if (incoming.CounterOf(actor) <= (held?.Vector.CounterOf(actor) ?? 0)) return false;
+        if (incoming.CounterOf(actor) <= (stored?.Vector.CounterOf(actor) ?? 0)) return false;
         _epochs.RaiseStore();
         return true;
     }

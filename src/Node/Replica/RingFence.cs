@@ -26,7 +26,7 @@ internal sealed class RingFence
     }
 
     /// <summary>True if the token's replica set is not changing and has not changed since the given ring.</summary>
-    public bool IsAtRest(Token token, long ringEpoch) =>
+    public bool IsPartitionStable(Token token, long ringEpoch) =>
         Ring is not { } ring
         || (ring.PartitionAt(ring.PartitionOf(token)) is { Phase: MovePhase.None } partition && partition.ChangedInEpoch <= ringEpoch);
 

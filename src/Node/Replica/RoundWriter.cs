@@ -33,7 +33,7 @@ internal sealed class RoundWriter(
     private long _now;
 
     /// <summary>Stores hints; null if this replica keeps none.</summary>
-    public HintKeeper? Hints { get; set; }
+    public HintStore? Hints { get; set; }
 
     /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer { get; set; }
@@ -123,11 +123,11 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is PruneRequest prune) Prune(round, write, row, prune);
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
-            else if (write.Work.Request is StoreHintsRequest keep) Keep(round, write, row, keep);
-            else if (write.Work.Request is KeepRegisterHint hint) Keep(round, write, row, hint);
-            else if (write.Work.Request is SettleHint settle) Settle(round, write, row, settle);
+            else if (write.Work.Request is StoreHintsRequest keep) StoreHints(round, write, row, keep);
+            else if (write.Work.Request is StoreRegisterHint hint) StoreHints(round, write, row, hint);
+            else if (write.Work.Request is RemoveHintRequest settle) RemoveHint(round, write, row, settle);
             else if (write.Work.Request is HintSettled settled)
-                Settle(round, write, row, new SettleHint(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
+                RemoveHint(round, write, row, new RemoveHintRequest(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
             else throw new UnreachableException($"{write.Work.Request.GetType().Name} is not a write request.");
         }
         catch (Exception e)
@@ -142,8 +142,8 @@ internal sealed class RoundWriter(
     /// <summary>Returns true if the row is loaded. Otherwise parks the write until the row has been read from disk.</summary>
     private bool EnsureLoaded(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.Place is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key, out var value), value));
-        if (row.Place != MemoryLookup.OnDisk) return true;
+        if (row.LookupResult is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key, out var value), value));
+        if (row.LookupResult != MemoryLookup.OnDisk) return true;
         if (pending.TryParkBehind(write)) return false;
         pending.Park(write);
         port.Fetch(row.Key);
@@ -169,7 +169,7 @@ internal sealed class RoundWriter(
             Observer?.Applied(write, row.Record, outcome.Record);
             var encoded = RecordCodec.Encode(outcome.Record!);
             if (outcome.IsChanged) round.Replace(row, outcome.Record!, encoded);
-            foreach (var target in dotRequest.HintsFor) Hints?.Keep(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
+            foreach (var target in dotRequest.HintsFor) Hints?.Store(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
             ReplyNow(write, new DotAssigned(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
             round.ReplyAfterCommit(write, Stored);
         }
@@ -177,7 +177,7 @@ internal sealed class RoundWriter(
 
     private void Store(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store)
     {
-        if (merge.RefusalOf(RowKey.TokenOf(row.Key), store.PurgeNumber) is { } refusal)
+        if (merge.CheckPurgeNumber(RowKey.TokenOf(row.Key), store.PurgeNumber) is { } refusal)
         {
             ReplyNow(write, refusal);
             return;
@@ -195,7 +195,7 @@ internal sealed class RoundWriter(
 
         var incoming = RecordCodec.Decode(store.Record);
         if (!TryMerge(round, write, row, store, incoming)) return;
-        if (store.HintFor != default) Hints?.Keep(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
+        if (store.HintFor != default) Hints?.Store(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
 
         // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
         round.ReplyAfterCommit(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
@@ -252,30 +252,31 @@ internal sealed class RoundWriter(
         return true;
     }
 
-    private void Keep(CommitRound round, in PendingWrite write, RoundRow row, KeepRegisterHint hint)
+    private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreRegisterHint hint)
     {
-        if (row.Record is { } record) Hints?.Keep(round, hint.Key, hint.Target, record, recordBytes: 0);
+        if (row.Record is { } record) Hints?.Store(round, hint.Key, hint.Target, record, recordBytes: 0);
         round.ReplyAfterCommit(write, Stored);
     }
 
-    private void Keep(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest keep)
+    private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest keep)
     {
         var (token, incoming) = (RowKey.TokenOf(row.Key), RecordCodec.Decode(keep.Store.Record));
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
-        if (!isHeld && merge.RefusalOf(token, keep.Store.PurgeNumber) is not null)
+        if (!isHeld && merge.CheckPurgeNumber(token, keep.Store.PurgeNumber) is not null)
         {
             ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the local copy was removed, and a purge has started since"));
             return;
         }
 
         if (!isHeld && !TryMerge(round, write, row, keep.Store, incoming)) return;
-        foreach (var target in keep.Targets) Hints?.Keep(round, keep.Store.Key, target, row.Record!, isHeld ? 0 : keep.Store.Record.Length);
+        foreach (var target in keep.Targets)
+            Hints?.Store(round, keep.Store.Key, target, row.Record!, isHeld ? 0 : keep.Store.Record.Length);
         round.ReplyAfterCommit(write, Stored);
     }
 
-    private void Settle(CommitRound round, in PendingWrite write, RoundRow row, SettleHint settle)
+    private void RemoveHint(CommitRound round, in PendingWrite write, RoundRow row, RemoveHintRequest settle)
     {
-        Hints?.Settle(round, row, settle, merge);
+        Hints?.Remove(round, row, settle, merge);
         round.ReplyAfterCommit(write, Stored);
     }
 
@@ -291,7 +292,7 @@ internal sealed class RoundWriter(
             floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
         // A new replica must receive either the record or the floor from its source, so do not remove the record during a move.
         var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0)
-            && (floor is null || fence.IsAtRest(token, remove.RingEpoch));
+            && (floor is null || fence.IsPartitionStable(token, remove.RingEpoch));
         if (isRemoved)
         {
             if (floor is not null) merge.Purges.RaiseFloor(token, floor.Value);

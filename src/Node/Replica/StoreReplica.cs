@@ -18,8 +18,8 @@ namespace AkkaKv.Node;
 /// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
 /// ReplicaStore                         -> ReplicaStored when durable
 /// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
-/// StoreHintsRequest, KeepRegisterHint  -> ReplicaStored when durable
-/// SettleHint, HintSettled              -> ReplicaStored when durable
+/// StoreHintsRequest, StoreRegisterHint -> ReplicaStored when durable
+/// RemoveHintRequest, HintSettled       -> ReplicaStored when durable
 /// ReplicaScan                          -> ReplicaRows
 /// RemoveRequest, PruneRequest          -> PurgeApplied when durable
 /// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
@@ -82,7 +82,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Stores hints; null if this replica keeps none.</summary>
-    public HintKeeper? Hints
+    public HintStore? Hints
     {
         get => _writer.Hints;
         init => _writer.Hints = value;
@@ -94,7 +94,7 @@ internal sealed class StoreReplica
     /// <summary>
     /// Called with a ring epoch once every write that was checked against an older ring is durable, and no more can be applied.
     /// </summary>
-    public Action<long>? HasTaken { get; init; }
+    public Action<long>? OnRingApplied { get; init; }
 
     /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer
@@ -110,9 +110,9 @@ internal sealed class StoreReplica
 
     /// <summary>
     /// Adopts a new ring and rejects requests routed by a stale one from now on. The in-flight batch may still contain such writes, so
-    /// <see cref="HasTaken"/> is not called until it commits.
+    /// <see cref="OnRingApplied"/> is not called until it commits.
     /// </summary>
-    public void Use(Ring ring)
+    public void SetRing(Ring ring)
     {
         _fence.Ring = ring;
         ReportRing();
@@ -155,7 +155,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Called when the in-flight commit or range drop has completed or failed.</summary>
-    public void Committed(Exception? failure)
+    public void OnCommitCompleted(Exception? failure)
     {
         _isCommitting = _isDropping = false;
         if (failure is not null)
@@ -185,7 +185,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Called when the rows that parked writes are waiting for have been read from disk.</summary>
-    public void Fetched(IReadOnlyList<FetchedRow> rows)
+    public void OnRowsFetched(IReadOnlyList<FetchedRow> rows)
     {
         foreach (var row in rows)
         {
@@ -203,7 +203,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>Builds the response to a read from the row's value, if any. Thread-safe, and never throws.</summary>
-    public static ReplicaReply ReplyOf(ReplicaRead read, ReadOnlyMemory<byte>? value, ulong purgeNumber)
+    public static ReplicaReply CreateReadResponse(ReplicaRead read, ReadOnlyMemory<byte>? value, ulong purgeNumber)
     {
         if (value is not { } bytes) return new ReplicaRecord(0, ReadOnlyMemory<byte>.Empty) { PurgeNumber = purgeNumber };
         try
@@ -261,10 +261,10 @@ internal sealed class StoreReplica
             case StoreHintsRequest keep:
                 Enqueue(caller, work, RowKey.Of(keep.Store.Key.Span));
                 break;
-            case KeepRegisterHint hint:
+            case StoreRegisterHint hint:
                 Enqueue(caller, work, RowKey.Of(hint.Key.Span));
                 break;
-            case SettleHint settle:
+            case RemoveHintRequest settle:
                 Enqueue(caller, work, RowKey.Of(settle.Key.Span));
                 break;
             case HintSettled settled:
@@ -330,7 +330,7 @@ internal sealed class StoreReplica
         else if (row.Lookup != MemoryLookup.OnDisk)
         {
             var value = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
-            _port.Respond(_readsCaller, new WorkResponse(number, ReplyOf(read, value, purge)));
+            _port.Respond(_readsCaller, new WorkResponse(number, CreateReadResponse(read, value, purge)));
         }
         else if (!_port.TryRead(_readsCaller, number, read, rowKey, purge))
         {
@@ -373,7 +373,7 @@ internal sealed class StoreReplica
         if (_current.Batch.Count == 0)
         {
             // The round changed nothing and no batch is in flight, so every row that its writes saw is already durable.
-            Committed(null);
+            OnCommitCompleted(null);
             return;
         }
 
@@ -384,7 +384,7 @@ internal sealed class StoreReplica
     /// <summary>Reports the oldest ring that any write which is not yet durable, or any future write, is checked against.</summary>
     private void ReportRing()
     {
-        if (!_isCommitting && _fence.Ring is { } ring) HasTaken?.Invoke(_next.IsEmpty ? ring.Epoch : _next.RingEpoch);
+        if (!_isCommitting && _fence.Ring is { } ring) OnRingApplied?.Invoke(_next.IsEmpty ? ring.Epoch : _next.RingEpoch);
     }
 
     /// <summary>
@@ -407,7 +407,7 @@ internal sealed class StoreReplica
         {
             Reject(caller, number, RefusalReason.Changed, "the range was written to in the meantime");
         }
-        else if (Hints is not null && Hints.HoldsAny(RowKey.TokenOf(drop.From.Span), EndOf(drop)))
+        else if (Hints is not null && Hints.HoldsAny(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)))
         {
             // The range contains fallback copies for other replicas. The drop is retried after they have been handed off.
             Reject(caller, number, RefusalReason.Changed, "the range contains hints for other replicas");
@@ -417,7 +417,7 @@ internal sealed class StoreReplica
             try
             {
                 // Close the dot epochs durably before the drop, so that no dot of a dropped record is assigned again.
-                _merge.BeforeRemovingRange(new TokenRange(RowKey.TokenOf(drop.From.Span), EndOf(drop)));
+                _merge.BeforeRemovingRange(new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)));
             }
             catch (IOException e)
             {
@@ -433,7 +433,7 @@ internal sealed class StoreReplica
     }
 
     /// <summary>The last token of a dropped range, which ends at a Merkle leaf boundary or at the end of the token space.</summary>
-    private static Token EndOf(RangeDropRequest drop) =>
+    private static Token LastTokenOf(RangeDropRequest drop) =>
         drop.Until.Length is RowKey.TokenBytes && RowKey.TokenOf(drop.Until.Span) is { Value: > 0 } until
             ? new Token(until.Value - 1)
             : new Token(ulong.MaxValue);

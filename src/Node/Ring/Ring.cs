@@ -19,7 +19,7 @@ internal sealed record OwnerList(ImmutableArray<RingMember> Owners, int Partitio
 /// </summary>
 /// <remarks>
 /// While a partition is moving, "owners" means the nodes that serve reads: the old owners, until the new ones have all data
-/// (<see cref="MovePhase"/>). Writes go to both the old and the new owners (<see cref="WriterIdsOf"/>) and need a quorum of each.
+/// (<see cref="MovePhase"/>). Writes go to both the old and the new owners (<see cref="WriteOwnerIdsOf"/>) and need a quorum of each.
 /// </remarks>
 internal sealed class Ring
 {
@@ -82,7 +82,7 @@ internal sealed class Ring
         ByName = (one, other) => string.CompareOrdinal(NameOf(one.Actor.Replica), NameOf(other.Actor.Replica)) is var order && order != 0
             ? order
             : one.Actor.Epoch.CompareTo(other.Actor.Epoch);
-        Seal = new ContextSeal(document.ContextKey.AsSpan(), [.. document.Members.Select(member => member.ReplicaId)]);
+        ContextCodec = new ContextSeal(document.ContextKey.AsSpan(), [.. document.Members.Select(member => member.ReplicaId)]);
     }
 
     /// <summary>The document that this ring was made from.</summary>
@@ -97,7 +97,7 @@ internal sealed class Ring
     public ImmutableArray<OwnerList> OwnerLists { get; }
 
     /// <summary>Seals and opens the context tokens that clients carry.</summary>
-    public ContextSeal Seal { get; }
+    public ContextSeal ContextCodec { get; }
 
     /// <summary>
     /// The names of the data centers, in the order of the owner lists; a single empty name if the ring has only one data center.
@@ -134,7 +134,7 @@ internal sealed class Ring
         var ids = new List<ulong> { (ulong)Document.Partitions.Length };
         ids.AddRange(Members.Select(member => member.ReplicaId.Value).Order());
         ids.Add(0);
-        ids.AddRange(WriterIdsOf(partition).Select(owner => owner.Value).Order());
+        ids.AddRange(WriteOwnerIdsOf(partition).Select(owner => owner.Value).Order());
         var bytes = new byte[ids.Count * sizeof(ulong)];
         for (var i = 0; i < ids.Count; i++) BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(i * sizeof(ulong)), ids[i]);
         return XxHash3.HashToUInt64(bytes);
@@ -155,7 +155,7 @@ internal sealed class Ring
     /// <summary>
     /// The replica IDs of all nodes that receive a partition's writes: its owners first, then those on the other side of a move.
     /// </summary>
-    public ImmutableArray<ReplicaId> WriterIdsOf(int partition) => _writerIds[partition];
+    public ImmutableArray<ReplicaId> WriteOwnerIdsOf(int partition) => _writerIds[partition];
 
     /// <summary>The entry of a partition in the ring document: its owners, and the phase of its move.</summary>
     public Partition PartitionAt(int partition) => Document.Partitions[partition];

@@ -145,7 +145,7 @@ internal sealed record Register
     public bool IsDuplicate(WriteId id, out RegisterResponse? result)
     {
         var own = RememberedOf(id.Source);
-        var alias = RegisterWriters.IsStamp(id) ? RememberedOf(id.Alias.Source) : null;
+        var alias = RegisterWriters.HasTimestamp(id) ? RememberedOf(id.StoredForm.Source) : null;
         result = own?.Stamp == id.Number ? own.Value.Answer : alias?.Stamp == id.Number ? alias.Value.Answer : null;
         return id.Number <= (own?.Stamp ?? ForgottenUpTo) || id.Number <= alias?.Stamp;
     }

@@ -96,7 +96,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>True if an earlier attempt of the write created a version while the key was still ordinary.</summary>
     private static bool IsAttemptOf(WriteRequest write, Sibling version) =>
         write is (Put or Delete) and { WriteId: { IsRetry: true } id }
-            && (version.WriteId.IsSameWriteAs(id) || version.WriteId.IsSameWriteAs(id.Alias));
+            && (version.WriteId.IsSameWriteAs(id) || version.WriteId.IsSameWriteAs(id.StoredForm));
 
     private WriteDone Done(WriteRequest write, RegisterResponse done)
     {

@@ -254,7 +254,7 @@ internal sealed class RegisterCoordinator
             OnFailure = otherwise,
             IntervalMilliseconds = Environment.ResendMilliseconds,
         };
-        Send(broadcast, ring.WriterIdsOf(partition).AsSpan());
+        Send(broadcast, ring.WriteOwnerIdsOf(partition).AsSpan());
     }
 
     /// <summary>Schedules an action.</summary>
@@ -291,7 +291,7 @@ internal sealed class RegisterCoordinator
     {
         if (owner == Environment.Self || _ring.MemberOf(owner) is null) return;
         var deadline = Now + Environment.DefaultTimeoutMilliseconds;
-        _port.Send(Environment.Self, ++_lastNumber, new KeepRegisterHint(key, owner), deadline, _ring.Epoch);
+        _port.Send(Environment.Self, ++_lastNumber, new StoreRegisterHint(key, owner), deadline, _ring.Epoch);
     }
 
     private bool IsOutdated(RegisterBroadcast broadcast) =>

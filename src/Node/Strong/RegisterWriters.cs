@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// Older clients count their IDs from 1 and share one writer among all in-flight writes. The receiving node therefore gives their writes a
 /// new ID, and only that node may retry them. An ID whose number is a timestamp (<see cref="WriteIdSource.NextStamp()"/>) is stored as its
-/// <see cref="WriteId.Alias"/>, so every node recognizes that write. The number of writers is bounded by the peak number of in-flight
+/// <see cref="WriteId.StoredForm"/>, so every node recognizes that write. The number of writers is bounded by the peak number of in-flight
 /// writes. Not thread-safe.
 /// </remarks>
 /// <param name="time">The clock, for stamps.</param>
@@ -33,7 +33,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     private ulong Now => HybridTimestamp.Of(time.GetUtcNow().ToUnixTimeMilliseconds()).Value;
 
     /// <summary>True if the number in a client's write ID is a timestamp.</summary>
-    public static bool IsStamp(WriteId? id) => id?.Number >= First;
+    public static bool HasTimestamp(WriteId? id) => id?.Number >= First;
 
     /// <summary>
     /// The highest stamp that a version, or an ordinary write that it replaced, can have had. The replaced writes are not stored, so this
@@ -62,7 +62,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     /// <summary>Returns a replacement ID for a write whose only attempt was rejected with <see cref="StaleWrite"/>.</summary>
     /// <param name="refused">The rejected ID.</param>
     /// <param name="forgotten">The stamp that the new ID must exceed.</param>
-    public WriteId Later(WriteId refused, ulong forgotten)
+    public WriteId NextAfter(WriteId refused, ulong forgotten)
     {
         // A write that was sent more than once may have taken effect, so a new ID could apply it twice.
         Invariant.Assert(!refused.IsRetry);

@@ -82,7 +82,7 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
         return Task.FromResult(new HintPage([.. page], rows.Count > limitRows ? rows[limitRows].Row : default));
     }
 
-    Task<ReplicaReply> IHintSide.SettleAsync(SettleHint settle, CancellationToken cancellation)
+    Task<ReplicaReply> IHintSide.SettleAsync(RemoveHintRequest settle, CancellationToken cancellation)
     {
         _hints.Settle(settle, held: 1, isOwned: true);
         _rows.Remove(Encoding.UTF8.GetString(settle.Key.Span));

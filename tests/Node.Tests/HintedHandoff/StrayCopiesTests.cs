@@ -120,7 +120,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
 
     Task<ReplicaReply> ICopySide.SettleStoresAsync(CancellationToken cancellation) => Task.FromResult<ReplicaReply>(new ReplicaStored());
 
-    Task<ReplicaReply> ICopySide.SettleAsync(SettleHint settle, CancellationToken cancellation) =>
+    Task<ReplicaReply> ICopySide.SettleAsync(RemoveHintRequest settle, CancellationToken cancellation) =>
         Task.FromResult<ReplicaReply>(new ReplicaStored());
 
     Task<ExchangeReport> IPartitionExchange.CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)

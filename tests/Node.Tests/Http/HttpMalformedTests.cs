@@ -110,8 +110,8 @@ public sealed class HttpMalformedTests(SharedCluster shared)
 
     [Theory]
     [InlineData("not base64!", "base64url")]
-    [InlineData("AQ", "damaged")]
-    [InlineData("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHw", "damaged")]
+    [InlineData("AQ", "corrupt")]
+    [InlineData("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHw", "corrupt")]
     public async Task Fabricated_context_should_return_400_bad_context(string context, string fault)
     {
         AssertNamed(await Http.PutAsync("/kv/bad-context", "x", ("X-AkkaKv-Context", context)), "BadContext", fault);

@@ -18,9 +18,9 @@ public sealed class EpochTableTests
     {
         using var directory = Opened();
         var store = directory.Epochs.OfStore(0, _ => Half);
-        store.RaisePartition(High);
+        store.AdvancePartitionEpoch(High);
         Assert.Equal((1u, 2u), (store.Of(Low), store.Of(High)));
-        store.RaisePartition(High);
+        store.AdvancePartitionEpoch(High);
         store.RaiseStore();
         Assert.Equal((4u, 4u), (store.Of(Low), store.Of(High)));
     }

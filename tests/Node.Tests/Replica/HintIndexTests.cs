@@ -113,5 +113,5 @@ public sealed class HintIndexTests
         _hints.Put(target, Token.Of(System.Text.Encoding.UTF8.GetBytes(key)), new HintValue(hash, at, 100));
 
     private HintOutcome Settle(ReplicaId target, string key, ulong hint, ulong record, ulong held) =>
-        _hints.Settle(new SettleHint(System.Text.Encoding.UTF8.GetBytes(key), target, hint, record), held, isOwned: false);
+        _hints.Settle(new RemoveHintRequest(System.Text.Encoding.UTF8.GetBytes(key), target, hint, record), held, isOwned: false);
 }

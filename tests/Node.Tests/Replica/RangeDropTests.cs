@@ -22,7 +22,7 @@ public sealed class RangeDropTests : TestKit
     public RangeDropTests()
         : base("akka.loglevel = OFF") => _store = Sys.ActorOf(StorageActor.Props(
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(1, () => 2), new HybridLogicalClock(TimeProvider.System)), TimeProvider.System,
-            hints: new HintKeeper(_hints, Self, _ => false, TimeProvider.System)));
+            hints: new HintStore(_hints, Self, _ => false, TimeProvider.System)));
 
     /// <summary>The old replica eventually drops its range, and a hinted write that lands there in the meantime survives.</summary>
     [Fact]
@@ -42,7 +42,7 @@ public sealed class RangeDropTests : TestKit
         // The target has the record, so the hint and the copy are removed, and then the range.
         var hash = _hints.HashOf(Target, Token.Of("hinted"u8));
         Assert.NotNull(hash);
-        Assert.IsType<ReplicaStored>(await AskAsync(new SettleHint(Utf8("hinted"), Target, hash.Value, hash.Value)));
+        Assert.IsType<ReplicaStored>(await AskAsync(new RemoveHintRequest(Utf8("hinted"), Target, hash.Value, hash.Value)));
         Assert.Null(await handover.RunAsync(0, [Target], CancellationToken.None));
         Assert.Empty(_engine.Scan(All.From, All.Until));
     }

@@ -146,7 +146,7 @@ public sealed class WriteRoundTests : TestKit
                 if (random.Next(3) == 0) dotRequest = dotRequest with { WriteId = dotRequest.WriteId.AsRetry() };
                 if (held[from] is not { } incoming || at == from)
                 {
-                    held[at] = replicas[at].AssignDot(held[at], dotRequest with { IsBlind = random.Next(2) == 0, Supersedes = held[from]?.Vector ?? VersionVector.Empty }).Record;
+                    held[at] = replicas[at].AssignDot(held[at], dotRequest with { SupersedesLocalVersions = random.Next(2) == 0, Supersedes = held[from]?.Vector ?? VersionVector.Empty }).Record;
                     continue;
                 }
 
@@ -166,7 +166,7 @@ public sealed class WriteRoundTests : TestKit
         Key = Encoding.UTF8.GetBytes(key),
         WriteId = _writeIds.Next(),
         Supersedes = VersionVector.Empty,
-        IsBlind = true,
+        SupersedesLocalVersions = true,
         Value = Encoding.UTF8.GetBytes(value),
     };
 

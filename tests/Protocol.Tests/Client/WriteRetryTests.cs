@@ -18,9 +18,9 @@ public sealed class WriteRetryTests
 
         var (reused, fresh) = (_pool.Take(Key), _pool.Take(Key));
 
-        Assert.Equal(done.Alias.Source, reused.Alias.Source);
+        Assert.Equal(done.StoredForm.Source, reused.StoredForm.Source);
         Assert.True(reused.Number > done.Number);
-        Assert.Distinct(new[] { reused, timedOut, inFlight, fresh }.Select(id => id.Alias.Source));
+        Assert.Distinct(new[] { reused, timedOut, inFlight, fresh }.Select(id => id.StoredForm.Source));
     }
 
     [Fact]

@@ -65,8 +65,8 @@ public sealed class LevelTests
                     if (!failed.Contains(replica)) durable.Add(replica);
                 }
 
-                Assert.Equal(Met(requirement, durable.Contains), quorum.IsEnough);
-                Assert.Equal(!Met(requirement, owner => !failed.Contains(owner)), quorum.IsImpossible);
+                Assert.Equal(Met(requirement, durable.Contains), quorum.HasQuorum);
+                Assert.Equal(!Met(requirement, owner => !failed.Contains(owner)), quorum.CannotReachQuorum);
                 Assert.Equal(durable.Order(), quorum.Durable.Order());
             }
         }, iter: 500);

@@ -22,9 +22,9 @@ public sealed class QuorumTests
         quorum.Acknowledged(A);
         quorum.Acknowledged(A);
         quorum.Acknowledged(D);
-        Assert.False(quorum.IsEnough);
+        Assert.False(quorum.HasQuorum);
         quorum.Acknowledged(C);
-        Assert.True(quorum.IsEnough);
+        Assert.True(quorum.HasQuorum);
         Assert.Equal([A, C], quorum.Durable.Order());
     }
 
@@ -33,18 +33,18 @@ public sealed class QuorumTests
     {
         var quorum = Write(required: 2);
         quorum.Failed(A);
-        Assert.False(quorum.IsImpossible);
+        Assert.False(quorum.CannotReachQuorum);
         quorum.Acknowledged(B);
         quorum.Failed(B);
-        Assert.False(quorum.IsImpossible);
+        Assert.False(quorum.CannotReachQuorum);
         quorum.Failed(C);
-        Assert.True(quorum.IsImpossible);
+        Assert.True(quorum.CannotReachQuorum);
         Assert.Equal(1, quorum.Weakest.Count);
     }
 
     [Fact]
     public void Write_that_requires_more_replicas_than_exist_should_be_impossible_immediately() =>
-        Assert.True(Write(required: 4).IsImpossible);
+        Assert.True(Write(required: 4).CannotReachQuorum);
 
     [Fact]
     public void Fallback_should_count_for_the_owner_that_its_hint_names()
@@ -58,9 +58,9 @@ public sealed class QuorumTests
         // B is already counted, so a second fallback node for B adds nothing.
         quorum.Acknowledged(E, B);
         quorum.Acknowledged(B);
-        Assert.False(quorum.IsEnough);
+        Assert.False(quorum.HasQuorum);
         quorum.Acknowledged(E, C);
-        Assert.True(quorum.IsEnough);
+        Assert.True(quorum.HasQuorum);
         Assert.Equal([A, D, E], quorum.Durable.Order());
     }
 

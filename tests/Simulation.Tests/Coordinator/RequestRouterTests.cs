@@ -76,10 +76,10 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     {
         var strong = new Ring(_ring with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
         Put();
-        Assert.False(RegisterWriters.IsStamp(_sent.Peek().Id));
+        Assert.False(RegisterWriters.HasTimestamp(_sent.Peek().Id));
         Answer(A, new StaleRing(2));
         _router.Ring = strong;
-        Assert.True(RegisterWriters.IsStamp(_sent.Dequeue().Id));
+        Assert.True(RegisterWriters.HasTimestamp(_sent.Dequeue().Id));
 
         _router.Ring = new Ring(_ring with { Epoch = 3 });
         _router.Accept(new Put(_key, "v"), 2, remaining: null);

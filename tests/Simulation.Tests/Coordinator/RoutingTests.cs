@@ -39,7 +39,7 @@ public sealed class RoutingTests
         Assert.Equal("C", CoordinatorOf(new Put(_key, "v") { Context = new byte[] { 1 } }, "C", ""));
 
     private string? CoordinatorOf(ClientRequest request, string self, string unable, string behind = "") =>
-        Routing.CoordinatorOf(_cluster.Simulation.Ring, Simulation.TokenOf(_key), request, _cluster[self].Id,
+        Routing.SelectCoordinator(_cluster.Simulation.Ring, Simulation.TokenOf(_key), request, _cluster[self].Id,
             replica => !unable.Contains(_cluster.Simulation.NodeOf(replica).Name, StringComparison.Ordinal),
             replica => behind.Contains(_cluster.Simulation.NodeOf(replica).Name, StringComparison.Ordinal)) is { } found
             ? _cluster.Simulation.NodeOf(found).Name

@@ -164,7 +164,7 @@ internal sealed class KeyHistory
     /// <summary>A context must cover exactly the writes that were known when it was issued.</summary>
     public void NoteContext(Ring ring, ReadOnlyMemory<byte> context, DotSet known, string whose)
     {
-        if (ring.Seal.Open(context, Token.Of(Encoding.UTF8.GetBytes(Key)), out var opened) != ContextVerdict.Genuine)
+        if (ring.ContextCodec.Open(context, Token.Of(Encoding.UTF8.GetBytes(Key)), out var opened) != ContextVerdict.Genuine)
             throw new SimulationFault($"{whose} has a context that fails verification.");
         Verify(opened.Vector, known, whose);
         _contexts[Convert.ToHexString(context.Span)] = known;

@@ -22,15 +22,15 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
                 Node.Disk.Write(RowKey.Of(dotRequest.Key.Span), null);
                 return request;
             case PlantedBug.BlindWriteSupersedesNothing when request is AssignDotRequest dotRequest:
-                return dotRequest with { IsBlind = false };
+                return dotRequest with { SupersedesLocalVersions = false };
             case PlantedBug.ContextSupersedesAll when request is AssignDotRequest dotRequest:
-                return dotRequest with { IsBlind = true };
+                return dotRequest with { SupersedesLocalVersions = true };
             case PlantedBug.PutEndsWhatItHasNotSeen when request is AssignDotRequest dotRequest:
-                return dotRequest with { IsBlind = dotRequest.IsBlind || dotRequest.KeepsSiblings };
-            case PlantedBug.HintRemovedForAnotherVersion when request is SettleHint settle:
+                return dotRequest with { SupersedesLocalVersions = dotRequest.SupersedesLocalVersions || dotRequest.KeepsSiblings };
+            case PlantedBug.HintRemovedForAnotherVersion when request is RemoveHintRequest settle:
                 return settle with { HintHash = Hints.HashOf(settle.Target, Token.Of(settle.Key.Span)) ?? settle.HintHash };
             case PlantedBug.HintRemovedForAnotherVersion when request is HintSettled settled:
-                return new SettleHint(settled.Key, settled.Target, Hints.HashOf(settled.Target, Token.Of(settled.Key.Span)) ?? settled.RecordHash, settled.RecordHash);
+                return new RemoveHintRequest(settled.Key, settled.Target, Hints.HashOf(settled.Target, Token.Of(settled.Key.Span)) ?? settled.RecordHash, settled.RecordHash);
             case PlantedBug.UnseenNotTold when request is ReplicaStore store:
                 return store with { AsksForUnseen = false };
             case PlantedBug.CoordinatorKeepsNoHint when request is StoreHintsRequest keep:

@@ -52,7 +52,7 @@ public sealed class PurgeCoordinatorTests
         Assert.Null(_port.ReplyTo(1));
         _coordinator.OnResponse(second, new ReplicaStored());
         var written = Assert.IsType<Written>(_port.ReplyTo(1));
-        Assert.Equal(ContextVerdict.Genuine, _ring.Seal.Open(written.Context, Token.Of(KeyBytes.Span), out var context));
+        Assert.Equal(ContextVerdict.Genuine, _ring.ContextCodec.Open(written.Context, Token.Of(KeyBytes.Span), out var context));
         Assert.Equal(1UL, context.PurgeNumber);
     }
 

@@ -73,7 +73,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
     public ReplicaRefusal? Take(string key, Record record, ulong purgeNumber, Action synced)
     {
         var token = Token.Of(Encoding.UTF8.GetBytes(key));
-        if (_world.Bug != PurgeBug.NumberNotRaised && _merge.RefusalOf(token, purgeNumber) is { } refusal) return refusal;
+        if (_world.Bug != PurgeBug.NumberNotRaised && _merge.CheckPurgeNumber(token, purgeNumber) is { } refusal) return refusal;
         Keep(key, _merge.Store(token, Held(key), record).Record!, synced);
         return null;
     }

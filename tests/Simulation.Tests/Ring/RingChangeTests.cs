@@ -92,7 +92,7 @@ public sealed class RingChangeTests
         document = document with { Partitions = [new Partition([0, 1, 2], 2) { Next = [0, 1, 3], Phase = MovePhase.Pending }, .. document.Partitions.Skip(1)] };
         var pending = new Ring(document);
         Assert.Equal([1, 2, 3], Ids(pending.OwnerIdsOf(0)));
-        Assert.Equal([1, 2, 3, 4], Ids(pending.WriterIdsOf(0)));
+        Assert.Equal([1, 2, 3, 4], Ids(pending.WriteOwnerIdsOf(0)));
         Assert.Empty(pending.FallbacksOf(0, ""));
         Assert.Equal(["1,2,3:2", "1,2,4:2"], Groups(pending.RequirementOf(0, Consistency.Default, 2, "", isWrite: true)));
         Assert.Equal(["1,2,3:2"], Groups(pending.RequirementOf(0, Consistency.Default, 2, "")));
@@ -101,7 +101,7 @@ public sealed class RingChangeTests
         var moved = new Ring(
             document with { Partitions = document.Partitions.SetItem(0, document.Partitions[0] with { Phase = MovePhase.Moved }) });
         Assert.Equal([1, 2, 4], Ids(moved.OwnerIdsOf(0)));
-        Assert.Equal([1, 2, 4, 3], Ids(moved.WriterIdsOf(0)));
+        Assert.Equal([1, 2, 4, 3], Ids(moved.WriteOwnerIdsOf(0)));
         Assert.Equal(["1,2,4:2"], Groups(moved.RequirementOf(0, Consistency.Default, 2, "")));
     }
 

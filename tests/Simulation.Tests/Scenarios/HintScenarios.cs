@@ -104,7 +104,7 @@ public sealed class HintScenarios
     public void hint_holder_becomes_owner()
     {
         var hints = new HintIndex();
-        var settle = new SettleHint(Encoding.UTF8.GetBytes(_key), _cluster["C"].Id, HintHash: 7, RecordHash: 8);
+        var settle = new RemoveHintRequest(Encoding.UTF8.GetBytes(_key), _cluster["C"].Id, HintHash: 7, RecordHash: 8);
         var token = Simulation.TokenOf(_key);
         hints.Put(settle.Target, token, new HintValue(7, 0, 100));
         Assert.Equal(new HintOutcome(RemovesHint: true, RemovesCopy: false), hints.Settle(settle, held: 8, isOwned: true));
@@ -375,14 +375,14 @@ public sealed class HintScenarios
     }
 
     /// <summary>The request that a hint holder sends to its store once the target has acknowledged the current record.</summary>
-    private SettleHint Settling(string holder, string target)
+    private RemoveHintRequest Settling(string holder, string target)
     {
         var key = Encoding.UTF8.GetBytes(_key);
         var disk = _cluster[holder].Disk;
-        return new SettleHint(key, _cluster[target].Id, disk.Hints[HintRow.Of(_cluster[target].Id, key)].RecordHash, disk.RowOf(_key)!.Record.Hash(key));
+        return new RemoveHintRequest(key, _cluster[target].Id, disk.Hints[HintRow.Of(_cluster[target].Id, key)].RecordHash, disk.RowOf(_key)!.Record.Hash(key));
     }
 
-    private void Settle(string holder, SettleHint settle)
+    private void Settle(string holder, RemoveHintRequest settle)
     {
         _cluster[holder].Replica.Handle(settle, null, DotSet.Empty, (_, _) => { });
         _cluster.Settle();

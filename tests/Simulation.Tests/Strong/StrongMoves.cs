@@ -101,7 +101,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         node.Later(AnswerMicroseconds, () => answer.TrySetResult(new ReplicaRefusal(RefusalReason.Expired, "nobody answered")));
         Simulation.Network.Send(node, other, request, async () =>
         {
-            var owners = other.Ring.WriterIdsOf(other.Ring.PartitionOf(TokenRange.Of(request.Range).First));
+            var owners = other.Ring.WriteOwnerIdsOf(other.Ring.PartitionOf(TokenRange.Of(request.Range).First));
             var isTooEarly = request is TransferQuery query && query.RingEpoch > other.Replica.TakenEpoch && bug != StrongBug.PulledBeforeFence;
             var reply = isTooEarly || !owners.Contains(other.Id)
                 ? new ReplicaRefusal(RefusalReason.StaleRing, "it does not own the partition, or its store does not use the ring with the move yet")

@@ -20,7 +20,7 @@ internal sealed class StrongRecovery(StrongRun run, string key)
     public void Recover()
     {
         var before = Simulation.Ring;
-        var holders = before.WriterIdsOf(before.PartitionOf(Simulation.TokenOf(key))).Select(Simulation.NodeOf).ToList();
+        var holders = before.WriteOwnerIdsOf(before.PartitionOf(Simulation.TokenOf(key))).Select(Simulation.NodeOf).ToList();
         Simulation.Chance.Shuffle(holders);
         var spared = Simulation.Chance.OneOf(before.Members.Where(member => member.TakesShare).ToList()).ReplicaId;
         var lost = holders.Where(node => node.Id != spared).Take(Simulation.Chance.Between(0, holders.Count)).ToList();

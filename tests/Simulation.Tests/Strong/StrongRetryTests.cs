@@ -62,7 +62,7 @@ public sealed class StrongRetryTests
 
         ClientReply Write(ulong stamp)
         {
-            var add = new Add(Key, 1) { WriteId = new WriteId(Guid.Empty, stamp).Alias };
+            var add = new Add(Key, 1) { WriteId = new WriteId(Guid.Empty, stamp).StoredForm };
             (register, var reply) = new RegisterCall(add, _ => { }).Apply(register, Now);
             return reply;
         }

@@ -48,7 +48,7 @@ internal static class ClusterScan
     private static ScanPage Page(Simulation simulation, Scan scan)
     {
         var node = simulation.Chance.OneOf(simulation.Members);
-        var coordinator = Routing.CoordinatorOf(simulation.Ring, Routing.TokenOf(scan)!.Value, scan, node.Id, _ => true, _ => false)!.Value;
+        var coordinator = Routing.SelectCoordinator(simulation.Ring, Routing.TokenOf(scan)!.Value, scan, node.Id, _ => true, _ => false)!.Value;
         ClientReply? answer = null;
         simulation.NodeOf(coordinator).Coordinate(scan, remainingMilliseconds: 1000, reply => answer = reply);
         simulation.RunUntil(() => answer is not null, "a scan completed");

@@ -31,7 +31,7 @@ internal sealed class SimCopies : IPartitionExchange
     /// <summary>A partition that this member no longer owns but still holds unhinted rows of, or null.</summary>
     public int? LeftOver => _node.Ring.Epoch == 1 || _node.Ring.MemberOf(_node.Id) is null ? null : _node.Disk.Rows.Keys
         .Select(Simulation.TokenOf).Where(token => !Hints.IsHinted(token)).Select(token => (int?)_node.Ring.PartitionOf(token))
-        .FirstOrDefault(partition => !_node.Ring.WriterIdsOf(partition!.Value).Contains(_node.Id));
+        .FirstOrDefault(partition => !_node.Ring.WriteOwnerIdsOf(partition!.Value).Contains(_node.Id));
 
     /// <summary>Sends this node's rows of a partition to its owners, then removes them.</summary>
     public Task<ReplicaRefusal?> HandOffAsync(int partition) => _copies.HandOffAsync(_node.Ring, partition, default);

@@ -105,7 +105,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld, CancellationToken cancellation) =>
         _hints.ReadAsync(from, until, Math.Min(limitRows, 2), limitBytes, isWithheld, cancellation);
 
-    public Task<ReplicaReply> SettleAsync(SettleHint settle, CancellationToken cancellation) => AskOwnAsync(settle);
+    public Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation) => AskOwnAsync(settle);
 
     /// <summary>Sends a request to the local replica.</summary>
     public Task<ReplicaReply> AskOwnAsync(ReplicaRequest request)

@@ -27,11 +27,11 @@ internal class SimStorage : IStorePort, IStoreObserver
         var merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
         _replica = new StoreReplica(this, Engine, merge, node.Time)
         {
-            Hints = new HintKeeper(Hints, node.Id, IsWriter, node.Time),
-            HasTaken = epoch => TakenEpoch = epoch,
+            Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
+            OnRingApplied = epoch => TakenEpoch = epoch,
             Observer = this,
         };
-        _replica.Use(node.Ring);
+        _replica.SetRing(node.Ring);
     }
 
     /// <summary>The ring epoch that this replica enforces for all reads and writes.</summary>
@@ -49,7 +49,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     protected Simulation Simulation => Node.Simulation;
 
     /// <summary>Adopts a newer ring once the writes already applied are durable.</summary>
-    public void Take(Ring ring) => _replica.Use(ring);
+    public void Take(Ring ring) => _replica.SetRing(ring);
 
     /// <summary>Handles a replica request.</summary>
     /// <param name="request">The request.</param>
@@ -165,7 +165,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         Write(rows, () =>
         {
             _committing = null;
-            Step(() => _replica.Committed(null));
+            Step(() => _replica.OnCommitCompleted(null));
         });
         foreach (var (key, row) in rows.Where(row => row.Key.AsSpan().StartsWith(RowKey.End)))
         {
@@ -179,12 +179,12 @@ internal class SimStorage : IStorePort, IStoreObserver
     void IStorePort.Fetch(byte[] rowKey) => AfterReading(() =>
     {
         Simulation.Checker.Sight("write set aside");
-        _replica.Fetched([new FetchedRow(rowKey, Engine.Get(rowKey))]);
+        _replica.OnRowsFetched([new FetchedRow(rowKey, Engine.Get(rowKey))]);
     });
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber)
     {
-        AfterReading(() => ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreReplica.ReplyOf(read, Engine.Get(rowKey), purgeNumber))));
+        AfterReading(() => ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreReplica.CreateReadResponse(read, Engine.Get(rowKey), purgeNumber))));
         return true;
     }
 
@@ -221,7 +221,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     /// <summary>Writes one of the replica's batches.</summary>
     protected virtual void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced) => Engine.Write(rows, synced);
 
-    private bool IsWriter(Token token) => Node.Ring.WriterIdsOf(Node.Ring.PartitionOf(token)).Contains(Node.Id);
+    private bool IsWriter(Token token) => Node.Ring.WriteOwnerIdsOf(Node.Ring.PartitionOf(token)).Contains(Node.Id);
 
     private void AfterReading(Action then) => Node.Later(
         Node.Disk.ReadMicroseconds > 0 ? Node.Disk.ReadMicroseconds : Simulation.Chance.Between(50, 5_000), () => Step(then));

@@ -49,7 +49,7 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
             range,
             run,
             ring.Document.Epoch,
-            ring.WriterIdsOf(partition),
+            ring.WriteOwnerIdsOf(partition),
             [.. ring.Members.Select(member => member.ReplicaId)],
             _candidates,
             (member, request, stop) => member == node.Self ? local.AskAsync((RepairRequest)request, stop) : send(member, request, stop),

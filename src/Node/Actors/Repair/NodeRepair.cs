@@ -74,7 +74,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         if (_node.Ring is not { } ring || 1L << (int)range.LeafBits < ring.Document.Partitions.Length) return null;
         var partition = ring.PartitionOf(TokenRange.Of(range).First);
         return ring.RangeOf(partition) == TokenRange.Of(range)
-            ? new PurgeStanding(ring.PurgeDigestOf(partition), ring.WriterIdsOf(partition).Contains(_node.Self))
+            ? new PurgeStanding(ring.PurgeDigestOf(partition), ring.WriteOwnerIdsOf(partition).Contains(_node.Self))
             : null;
     }
 }

@@ -166,7 +166,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
         if (shape.StartOf((int)Math.Min(range.FromLeaf, int.MaxValue)) is not { } start) return null;
         var partition = ring.PartitionOf(start);
         var isOwn = shape.RangeOf(partition, partitions) == new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf)
-            && ring.WriterIdsOf(partition).Contains(_node.Self);
+            && ring.WriteOwnerIdsOf(partition).Contains(_node.Self);
         // Until the stores use the ring with the move, they still accept writes whose coordinators do not know the new owner.
         if (request is TransferQuery transfer && transfer.RingEpoch > _disk.RingTaken.Epoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {transfer.RingEpoch} yet");

@@ -237,7 +237,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
             var partitions = ring.Document.Partitions.Length;
             for (var partition = 0; partition < partitions; partition++)
             {
-                if (ring.WriterIdsOf(partition).Contains(node)) continue;
+                if (ring.WriteOwnerIdsOf(partition).Contains(node)) continue;
                 var (from, until) = shape.RowsOf(shape.RangeOf(partition, partitions));
                 try
                 {

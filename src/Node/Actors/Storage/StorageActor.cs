@@ -48,7 +48,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="gate">Rejects requests while the disk cannot be trusted; null to accept all.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintKeeper? hints = null, ReplicaGate? gate = null)
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null)
     {
         _stores = stores;
         _engine = stores[index];
@@ -63,7 +63,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         {
             Hints = hints,
             Gate = gate,
-            HasTaken = taken is null ? null : epoch => taken.Note(index, epoch),
+            OnRingApplied = taken is null ? null : epoch => taken.Note(index, epoch),
         };
     }
 
@@ -83,7 +83,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintKeeper? hints = null, ReplicaGate? gate = null) =>
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null) =>
         Akka.Actor.Props.Create(() => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate));
 
     /// <inheritdoc/>
@@ -104,16 +104,16 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 _replica.Drain();
                 break;
             case Committed committed:
-                _replica.Committed(committed.Failure);
+                _replica.OnCommitCompleted(committed.Failure);
                 break;
             case Fetched fetched:
-                _replica.Fetched(fetched.Rows);
+                _replica.OnRowsFetched(fetched.Rows);
                 break;
             case ScanDone:
                 _scans--;
                 break;
             case RingChanged changed:
-                _replica.Use(changed.Ring);
+                _replica.SetRing(changed.Ring);
                 break;
             default:
                 return false;
@@ -184,7 +184,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
             var reply = failure is null
-                ? StoreReplica.ReplyOf(read, value, purge)
+                ? StoreReplica.CreateReadResponse(read, value, purge)
                 : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
             responses.Add(caller, new WorkResponse(number, reply));
         }

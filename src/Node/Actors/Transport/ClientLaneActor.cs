@@ -282,7 +282,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         // The router assigns a different write ID to writes of strong keys.
         && !(request is WriteRequest write && ring.Conflicts.IsStrong(write.Key.Span))
         && Routing.TokenOf(request) is { } token
-        && Routing.CoordinatorOf(ring, token, request, _node.Self, _isReachable, _isBehind) == _node.Self
+        && Routing.SelectCoordinator(ring, token, request, _node.Self, _isReachable, _isBehind) == _node.Self
             ? _path.CoordinatorOf(token)
             : null;
 

@@ -26,9 +26,9 @@ internal sealed class ReadOperation : Operation
         var floor = VersionVector.Empty;
         if (!_request.Context.IsEmpty)
         {
-            if (Contexts.Open(Ring, _token, _request.Context, out var context) is { } failure)
+            if (Contexts.Decode(Ring, _token, _request.Context, out var context) is { } failure)
             {
-                Finish(failure);
+                RespondAndEnd(failure);
                 return;
             }
 
@@ -54,7 +54,7 @@ internal sealed class ReadOperation : Operation
     {
         // A node that has responded may no longer own the key, and the new owners have not been read.
         Coordinator.CancelRequests(this);
-        if (Ring.Conflicts.IsStrong(_request.Key.Span)) Finish(new StaleRing(RingEpoch));
+        if (Ring.Conflicts.IsStrong(_request.Key.Span)) RespondAndEnd(new StaleRing(RingEpoch));
         else Begin();
     }
 
@@ -68,12 +68,12 @@ internal sealed class ReadOperation : Operation
             var failure = CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, visible);
             var reply = (ClientReply?)failure ?? Presenter.Read(Coordinator.Ring!, _token, visible, _read.PurgeNumber, _read.IsSloppy, now);
             if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
-            Finish(_request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply);
+            RespondAndEnd(_request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply);
             _read.RepairStale(RingEpoch);
         }
         else if (_read.IsExhausted)
         {
-            Finish(_read.NotEnough());
+            RespondAndEnd(_read.NotEnough());
         }
     }
 }

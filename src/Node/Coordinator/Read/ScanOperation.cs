@@ -53,7 +53,7 @@ internal sealed class ScanOperation : Operation
     {
         if (TokenOf(_request.Cursor) is not { } token || _request.Limit is < 1 or > 1000)
         {
-            Finish(new BadRequest("The cursor was not returned by a scan, or the limit is not between 1 and 1,000."));
+            RespondAndEnd(new BadRequest("The cursor was not returned by a scan, or the limit is not between 1 and 1,000."));
             return;
         }
 
@@ -82,7 +82,7 @@ internal sealed class ScanOperation : Operation
             }
         }
 
-        if (_pages.Count >= Required) Finish(Page(Coordinator.Environment.Time.GetUtcNow()));
+        if (_pages.Count >= Required) RespondAndEnd(Page(Coordinator.Environment.Time.GetUtcNow()));
         else SendNext();
     }
 
@@ -116,7 +116,7 @@ internal sealed class ScanOperation : Operation
             });
         }
 
-        if (_pages.Count + _waiting < Required) Finish(new NotEnoughReplicas(Required, _pages.Count + _waiting));
+        if (_pages.Count + _waiting < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting));
     }
 
     private ClientReply Page(DateTimeOffset now)

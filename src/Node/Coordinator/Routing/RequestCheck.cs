@@ -27,7 +27,7 @@ internal static class RequestCheck
     /// </summary>
     public static RequestFailure? ValidateRetry(IProtocolMessage request, Ring ring)
     {
-        if (request is not WriteRequest { WriteId.IsRetry: true } write || RegisterWriters.IsStamp(write.WriteId)) return null;
+        if (request is not WriteRequest { WriteId.IsRetry: true } write || RegisterWriters.HasTimestamp(write.WriteId)) return null;
         if (!ring.Conflicts.IsStrong(write.Key.Span)) return null;
         var majority = ring.MajorityOf(ring.PartitionOf(Token.Of(write.Key.Span)));
         return majority.TimedOut(majority.Weakest(_ => 0));

@@ -21,7 +21,7 @@ internal interface IRequestRouterPort<TClient>
 /// <param name="IsReachable">Whether writes can currently be sent to a replica.</param>
 /// <param name="IsReadable">Whether reads can currently be sent to a replica.</param>
 /// <param name="IsBehind">Whether this node still holds hints for a replica.</param>
-/// <param name="WhyNotReady">Why the node cannot serve requests; null if it can. A node without a ring is not ready.</param>
+/// <param name="CheckReadiness">Why the node cannot serve requests; null if it can. A node without a ring is not ready.</param>
 /// <param name="Time">The clock for deadlines.</param>
 /// <param name="ValueBytesLimit">The maximum size of a value.</param>
 /// <param name="Timeout">The default request timeout.</param>
@@ -31,7 +31,7 @@ internal sealed record RequestRouterEnvironment(
     Func<ReplicaId, bool> IsReachable,
     Func<ReplicaId, bool> IsReadable,
     Func<ReplicaId, bool> IsBehind,
-    Func<NotReady?> WhyNotReady,
+    Func<NotReady?> CheckReadiness,
     TimeProvider Time,
     int ValueBytesLimit,
     TimeSpan Timeout,
@@ -122,7 +122,7 @@ internal sealed class RequestRouter<TClient>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
         var failure = RequestCheck.Validate(request, _environment.ValueBytesLimit)
-            ?? _environment.WhyNotReady()
+            ?? _environment.CheckReadiness()
             ?? RequestCheck.ValidateQuorum(request, _ring!, LocalDataCenter)
             ?? RequestCheck.ValidateRule(request, _ring!)
             ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
@@ -176,9 +176,9 @@ internal sealed class RequestRouter<TClient>
                 break;
             // The strong key has seen write IDs with later timestamps. The router chose this ID and sent it only once, so it may choose a
             // later one. A client that chose its own ID gets the failure, because it may have sent the write to other nodes.
-            case StaleWrite late when routed is { IsUncertain: false, HasWriter: true }:
+            case StaleWrite late when routed is { IsUncertain: false, HasPooledWriteId: true }:
                 var write = (WriteRequest)routed.Request;
-                routed.Request = write with { WriteId = _writers.Later(write.WriteId!.Value, late.Stamp) };
+                routed.Request = write with { WriteId = _writers.NextAfter(write.WriteId!.Value, late.Stamp) };
                 Route(routed);
                 break;
             // This owner wrote nothing, and another may be able to serve the request.
@@ -240,13 +240,13 @@ internal sealed class RequestRouter<TClient>
         if (routed.IsForStrongKey is not null && write.WriteId is { IsRetry: true }) return false;
         var wasStrong = routed.IsForStrongKey == true;
         routed.IsForStrongKey = isStrong;
-        if (routed.HasWriter) return true;
+        if (routed.HasPooledWriteId) return true;
 
         // A strong key deduplicates by (writer, timestamp). If the client's ID has no timestamp, borrow one from this node's pool.
-        routed.HasWriter = isStrong && !RegisterWriters.IsStamp(write.WriteId);
-        if (routed.HasWriter) routed.Request = write with { WriteId = _writers.Take() };
+        routed.HasPooledWriteId = isStrong && !RegisterWriters.HasTimestamp(write.WriteId);
+        if (routed.HasPooledWriteId) routed.Request = write with { WriteId = _writers.Take() };
         // Otherwise convert the client's ID to the form that a strong key stores, or back if the key is no longer strong.
-        else if (isStrong || wasStrong) routed.Request = write with { WriteId = write.WriteId!.Value.Alias };
+        else if (isStrong || wasStrong) routed.Request = write with { WriteId = write.WriteId!.Value.StoredForm };
         // An ordinary key accepts any ID.
         else if (write.WriteId is null) routed.Request = write with { WriteId = _environment.WriteIds.Next() };
         return true;
@@ -267,9 +267,9 @@ internal sealed class RequestRouter<TClient>
             return;
         }
 
-        while (CoordinatorOf(routed) is { } target)
+        while (SelectCoordinator(routed) is { } target)
         {
-            routed.Target = TryReadLocally(routed, target) ? _environment.Self : target;
+            routed.Target = PrepareLocalRead(routed, target) ? _environment.Self : target;
             routed.IsPending = _port.TrySend(routed);
             if (routed.IsPending) return;
             (routed.Tried ??= []).Add(routed.Target);
@@ -279,10 +279,10 @@ internal sealed class RequestRouter<TClient>
         if (routed.Failure is not StaleRing stale || stale.RingEpoch <= _ring.Epoch) Finish(routed, NoCoordinatorLeft(routed));
     }
 
-    private ReplicaId? CoordinatorOf(RoutedRequest<TClient> routed)
+    private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
     {
         _routing = routed;
-        return Routing.CoordinatorOf(
+        return Routing.SelectCoordinator(
             _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
             // all owners, so after a few have failed the next would fail too.
@@ -290,7 +290,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
-    private bool TryReadLocally(RoutedRequest<TClient> routed, ReplicaId coordinator)
+    private bool PrepareLocalRead(RoutedRequest<TClient> routed, ReplicaId coordinator)
     {
         if (routed.Request is not Get get) return false;
         var self = _environment.Self;
@@ -351,7 +351,7 @@ internal sealed class RequestRouter<TClient>
     private void Finish(RoutedRequest<TClient> routed, ClientReply reply)
     {
         _inFlight.Remove(routed.Number);
-        if (routed.HasWriter) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
+        if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
         _port.Reply(routed.Client, reply);

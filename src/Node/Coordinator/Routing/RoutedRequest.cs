@@ -20,7 +20,7 @@ internal sealed class RoutedRequest<TClient>
     public bool? IsForStrongKey { get; set; }
 
     /// <summary>True if the write's ID was borrowed from the router's <see cref="RegisterWriters"/> and must be returned.</summary>
-    public bool HasWriter { get; set; }
+    public bool HasPooledWriteId { get; set; }
 
     /// <summary>Monotonic milliseconds.</summary>
     public required long ReceivedAt { get; init; }

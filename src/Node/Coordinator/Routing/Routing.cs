@@ -19,7 +19,7 @@ internal static class Routing
     /// <param name="isEligible">Whether a replica is reachable and has not already rejected this request.</param>
     /// <param name="isBehind">Whether an owner is catching up. It is skipped while its data center has another eligible owner.</param>
     /// <param name="isOwnersOnly">True to exclude fallback nodes.</param>
-    public static ReplicaId? CoordinatorOf(
+    public static ReplicaId? SelectCoordinator(
         Ring ring,
         Token token,
         IProtocolMessage request,

@@ -8,7 +8,8 @@ namespace AkkaKv.Node;
 /// <para>Each owner has a slot, and the write succeeds when W slots are filled. If an owner is unreachable, rejects the write or is slow, a
 /// fallback node (the next node in the preference list) fills its slot and stores a hint, so that the write is replayed to the owner later.
 /// If no fallback node is left or time runs out, the local replica stores the hint, which does not fill the slot.</para>
-/// <para>After the response, replication continues until every owner has the write or a durable hint (<see cref="IsCovered"/>).</para>
+/// <para>After the response, replication continues until every owner has the write or a durable hint
+/// (<see cref="IsWrittenOrHinted"/>).</para>
 /// <para>An unreachable owner is replaced at once. A slow owner is replaced only while the write is short of W, because a node that is
 /// merely slow needs no hints (scylladb#4191). If it acknowledges later, its hint is withdrawn.</para>
 /// <para>A coordinator that is not an owner acts as the fallback for the first owner that needs one. It stores its copy with hints for all
@@ -36,7 +37,7 @@ internal sealed class Replication
     private ulong _pending;
 
     /// <summary>Owners that have the write or a durable hint.</summary>
-    private ulong _covered;
+    private ulong _writtenOrHinted;
 
     /// <summary>Owners that have acknowledged the write.</summary>
     private ulong _acknowledged;
@@ -69,7 +70,7 @@ internal sealed class Replication
         _ring = ring;
         _partition = ring.PartitionOf(write.Token);
         _key = write.Key;
-        _owners = ring.WriterIdsOf(_partition);
+        _owners = ring.WriteOwnerIdsOf(_partition);
         Invariant.Assert(_owners.Length <= 64);
 
         // While a key is becoming strong, every write must reach a majority of its owners, whatever the client requested.
@@ -101,7 +102,7 @@ internal sealed class Replication
     }
 
     /// <summary>True once W slots are filled.</summary>
-    public bool IsEnough => _tally.IsEnough;
+    public bool HasQuorum => _tally.HasQuorum;
 
     /// <summary>
     /// True while the quorum depends on fallback nodes and an owner's response is pending. Only that owner can report earlier writes,
@@ -117,13 +118,13 @@ internal sealed class Replication
         _requirement.Groups.All(group => group.Count(owner => (_acknowledged & Bit(_owners.IndexOf(owner))) != 0) >= group.Required);
 
     /// <summary>True once W slots can no longer be filled.</summary>
-    public bool IsImpossible => _tally.IsImpossible;
+    public bool CannotReachQuorum => _tally.CannotReachQuorum;
 
     /// <summary>True once each owner has the write or a durable hint, or no node is left to store its hint.</summary>
-    public bool IsCovered => _covered == All;
+    public bool IsWrittenOrHinted => _writtenOrHinted == All;
 
     /// <summary>True once all owners are covered and none can still acknowledge, which would withdraw its hint.</summary>
-    public bool IsDone => IsCovered && _pending == 0;
+    public bool IsDone => IsWrittenOrHinted && _pending == 0;
 
     public RequestTimeout TimedOut() => _requirement.TimedOut(_tally.Weakest);
 
@@ -139,13 +140,13 @@ internal sealed class Replication
     private static ulong Bit(int slot) => 1UL << slot;
 
     /// <summary>The failure for the client if too few nodes are reachable to fill W slots; otherwise null.</summary>
-    public NotEnoughReplicas? Shortfall()
+    public NotEnoughReplicas? CheckAvailability()
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
-        return _requirement.Unreachable(IsReachable) is not { } shortfall ? null : _isStrict ? shortfall : ShortfallWithFallbacks();
+        return _requirement.Unreachable(IsReachable) is not { } shortfall ? null : _isStrict ? shortfall : CheckAvailabilityWithFallbacks();
     }
 
-    private NotEnoughReplicas? ShortfallWithFallbacks()
+    private NotEnoughReplicas? CheckAvailabilityWithFallbacks()
     {
         var left = (IsOwner ? 0 : 1) + _ring.FallbacksOf(_partition, DataCenterOf(Self)).Count(member =>
             member.ReplicaId != Self && _coordinator.Environment.IsReachable(member.ReplicaId));
@@ -227,7 +228,7 @@ internal sealed class Replication
         var isStored = reply is ReplicaStored;
         if (_hintRequests is not null && HintRequestOf(number) is var index and >= 0)
         {
-            if (isStored) _covered |= _hintRequests[index].Owners;
+            if (isStored) _writtenOrHinted |= _hintRequests[index].Owners;
             else _hintedLater &= ~_hintRequests[index].Owners;
             _hintRequests.RemoveAt(index);
         }
@@ -268,7 +269,7 @@ internal sealed class Replication
     }
 
     /// <summary>Makes the local replica store hints for all owners that are not covered.</summary>
-    public void StoreHints() => StoreHints(All & ~_covered & ~_hintedLater);
+    public void StoreHints() => StoreHints(All & ~_writtenOrHinted & ~_hintedLater);
 
     private int HintRequestOf(ulong number) => _hintRequests!.FindIndex(request => request.Number == number);
 
@@ -282,12 +283,12 @@ internal sealed class Replication
     {
         _pending &= ~Bit(slot);
         _acknowledged |= Bit(slot);
-        _covered |= Bit(slot);
+        _writtenOrHinted |= Bit(slot);
         _filled |= Bit(slot);
         _tally.Acknowledged(_owners[slot]);
         if (_owners[slot] == Self)
         {
-            _covered |= _hintedWithWrite;
+            _writtenOrHinted |= _hintedWithWrite;
             return;
         }
 
@@ -310,7 +311,7 @@ internal sealed class Replication
     /// <summary>This coordinator is not an owner, and has synced its copy with hints for all owners.</summary>
     private void OnLocalCopyDurable()
     {
-        _covered |= _hintedWithWrite;
+        _writtenOrHinted |= _hintedWithWrite;
         _isLocalCopyDurable = true;
         FillLocalSlot();
     }
@@ -326,7 +327,7 @@ internal sealed class Replication
     private void OnLocalWriteFailed()
     {
         _hasLocalWriteFailed = true;
-        var lost = (_hintedWithWrite | _hintedLater) & ~_covered;
+        var lost = (_hintedWithWrite | _hintedLater) & ~_writtenOrHinted;
         _hintedWithWrite = 0;
         for (var slot = 0; slot < _owners.Length; slot++)
         {
@@ -343,7 +344,7 @@ internal sealed class Replication
             return;
         }
 
-        _covered |= Bit(fallback.Slot);
+        _writtenOrHinted |= Bit(fallback.Slot);
         _filled |= Bit(fallback.Slot);
         if (!_isStrict) _tally.Acknowledged(fallback.Node, _owners[fallback.Slot]);
     }
@@ -352,7 +353,7 @@ internal sealed class Replication
     private void Replace(int slot)
     {
         var bit = Bit(slot);
-        if ((_filled & bit) != 0 || (_operation.HasResponded && (_covered & bit) != 0)) return;
+        if ((_filled & bit) != 0 || (_operation.HasResponded && (_writtenOrHinted & bit) != 0)) return;
         if (CanFillLocally(slot))
         {
             _localSlot = slot;
@@ -394,7 +395,7 @@ internal sealed class Replication
         {
             // No node is left to store hints. Anti-entropy will repair the owners that missed the write.
             _coordinator.Environment.Meters.HintsNotStored.Add(targets.Count);
-            _covered |= owners;
+            _writtenOrHinted |= owners;
             return;
         }
 
@@ -407,12 +408,12 @@ internal sealed class Replication
     private ReplicaId? NextFallback(int slot)
     {
         if (_isStrict) return null;
-        var localDataCenter = DataCenterOf(_owners[slot]);
+        var ownerDataCenter = DataCenterOf(_owners[slot]);
         var isNeeded = !_operation.HasResponded && _requirement.Groups.Any(group => group.Owners.Contains(_owners[slot]));
-        foreach (var member in _ring.FallbacksOf(_partition, localDataCenter))
+        foreach (var member in _ring.FallbacksOf(_partition, ownerDataCenter))
         {
             var node = member.ReplicaId;
-            if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != localDataCenter)) continue;
+            if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != ownerDataCenter)) continue;
             if (_fallbacks?.Exists(fallback => fallback.Node == node) != true && _coordinator.Environment.IsReachable(node)) return node;
         }
 

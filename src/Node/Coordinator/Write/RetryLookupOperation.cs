@@ -15,12 +15,12 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
 
     /// <summary>True for a retry whose write ID has a timestamp, in a cluster that has ever had strong keys.</summary>
     public static bool IsNeeded(WriteRequest request, Ring current) =>
-        request.WriteId is { IsRetry: true } id && RegisterWriters.IsStamp(id)
+        request.WriteId is { IsRetry: true } id && RegisterWriters.HasTimestamp(id)
         && current.Document.Features.Contains(NodeFeature.StrongKeys);
 
     public override void Begin()
     {
-        var call = new RegisterCall(write, Finish, register => StrongOperation.ContextOf(Ring, _token, register))
+        var call = new RegisterCall(write, RespondAndEnd, register => StrongOperation.ContextOf(Ring, _token, register))
         {
             Deadline = Coordinator.Now + ((Deadline - Coordinator.Now) / 2),
         };
@@ -42,7 +42,7 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
     private void Write()
     {
         var current = Coordinator.Ring!;
-        if (RingFence.ChangedIn(current, Tokens) > RingEpoch) Finish(new StaleRing(current.Epoch));
+        if (RingFence.ChangedIn(current, Tokens) > RingEpoch) RespondAndEnd(new StaleRing(current.Epoch));
         else Coordinator.Continue(this, new WriteOperation(Coordinator, Ticket, current, Deadline, write));
     }
 }

@@ -18,7 +18,7 @@ internal sealed class UnseenVersions
     private int _attemptsLeft = MaxAttempts;
 
     /// <summary>The dot that the next one replaces; the default until <see cref="Take"/> is called.</summary>
-    public Dot FirstDot { get; private set; }
+    public Dot PreviousDot { get; private set; }
 
     public bool HasAttemptsLeft => _attemptsLeft > 0;
 
@@ -51,7 +51,7 @@ internal sealed class UnseenVersions
         _attemptsLeft = isComplete ? 0 : _attemptsLeft - 1;
         foreach (var sibling in written.Siblings)
         {
-            if (sibling.WriteId.IsSameWriteAs(id)) FirstDot = sibling.Dot;
+            if (sibling.WriteId.IsSameWriteAs(id)) PreviousDot = sibling.Dot;
         }
 
         var taken = _versions;

@@ -36,7 +36,7 @@ internal readonly struct WriteIntent
     /// <summary>
     /// True if the write must supersede every write acknowledged before it began, even those that its client has not read.
     /// </summary>
-    public bool ReplacesAll => !IsConditional && Policy switch
+    public bool SupersedesAcknowledgedWrites => !IsConditional && Policy switch
     {
         ConflictPolicy.LastWriteWins => true,
         ConflictPolicy.KeepConcurrent => false,
@@ -46,9 +46,9 @@ internal readonly struct WriteIntent
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>
     /// <param name="observed">What the coordinator has read from other replicas.</param>
-    /// <param name="firstDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
+    /// <param name="previousDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
     /// <param name="clocks">The clock for expiration times.</param>
-    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot firstDot, ClockWatch clocks)
+    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot previousDot, ClockWatch clocks)
     {
         var put = Request as Put;
         return new AssignDotRequest
@@ -61,12 +61,12 @@ internal readonly struct WriteIntent
 
             // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes
             // them.
-            IsBlind = ReplacesAll || Policy == ConflictPolicy.LastWriteWins,
+            SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
             KeepsSiblings = KeepsSiblings,
             ExpiredBy = clocks.CanCheckExpiry ? clocks.PhysicalMilliseconds : null,
             IsConditional = IsConditional,
-            ReplacesAll = ReplacesAll,
-            FirstDot = firstDot,
+            SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
+            PreviousDot = previousDot,
             IsTombstone = put is null,
             Value = put?.Value ?? ReadOnlyMemory<byte>.Empty,
             ContentType = put?.ContentType ?? "",

@@ -127,7 +127,7 @@ internal sealed class WriteOperation : Operation
         {
             case State.AssigningDot when _assigned is null && !Coordinator.IsBackgroundFull: AwaitLateDot(); break;
             case State.Reading or State.AssigningDot or State.AwaitingRing: Fail(TimedOut()); break;
-            case State.AwaitingLateDot: Coordinator.End(this); break;
+            case State.AwaitingLateDot: Coordinator.EndBackground(this); break;
             case State.Replicating: Respond(TimedOut()); break;
             case State.AwaitingStragglers or State.StoringHints: StoreHints(); break;
         }
@@ -136,7 +136,7 @@ internal sealed class WriteOperation : Operation
     public override void OnStaleRing()
     {
         if (_state is State.AssigningDot or State.AwaitingRing) AwaitRing();
-        else if (_state == State.AwaitingLateDot) Coordinator.End(this);
+        else if (_state == State.AwaitingLateDot) Coordinator.EndBackground(this);
     }
 
     protected override void OnRingChanged()
@@ -163,13 +163,13 @@ internal sealed class WriteOperation : Operation
     public override void Begin()
     {
         Invariant.Assert(_state == State.Validating);
-        var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? OpenContext() ?? _replication.Shortfall();
-        if (failure is not null) Finish(failure);
+        var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? DecodeContext() ?? _replication.CheckAvailability();
+        if (failure is not null) RespondAndEnd(failure);
         else if (NeedsRead()) Read();
         else AssignDot();
     }
 
-    private RequestFailure? OpenContext()
+    private RequestFailure? DecodeContext()
     {
         if (!_write.HasContext)
         {
@@ -177,7 +177,7 @@ internal sealed class WriteOperation : Operation
             return null;
         }
 
-        if (Contexts.Open(Ring, _write.Token, _write.Request.Context, out var context) is { } failure) return failure;
+        if (Contexts.Decode(Ring, _write.Token, _write.Request.Context, out var context) is { } failure) return failure;
         _supersedes = context.Vector;
         return null;
     }
@@ -189,7 +189,7 @@ internal sealed class WriteOperation : Operation
     private bool NeedsRead() =>
         _write.IsConditional
         || NeedsLatestTimestamp()
-        || (_supersedes is null && (_write.Request is Delete || MayMissWrites()));
+        || (_supersedes is null && (_write.Request is Delete || MayHaveMissedWrites()));
 
     /// <summary>
     /// Under last-write-wins, the new timestamp must exceed that of every superseded version. No clock can guarantee that, so versions that
@@ -198,7 +198,7 @@ internal sealed class WriteOperation : Operation
     private bool NeedsLatestTimestamp() => _write.Policy == ConflictPolicy.LastWriteWins && (_write.HasContext || _owners[0] != Self);
 
     /// <summary>True if another node may have coordinated writes of this key that have not arrived here yet.</summary>
-    private bool MayMissWrites()
+    private bool MayHaveMissedWrites()
     {
         if (!_owners.Contains(Self) || Environment.IsCatchingUp(_write.Token)) return true;
 
@@ -207,7 +207,7 @@ internal sealed class WriteOperation : Operation
         if (partition.Phase == MovePhase.Moved && Ring.Document.Members[partition.Owners[0]].ReplicaId != Self) return true;
 
         // The usual coordinator was skipped because it is catching up, but other routers may still be using it.
-        return Routing.CoordinatorOf(Ring, _write.Token, _write.Request, Self, Environment.IsReachable, isBehind: _ => false) != Self;
+        return Routing.SelectCoordinator(Ring, _write.Token, _write.Request, Self, Environment.IsReachable, isBehind: _ => false) != Self;
     }
 
     // 2. Reading
@@ -239,12 +239,12 @@ internal sealed class WriteOperation : Operation
         var observed = Observed.Record;
         if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
         {
-            Finish(failure);
+            RespondAndEnd(failure);
         }
         else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && observed is null)
         {
             // R replicas have no record, so a tombstone would supersede nothing.
-            Finish(WriteResponses.NothingToDelete(Ring, _write, _read.Counted));
+            RespondAndEnd(WriteResponses.NothingToDelete(Ring, _write, _read.Counted));
         }
         else
         {
@@ -300,7 +300,7 @@ internal sealed class WriteOperation : Operation
     }
 
     private AssignDotRequest CreateDotRequest() =>
-        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, Observed, _unseen?.FirstDot ?? default, Environment.Clocks);
+        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, Observed, _unseen?.PreviousDot ?? default, Environment.Clocks);
 
     private void OnDotResponse(ReplicaReply reply)
     {
@@ -345,7 +345,7 @@ internal sealed class WriteOperation : Operation
     private void RetryAssignDot()
     {
         // The version that satisfied the condition may have expired in the meantime.
-        if (_write.IsConditional && CheckCondition(Environment.Time.GetUtcNow()) is { } failure) Finish(failure);
+        if (_write.IsConditional && CheckCondition(Environment.Time.GetUtcNow()) is { } failure) RespondAndEnd(failure);
         else AssignDot();
     }
 
@@ -366,7 +366,7 @@ internal sealed class WriteOperation : Operation
         }
         else if (reply is ReplicaRefusal)
         {
-            Coordinator.End(this);
+            Coordinator.EndBackground(this);
         }
     }
 
@@ -377,7 +377,7 @@ internal sealed class WriteOperation : Operation
         _owners = Ring.OwnerIdsOf(Ring.PartitionOf(_write.Token));
         _replication = new Replication(Coordinator, this, Ring, _write)
         {
-            CollectsUnseen = _write.ReplacesAll && (_unseen?.HasAttemptsLeft ?? true),
+            CollectsUnseen = _write.SupersedesAcknowledgedWrites && (_unseen?.HasAttemptsLeft ?? true),
         };
     }
 
@@ -428,13 +428,14 @@ internal sealed class WriteOperation : Operation
     {
         // Versions that arrived here after the dot was assigned are unseen too. The other replicas cannot report them, because they
         // receive them in the same record as the write.
-        if (_write.ReplacesAll && reply is ReplicaRecord { Hash: not 0 } local) (_unseen ??= new()).AddLocal(local, _assigned!.Record);
+        if (_write.SupersedesAcknowledgedWrites && reply is ReplicaRecord { Hash: not 0 } local)
+            (_unseen ??= new()).AddLocal(local, _assigned!.Record);
         _purgeResends!.Resend(reply, _replication);
     }
 
     private void ReplaceSlowReplica()
     {
-        if (!_replication.IsEnough && !Coordinator.IsBusy) _replication.ReplaceSlowReplica(SlowAfterMilliseconds());
+        if (!_replication.HasQuorum && !Coordinator.IsBusy) _replication.ReplaceSlowReplica(SlowAfterMilliseconds());
         Advance();
     }
 
@@ -455,10 +456,10 @@ internal sealed class WriteOperation : Operation
         Invariant.Assert(_assigned is not null && HasResponded == (_state != State.Replicating));
         switch (_state)
         {
-            case State.Replicating when _replication.IsEnough: OnQuorum(); break;
-            case State.Replicating when _replication.IsImpossible: Respond(TimedOut()); break;
-            case State.AwaitingStragglers when _replication.IsDone: Coordinator.End(this); break;
-            case State.StoringHints when _replication.IsCovered: Coordinator.End(this); break;
+            case State.Replicating when _replication.HasQuorum: OnQuorum(); break;
+            case State.Replicating when _replication.CannotReachQuorum: Respond(TimedOut()); break;
+            case State.AwaitingStragglers when _replication.IsDone: Coordinator.EndBackground(this); break;
+            case State.StoringHints when _replication.IsWrittenOrHinted: Coordinator.EndBackground(this); break;
         }
     }
 
@@ -467,7 +468,7 @@ internal sealed class WriteOperation : Operation
         if (_replication.MayReportUnseen(SlowAfterMilliseconds())) return;
 
         // The record has a dot from a new member. The response's context can only be encoded once this node's ring lists that member.
-        if (!Coordinator.Ring!.Seal.Knows(_assigned!.Record.Vector)) return;
+        if (!Coordinator.Ring!.ContextCodec.Knows(_assigned!.Record.Vector)) return;
 
         if (_unseen is not { MustSupersede: true })
             Respond(WriteResponses.Success(Coordinator.Ring, _write, _assigned, _siblingWarning, _replication));
@@ -494,11 +495,11 @@ internal sealed class WriteOperation : Operation
     private void Respond(ClientReply reply)
     {
         Invariant.Assert(_state == State.Replicating);
-        Invariant.Assert(reply is RequestTimeout || _replication.IsEnough);
+        Invariant.Assert(reply is RequestTimeout || _replication.HasQuorum);
         _state = State.AwaitingStragglers;
         Coordinator.Respond(this, reply);
         Deadline = Math.Max(Deadline, _sentAt + Environment.HintAfterMilliseconds);
-        if (_replication.IsDone) Coordinator.End(this);
+        if (_replication.IsDone) Coordinator.EndBackground(this);
         else if (Coordinator.IsBackgroundFull || Coordinator.Now >= Deadline) StoreHints();
     }
 
@@ -510,7 +511,7 @@ internal sealed class WriteOperation : Operation
         {
             // The local replica cannot store the hints. Anti-entropy will repair the replicas that missed the write.
             Environment.Meters.HintsNotStored.Add(1);
-            Coordinator.End(this);
+            Coordinator.EndBackground(this);
             return;
         }
 
@@ -528,7 +529,7 @@ internal sealed class WriteOperation : Operation
     {
         if (_assigned is null)
         {
-            Finish(failure);
+            RespondAndEnd(failure);
             return;
         }
 
@@ -544,8 +545,8 @@ internal sealed class WriteOperation : Operation
     /// <summary>The key has become strong, so its replicas no longer accept ordinary writes.</summary>
     private void AbandonForStrongKey()
     {
-        if (HasResponded) Coordinator.End(this);
-        else if (_assigned is null && _state != State.AssigningDot) Finish(new StaleRing(RingEpoch));
-        else Finish(TimedOut());
+        if (HasResponded) Coordinator.EndBackground(this);
+        else if (_assigned is null && _state != State.AssigningDot) RespondAndEnd(new StaleRing(RingEpoch));
+        else RespondAndEnd(TimedOut());
     }
 }

@@ -29,7 +29,7 @@ internal sealed class WriteTally
     public IEnumerable<ReplicaId> Durable => _durable.OfType<ReplicaId>();
 
     /// <summary>True once every group has its quorum.</summary>
-    public bool IsEnough
+    public bool HasQuorum
     {
         get
         {
@@ -43,7 +43,7 @@ internal sealed class WriteTally
     }
 
     /// <summary>True once some group can no longer reach its quorum.</summary>
-    public bool IsImpossible
+    public bool CannotReachQuorum
     {
         get
         {

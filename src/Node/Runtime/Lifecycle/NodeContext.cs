@@ -46,7 +46,7 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     /// True if this node is an old or new owner of the token's partition, or if there is no ring yet. Otherwise, any rows that the node has
     /// for the token are held for other nodes.
     /// </summary>
-    public bool IsWriter(Token token) => _ring is not { } ring || ring.WriterIdsOf(ring.PartitionOf(token)).Contains(self);
+    public bool IsWriter(Token token) => _ring is not { } ring || ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Contains(self);
 
     /// <summary>The token range of the partition that holds a token; all tokens while there is no ring.</summary>
     public TokenRange PartitionAround(Token token) => _ring is { } ring ? ring.RangeOf(ring.PartitionOf(token)) : TokenRange.All;

@@ -25,7 +25,7 @@ internal sealed record StoreHintsRequest(ReplicaStore Store, IReadOnlyList<Repli
 /// <param name="Target">The hint's target, or the default to remove a fallback copy that has no hint.</param>
 /// <param name="HintHash">The hash in the hint, which was read before the record.</param>
 /// <param name="RecordHash">The hash of the acknowledged record; 0 if there was none to send.</param>
-internal sealed record SettleHint(ReadOnlyMemory<byte> Key, ReplicaId Target, ulong HintHash, ulong RecordHash) : ReplicaRequest
+internal sealed record RemoveHintRequest(ReadOnlyMemory<byte> Key, ReplicaId Target, ulong HintHash, ulong RecordHash) : ReplicaRequest
 {
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);
@@ -36,7 +36,7 @@ internal sealed record SettleHint(ReadOnlyMemory<byte> Key, ReplicaId Target, ul
 /// <param name="self">This node, which needs no hint.</param>
 /// <param name="isOwned">Whether this node is or is becoming a replica of a token, in which case the record outlives its hints.</param>
 /// <param name="time">The clock that timestamps hints.</param>
-internal sealed class HintKeeper(HintIndex index, ReplicaId self, Func<Token, bool> isOwned, TimeProvider time)
+internal sealed class HintStore(HintIndex index, ReplicaId self, Func<Token, bool> isOwned, TimeProvider time)
 {
     /// <summary>True if there are hints for any of these tokens.</summary>
     public bool HoldsAny(Token first, Token last) => index.AnyIn(first, last);
@@ -47,7 +47,7 @@ internal sealed class HintKeeper(HintIndex index, ReplicaId self, Func<Token, bo
     /// <param name="target">The replica that may be missing the record.</param>
     /// <param name="record">The record as of this commit.</param>
     /// <param name="recordBytes">The record's size.</param>
-    public void Keep(CommitRound round, ReadOnlyMemory<byte> key, ReplicaId target, Record record, int recordBytes)
+    public void Store(CommitRound round, ReadOnlyMemory<byte> key, ReplicaId target, Record record, int recordBytes)
     {
         if (target == default || target == self) return;
         var token = Token.Of(key.Span);
@@ -60,7 +60,7 @@ internal sealed class HintKeeper(HintIndex index, ReplicaId self, Func<Token, bo
     /// <param name="row">The key's row, already loaded.</param>
     /// <param name="settle">The record that the target has acknowledged.</param>
     /// <param name="merge">Closes dot epochs before a record is removed.</param>
-    public void Settle(CommitRound round, RoundRow row, SettleHint settle, RecordMerge merge)
+    public void Remove(CommitRound round, RoundRow row, RemoveHintRequest settle, RecordMerge merge)
     {
         var token = Token.Of(settle.Key.Span);
         var record = row.Record;

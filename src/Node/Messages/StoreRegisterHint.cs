@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Target">The replica that missed a write.</param>
-internal sealed record KeepRegisterHint(ReadOnlyMemory<byte> Key, ReplicaId Target) : ReplicaRequest
+internal sealed record StoreRegisterHint(ReadOnlyMemory<byte> Key, ReplicaId Target) : ReplicaRequest
 {
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);
