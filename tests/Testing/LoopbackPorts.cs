@@ -59,9 +59,9 @@ public static class LoopbackPorts
                 _firstOfBlock = First + (block * BlockPorts);
                 return;
             }
-            catch (IOException)
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                // Another process holds this block.
+                // Another process holds this block, or another user owns its lock file.
             }
         }
 

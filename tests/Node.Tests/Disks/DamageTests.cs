@@ -5,6 +5,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Bit flips on one node's disk: every read returns the right value, and the disk is repaired from the other replicas.</summary>
+[Trait("Category", "Slow")]
 public sealed class DamageTests
 {
     private const int Keys = 60;

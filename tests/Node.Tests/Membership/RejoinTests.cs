@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Downed nodes rejoin with their data, and their listeners stay open throughout.</summary>
+[Trait("Category", "Slow")]
 public sealed class RejoinTests
 {
     private const string Hocon = "akkakv.rejoin.stagger = 100ms";

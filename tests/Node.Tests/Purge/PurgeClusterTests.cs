@@ -7,6 +7,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Purges in a real cluster, from a client's delete to the removal in every store.</summary>
+[Trait("Category", "Slow")]
 public sealed class PurgeClusterTests
 {
     private const string Fast = """

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Repair jobs in real clusters, with scripted exchanges.</summary>
+[Trait("Category", "Slow")]
 public sealed class RepairClusterTests
 {
     private const int Partitions = 8;

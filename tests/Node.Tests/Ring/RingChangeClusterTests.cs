@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Members join, leave and are replaced in a running cluster, and their data moves accordingly.</summary>
+[Trait("Category", "Slow")]
 public sealed class RingChangeClusterTests
 {
     private const int Keys = 100;

@@ -30,6 +30,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BugsSeenFromOutside))]
+    [Trait("Category", "Slow")]
     public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
     [Fact]

@@ -20,6 +20,7 @@ public sealed class RuleTests(ITestOutputHelper output)
     [Theory]
     [InlineData(nameof(RuleBug.StrongAtOnce))]
     [InlineData(nameof(RuleBug.RetryGetsNewId))]
+    [Trait("Category", "Slow")]
     public void Planted_bug_should_be_found(string name) =>
         Seeds.Find(output, name, (1, SeedsForBugs), seed => RuleRun.Run(seed, Enum.Parse<RuleBug>(name)));
 }

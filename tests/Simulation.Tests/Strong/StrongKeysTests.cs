@@ -20,6 +20,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bugs))]
+    [Trait("Category", "Slow")]
     public void Planted_bug_should_be_found(string name) =>
         Seeds.Find(output, name, (1, Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs), seed => StrongRun.Run(seed, Enum.Parse<StrongBug>(name)));
 }
