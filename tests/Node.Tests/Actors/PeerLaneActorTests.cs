@@ -212,6 +212,8 @@ public sealed class PeerLaneActorTests : TestKit
     {
         Open();
         Work(1);
+        // Otherwise a tick that is already queued could see the new time and close the lane before the request is sent.
+        ExpectItems();
         _node.Time.Advance(TimeSpan.FromSeconds(3));
 
         LostByAll();

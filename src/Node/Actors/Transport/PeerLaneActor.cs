@@ -24,8 +24,8 @@ namespace AkkaKv.Node;
 /// ConnectionMade, ConnectionNotMade              the result of that attempt
 /// LaneRefused         closes the outbound direction, and may stop this node
 /// LaneWork            a request for the peer     -> the peer's response, or a rejection from this lane
-/// Answer              a response for the peer
-/// Batch               of LaneWork or Answer
+/// WorkResponse        a response for the peer
+/// Batch               of LaneWork or WorkResponse
 /// LanePump            sends the messages queued in this event loop iteration
 /// LaneAck             frees capacity for more frames
 /// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
