@@ -15,6 +15,8 @@ internal sealed record ServerKind(
     /// <summary>Runs anti-entropy 120 times as often as the default.</summary>
     public static ServerKind AkkaKvWithFastRepair { get; } = new("AkkaKv with fast repair", [], AkkaKvServers.With("repair.interval = 5s"));
 
+    public static ServerKind AkkaKvWithTwoLoops { get; } = new("AkkaKv with two loops", [], AkkaKvServers.With("loops = 2"));
+
     /// <summary>Every key is strong, because the benchmark's keys all start with a digit.</summary>
     public static ServerKind AkkaKvStrong { get; } = new(
         "AkkaKv strong", [], AkkaKvServers.With("""cluster.consistency.strong = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]"""));
@@ -42,7 +44,8 @@ internal sealed record ClusterSystem(
     string Name, ServerKind Servers, Func<ServerGroup, ClusterOptions, Task<IClusterDriver>> ConnectAsync, string Description)
 {
     /// <summary>True for the AkkaKv variants that run only if --systems names them.</summary>
-    public bool IsOnlyByName => Servers == ServerKind.AkkaKvWithoutRepair || Servers == ServerKind.AkkaKvWithFastRepair;
+    public bool IsOnlyByName =>
+        Servers == ServerKind.AkkaKvWithoutRepair || Servers == ServerKind.AkkaKvWithFastRepair || Servers == ServerKind.AkkaKvWithTwoLoops;
 
     public static IReadOnlyList<ClusterSystem> All { get; } =
     [
@@ -52,6 +55,7 @@ internal sealed record ClusterSystem(
             "HttpClient, HTTP/1.1 keep-alive, one connection per request in flight (at most 512), spread over the three nodes"),
         new("AkkaKv no repair", ServerKind.AkkaKvWithoutRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.enabled = off"),
         new("AkkaKv fast repair", ServerKind.AkkaKvWithFastRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.interval = 5s"),
+        new("AkkaKv two loops", ServerKind.AkkaKvWithTwoLoops, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.loops = 2"),
         new("AkkaKv strong", ServerKind.AkkaKvStrong, ConnectAkkaKvAsync,
             "AkkaKvClient; every key is strong, so reads and writes are linearizable"),
         new("etcd", ServerKind.Etcd,

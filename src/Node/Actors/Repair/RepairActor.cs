@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// <para>Exchanges and scrubs run on the thread pool. This actor starts one exchange at a time; other components run more through
 /// <see cref="NodeRepair.Exchange"/>.</para>
 /// <code>
-/// ReplicaWork     a peer's exchange or purge request  -> Answer to the peer's lane
+/// ReplicaWork     a peer's exchange or purge request  -> WorkResponse to the peer's lane
 /// RingChanged     updates the set of partitions to compare
 /// FetchNumbers    while this node has no purge numbers: fetches them from another member
 /// Tick            starts the exchanges, scrubs and pruning that are due

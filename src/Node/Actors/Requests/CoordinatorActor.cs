@@ -12,8 +12,8 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// CoordinatorWork   a new request            -> Answer(ClientReply) to its sender
-/// Answer            a replica response       -> the operation that sent the request
+/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender
+/// WorkResponse      a replica response       -> the operation that sent the request
 /// Batch             of either
 /// SettleRegister    from partition moves and strong key rebuilds
 /// RingChanged       applies to new requests, and to those whose owners have changed

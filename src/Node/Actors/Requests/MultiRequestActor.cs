@@ -11,8 +11,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// MultiGet, MultiPut   from any actor                 -> MultiReply to its sender
-/// RouterRequest        containing either              -> Answer(MultiReply) to its sender
-/// Answer               from the router, for one key   -> the reply; a key that was rejected as overloaded waits
+/// RouterRequest        containing either              -> WorkResponse(MultiReply) to its sender
+/// WorkResponse         from the router, for one key   -> the reply; a key that was rejected as overloaded waits
 /// Retry                resends waiting keys, even if no response has freed capacity
 /// </code>
 /// <para>An overloaded node rejects the whole request immediately. Once a request is accepted, no key fails from overload before its

@@ -30,8 +30,8 @@ internal sealed record ReplicaClientRequest(ReplicaId Replica, ReplicaRequest Re
 /// <remarks>
 /// <code>
 /// ReplicaClientRequest   -> a store or a lane
-/// Answer                 completes the request; a late response is ignored
-/// Batch                  of Answer
+/// WorkResponse           completes the request; a late response is ignored
+/// Batch                  of WorkResponse
 /// PeerLost               fails the requests in flight to that peer
 /// Sweep                  fails requests past their deadline, every second while there are requests
 /// </code>

@@ -21,9 +21,9 @@ internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, Tim
 /// <code>
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
-/// RouterRequest            from HTTP or a lane   -> Answer(ClientReply) to its sender
-/// Answer                   from a coordinator    -> the client, or a retry at the next owner
-/// Batch                    of RouterRequest or Answer
+/// RouterRequest            from HTTP or a lane   -> WorkResponse(ClientReply) to its sender
+/// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
+/// Batch                    of RouterRequest or WorkResponse
 /// PeerLost                 retries that peer's requests at the next owner
 /// RingChanged              applies to new requests, and to those waiting for a newer ring
 /// Sweep                    checks deadlines, every 50 ms while there are requests

@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// ReplicaWork, Batch(ReplicaWork)  -> Answer, Batch(Answer): see StoreReplica
+/// ReplicaWork, Batch(ReplicaWork)  -> WorkResponse, Batch(WorkResponse): see StoreReplica
 /// RingChanged                      requests routed with an older ring may be rejected from now on (RingFence)
 /// Drain                            batches the writes of this event loop iteration
 /// Committed, Fetched, ScanDone     a disk operation has finished

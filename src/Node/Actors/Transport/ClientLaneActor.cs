@@ -13,8 +13,8 @@ namespace AkkaKv.Node;
 /// at another owner after a failure, which these clients do themselves.</para>
 /// <code>
 /// LaneFrame            the client's requests     -> coordinators, the router; LaneAck
-/// Answer               a response                -> the client
-/// Batch                of Answer
+/// WorkResponse         a response                -> the client
+/// Batch                of WorkResponse
 /// LaneAck              the client has capacity for more responses
 /// ConnectionAccepted   the client's TCP connection, which is used from now on
 /// ConnectionEnded      stops the lane
