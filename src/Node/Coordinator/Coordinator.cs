@@ -152,7 +152,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <param name="then">Called with null on success, or with the failure.</param>
     public void Settle(ReadOnlyMemory<byte> key, long ringEpoch, Action<RequestFailure?> then)
     {
-        if (Ring is null || Ring.Epoch < ringEpoch) then(new NotReady($"it does not use ring {ringEpoch} yet"));
+        if (Ring is null || Ring.Epoch < ringEpoch) then(new NotReady($"it has not applied ring epoch {ringEpoch} yet"));
         // The key is no longer strong, so no vote on it can be outstanding.
         else if (!Ring.Conflicts.IsStrong(key.Span)) then(null);
         else Registers.Settle(key, then);

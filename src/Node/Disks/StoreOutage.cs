@@ -13,7 +13,7 @@ internal static class StoreOutage
     private static readonly int[] DescriptorErrors = [23, 24];
 
     /// <summary>True if the failed operation may succeed later.</summary>
-    public static bool MayPass(Exception? cause)
+    public static bool IsTransient(Exception? cause)
     {
         if (DiskSpace.IsFull(cause)) return true;
         for (; cause is not null; cause = cause.InnerException)
@@ -35,6 +35,6 @@ internal static class StoreOutage
     {
         if (DiskSpace.IsFull(cause))
             return FormattableString.Invariant($"It will accept writes again when {neededMebibytes:0.#} MiB are free in {directory}");
-        return MayPass(cause) ? "It will be reopened once the cause is resolved" : "Repair the disk, then restart the node";
+        return IsTransient(cause) ? "It will be reopened once the cause is resolved" : "Repair the disk, then restart the node";
     }
 }

@@ -27,7 +27,8 @@ internal sealed record AssignDotRequest : ReplicaRequest
     public Record? Seen { get; init; }
 
     /// <summary>
-    /// True if the write supersedes every version that this store holds for the key: it has no context, or the last write wins.
+    /// True if the write supersedes every version that this store holds for the key: under last-write-wins, and under the siblings policy
+    /// if the write has neither a context nor a condition.
     /// </summary>
     public bool SupersedesLocalVersions { get; init; }
 

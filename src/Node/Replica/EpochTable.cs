@@ -143,10 +143,10 @@ internal sealed class EpochTable
     {
         public uint Of(Token token) => table.Of(store, token);
 
-        public void RaiseStore() => table.Raise(store, TokenRange.All);
+        public void AdvanceAllEpochs() => table.Raise(store, TokenRange.All);
 
         public void AdvancePartitionEpoch(Token token) => table.Raise(store, partitionOf(token));
 
-        public void RaiseRange(TokenRange range) => table.Raise(store, range);
+        public void AdvanceRangeEpochs(TokenRange range) => table.Raise(store, range);
     }
 }

@@ -16,7 +16,7 @@ internal interface IEpochs
     uint Of(Token token);
 
     /// <summary>Closes all of the store's epochs, because it may have lost dots that other nodes hold.</summary>
-    void RaiseStore();
+    void AdvanceAllEpochs();
 
     /// <summary>
     /// Closes the epoch of the token's partition. Call this before removing a record with a dot from that epoch: a purged record, or a
@@ -25,7 +25,7 @@ internal interface IEpochs
     void AdvancePartitionEpoch(Token token);
 
     /// <summary>Closes the epochs of a range that is about to be dropped. The range need not match a current partition.</summary>
-    void RaiseRange(TokenRange range);
+    void AdvanceRangeEpochs(TokenRange range);
 }
 
 /// <summary>One epoch for all keys of a replica that has no partitions, as in tests.</summary>
@@ -39,11 +39,11 @@ internal sealed class WholeEpoch(uint epoch, Func<uint> raise) : IEpochs
     public uint Of(Token token) => _epoch;
 
     /// <inheritdoc/>
-    public void RaiseStore() => _epoch = raise();
+    public void AdvanceAllEpochs() => _epoch = raise();
 
     /// <inheritdoc/>
-    public void AdvancePartitionEpoch(Token token) => RaiseStore();
+    public void AdvancePartitionEpoch(Token token) => AdvanceAllEpochs();
 
     /// <inheritdoc/>
-    public void RaiseRange(TokenRange range) => RaiseStore();
+    public void AdvanceRangeEpochs(TokenRange range) => AdvanceAllEpochs();
 }

@@ -89,8 +89,8 @@ internal sealed class RecordMerge
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
         if (AdvanceEpochsIfDataLost(token, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
-        var isBlind = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
-        var past = isBlind && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
+        var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
+        var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
         var record = isRetry
             ? Record.WriteAgain(stored!, past, written with { WriteId = written.WriteId.AsRetry() })
             : Record.Write(stored, past, written);
@@ -170,7 +170,7 @@ internal sealed class RecordMerge
     }
 
     /// <summary>Call before removing all records in a range. Closes the range's dot epochs unconditionally.</summary>
-    public void BeforeRemovingRange(TokenRange range) => _epochs.RaiseRange(range);
+    public void BeforeRemovingRange(TokenRange range) => _epochs.AdvanceRangeEpochs(range);
 
     /// <summary>
     /// Returns the merged record if the incoming version survives in it next to siblings that its writer has not seen; otherwise null.
@@ -190,7 +190,8 @@ internal sealed class RecordMerge
     }
 
     /// <summary>
-    /// True if an attempt of this write is a sibling of other versions, and no later write is known to have superseded another attempt.
+    /// True if the record holds this write alongside concurrent versions. False if a different write has already superseded one of its
+    /// attempts, because a new dot would then overwrite that later write.
     /// </summary>
     private static bool HasConcurrentSiblings(Record stored, Sibling written)
     {
@@ -232,7 +233,7 @@ internal sealed class RecordMerge
     {
         var actor = ActorOf(token);
         if (incoming.CounterOf(actor) <= (stored?.Vector.CounterOf(actor) ?? 0)) return false;
-        _epochs.RaiseStore();
+        _epochs.AdvanceAllEpochs();
         return true;
     }
 }

@@ -123,9 +123,9 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is PruneRequest prune) Prune(round, write, row, prune);
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
-            else if (write.Work.Request is StoreHintsRequest keep) StoreHints(round, write, row, keep);
+            else if (write.Work.Request is StoreHintsRequest hints) StoreHints(round, write, row, hints);
             else if (write.Work.Request is StoreRegisterHint hint) StoreHints(round, write, row, hint);
-            else if (write.Work.Request is RemoveHintRequest settle) RemoveHint(round, write, row, settle);
+            else if (write.Work.Request is RemoveHintRequest removal) RemoveHint(round, write, row, removal);
             else if (write.Work.Request is HintSettled settled)
                 RemoveHint(round, write, row, new RemoveHintRequest(settled.Key, settled.Target, settled.RecordHash, settled.RecordHash));
             else throw new UnreachableException($"{write.Work.Request.GetType().Name} is not a write request.");
@@ -258,25 +258,25 @@ internal sealed class RoundWriter(
         round.ReplyAfterCommit(write, Stored);
     }
 
-    private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest keep)
+    private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest hints)
     {
-        var (token, incoming) = (RowKey.TokenOf(row.Key), RecordCodec.Decode(keep.Store.Record));
+        var (token, incoming) = (RowKey.TokenOf(row.Key), RecordCodec.Decode(hints.Store.Record));
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
-        if (!isHeld && merge.CheckPurgeNumber(token, keep.Store.PurgeNumber) is not null)
+        if (!isHeld && merge.CheckPurgeNumber(token, hints.Store.PurgeNumber) is not null)
         {
             ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the local copy was removed, and a purge has started since"));
             return;
         }
 
-        if (!isHeld && !TryMerge(round, write, row, keep.Store, incoming)) return;
-        foreach (var target in keep.Targets)
-            Hints?.Store(round, keep.Store.Key, target, row.Record!, isHeld ? 0 : keep.Store.Record.Length);
+        if (!isHeld && !TryMerge(round, write, row, hints.Store, incoming)) return;
+        foreach (var target in hints.Targets)
+            Hints?.Store(round, hints.Store.Key, target, row.Record!, isHeld ? 0 : hints.Store.Record.Length);
         round.ReplyAfterCommit(write, Stored);
     }
 
-    private void RemoveHint(CommitRound round, in PendingWrite write, RoundRow row, RemoveHintRequest settle)
+    private void RemoveHint(CommitRound round, in PendingWrite write, RoundRow row, RemoveHintRequest removal)
     {
-        Hints?.Remove(round, row, settle, merge);
+        Hints?.Remove(round, row, removal, merge);
         round.ReplyAfterCommit(write, Stored);
     }
 

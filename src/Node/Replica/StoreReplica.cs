@@ -138,7 +138,7 @@ internal sealed class StoreReplica
     public void Drain()
     {
         _isDrainScheduled = false;
-        // Committed schedules another drain when the drop finishes.
+        // OnCommitCompleted schedules another drain when the drop finishes.
         if (_isDropping) return;
         if (WhyReadOnly is { } why)
         {
@@ -258,14 +258,14 @@ internal sealed class StoreReplica
             case RegisterRequest register:
                 Enqueue(caller, work, RowKey.Of(register.Key.Span));
                 break;
-            case StoreHintsRequest keep:
-                Enqueue(caller, work, RowKey.Of(keep.Store.Key.Span));
+            case StoreHintsRequest hints:
+                Enqueue(caller, work, RowKey.Of(hints.Store.Key.Span));
                 break;
             case StoreRegisterHint hint:
                 Enqueue(caller, work, RowKey.Of(hint.Key.Span));
                 break;
-            case RemoveHintRequest settle:
-                Enqueue(caller, work, RowKey.Of(settle.Key.Span));
+            case RemoveHintRequest removal:
+                Enqueue(caller, work, RowKey.Of(removal.Key.Span));
                 break;
             case HintSettled settled:
                 Enqueue(caller, work, RowKey.Of(settled.Key.Span));

@@ -49,11 +49,11 @@ public sealed class StoreOutageTests
     [Fact]
     public void Only_failures_that_cannot_lose_data_should_recover_automatically()
     {
-        Assert.True(StoreOutage.MayPass(new IOException("no space", 28)));
-        Assert.True(StoreOutage.MayPass(new StorageReadOnlyException(new IOException("too many open files", 24))));
-        Assert.True(StoreOutage.MayPass(new FileOpenException(new IOException("input/output error", 5))));
-        Assert.False(StoreOutage.MayPass(new IOException("a sync failed", 5)));
-        Assert.False(StoreOutage.MayPass(null));
+        Assert.True(StoreOutage.IsTransient(new IOException("no space", 28)));
+        Assert.True(StoreOutage.IsTransient(new StorageReadOnlyException(new IOException("too many open files", 24))));
+        Assert.True(StoreOutage.IsTransient(new FileOpenException(new IOException("input/output error", 5))));
+        Assert.False(StoreOutage.IsTransient(new IOException("a sync failed", 5)));
+        Assert.False(StoreOutage.IsTransient(null));
     }
 
     private static async Task IsToldAsync(TestCluster cluster, string cause)

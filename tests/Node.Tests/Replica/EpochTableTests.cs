@@ -21,7 +21,7 @@ public sealed class EpochTableTests
         store.AdvancePartitionEpoch(High);
         Assert.Equal((1u, 2u), (store.Of(Low), store.Of(High)));
         store.AdvancePartitionEpoch(High);
-        store.RaiseStore();
+        store.AdvanceAllEpochs();
         Assert.Equal((4u, 4u), (store.Of(Low), store.Of(High)));
     }
 

@@ -98,7 +98,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     /// </summary>
     private void RestartIfRecovered()
     {
-        if (_disk.Stores.FirstOrDefault(store => StoreOutage.MayPass(store.State.Cause)) is not { } stopped) return;
+        if (_disk.Stores.FirstOrDefault(store => StoreOutage.IsTransient(store.State.Cause)) is not { } stopped) return;
         // A recurring cause must not produce a restart loop. A full disk cannot, because HasSpaceAgain requires enough free space.
         var uptime = Monotonic.Milliseconds(_node.Time) - _startedAt;
         var isSoon = uptime < IntervalsBeforeRestart * _node.Settings.Disks.LookInterval.TotalMilliseconds;

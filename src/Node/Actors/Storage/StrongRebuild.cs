@@ -93,7 +93,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, SendToRepli
             }
 
             // The node votes again after this, and must not do so under an invalidated ring.
-            if (renewedIn > disk.RingTaken.Epoch) return $"this node's stores to use ring {ring.Epoch}";
+            if (renewedIn > disk.RingTaken.Epoch) return $"this node's stores to apply ring epoch {ring.Epoch}";
         }
 
         disk.Lost[store].Remove(part.From, part.Until);

@@ -51,9 +51,10 @@ internal sealed record RequestRouterEnvironment(
 /// unreachable or cannot serve it.
 /// </summary>
 /// <remarks>
-/// <para>Every write gets an ID here at the latest, so it takes effect once even if it is sent to several owners. An owner that became
-/// unreachable may have applied it, so a failure at the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>.
-/// The exception is a rejection recorded in a strong key, which holds for all attempts.</para>
+/// <para>Every write gets an ID here at the latest, so that attempts at several owners can be deduplicated. On an ordinary key, a retry
+/// without a context or condition can still overwrite a later write. An owner that became unreachable may have applied it, so a failure at
+/// the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>. The exception is a failure on a strong key that
+/// proves that no attempt took effect, such as a failed condition recorded under the write ID.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
 /// ring. If that owner becomes unreachable first, the next one is tried.</para>
 /// <para>An actor drives the router in production, and the simulation drives it from a seed. It is not thread-safe. <see cref="Admission"/>

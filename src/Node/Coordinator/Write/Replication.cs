@@ -36,7 +36,7 @@ internal sealed class Replication
     /// <summary>Owners with a request in flight.</summary>
     private ulong _pending;
 
-    /// <summary>Owners that have the write or a durable hint.</summary>
+    /// <summary>Owners that have the write or a durable hint, or whose hint no node can store.</summary>
     private ulong _writtenOrHinted;
 
     /// <summary>Owners that have acknowledged the write.</summary>
@@ -54,7 +54,7 @@ internal sealed class Replication
     private List<Fallback>? _fallbacks;
     private List<(ulong Number, ulong Owners)>? _hintRequests;
     private Record? _record;
-    private ReplicaStore? _store;
+    private ReplicaStore? _storeRequest;
     private ulong? _hash;
     private long _sentAt;
     private bool _hasLocalWriteFailed;
@@ -189,19 +189,19 @@ internal sealed class Replication
     public void Begin(DotAssigned assigned, bool isResend)
     {
         _sentAt = _coordinator.Now;
-        _store = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = CollectsUnseen };
+        _storeRequest = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = CollectsUnseen };
         _record = assigned.Record;
         for (var slot = 0; slot < _owners.Length; slot++)
         {
             if (_owners[slot] == Self)
             {
                 _pending |= Bit(slot);
-                if (isResend) Send(Self, _store);
+                if (isResend) Send(Self, _storeRequest);
             }
             else if (IsReachable(_owners[slot]))
             {
                 _pending |= Bit(slot);
-                Send(_owners[slot], _store);
+                Send(_owners[slot], _storeRequest);
             }
         }
 
@@ -211,7 +211,7 @@ internal sealed class Replication
         }
 
         // The owners may have changed, so the local copy needs hints for the current ones.
-        if (isResend && !IsOwner) Send(Self, new StoreHintsRequest(_store, PlanLocalHints()));
+        if (isResend && !IsOwner) Send(Self, new StoreHintsRequest(_storeRequest, PlanLocalHints()));
     }
 
     /// <summary>Sends a newer record to a node whose response is still counted as pending (<see cref="PurgeResends"/>).</summary>
@@ -365,7 +365,7 @@ internal sealed class Replication
         if (NextFallback(slot) is { } node)
         {
             (_fallbacks ??= []).Add(new Fallback(node, slot, _coordinator.Now));
-            Send(node, _store! with { HintFor = _owners[slot] });
+            Send(node, _storeRequest! with { HintFor = _owners[slot] });
             return;
         }
 
@@ -391,7 +391,7 @@ internal sealed class Replication
             if ((owners & Bit(slot)) != 0 && _owners[slot] != Self) targets.Add(_owners[slot]);
         }
 
-        if (_hasLocalWriteFailed || _store is null || targets.Count == 0)
+        if (_hasLocalWriteFailed || _storeRequest is null || targets.Count == 0)
         {
             // No node is left to store hints. Anti-entropy will repair the owners that missed the write.
             _coordinator.Environment.Meters.HintsNotStored.Add(targets.Count);
@@ -399,7 +399,7 @@ internal sealed class Replication
             return;
         }
 
-        (_hintRequests ??= []).Add((Send(Self, new StoreHintsRequest(_store, targets)), owners));
+        (_hintRequests ??= []).Add((Send(Self, new StoreHintsRequest(_storeRequest, targets)), owners));
     }
 
     /// <summary>

@@ -248,7 +248,8 @@ internal sealed class WriteOperation : Operation
         }
         else
         {
-            // An unconditional write proceeds without a read quorum. It becomes a sibling of any version that the read missed.
+            // An unconditional write proceeds even if the read did not reach a quorum. It becomes a sibling of any version that the read
+            // missed.
             _supersedes ??= observed?.Vector;
             AssignDot();
         }

@@ -10,8 +10,9 @@ internal static class WriteResponses
     {
         var visible = assigned.Record.Resolve(write.Policy);
 
-        // The context covers the whole record, including siblings that the client has not read. Under keep-concurrent, no context is safer:
-        // the next write then adds a sibling. Under the other policies it would replace everything, so they always return the context.
+        // The context covers the whole record, including siblings that the client has not read. Under keep-concurrent, it is safer to omit
+        // the context: the next write then adds a sibling. Under the other policies it would replace everything, so they always return the
+        // context.
         var hasUnreadSiblings = write.Policy == ConflictPolicy.KeepConcurrent && visible.Versions.Length > 1;
         var context = hasUnreadSiblings ? default : Presenter.ContextOf(ring, write.Token, visible, assigned.PurgeNumber);
         var etag = Presenter.ETagOf(visible);
