@@ -190,11 +190,11 @@ internal static class ClientCodec
 
     private static VersionedValue FromWire(Wire.VersionedValue wire) =>
         new(wire.Value.Memory, wire.ContentType, wire.IsDeleted, wire.Version)
-    {
-        ExpiresAtUnixMilliseconds = wire.HasExpiresAt ? wire.ExpiresAt : null,
-        TimeToLive = wire.HasTimeToLiveMilliseconds ? Time(wire.TimeToLiveMilliseconds) : null,
-        WrittenAt = new HybridTimestamp(wire.WrittenAt),
-    };
+        {
+            ExpiresAtUnixMilliseconds = wire.HasExpiresAt ? wire.ExpiresAt : null,
+            TimeToLive = wire.HasTimeToLiveMilliseconds ? Time(wire.TimeToLiveMilliseconds) : null,
+            WrittenAt = new HybridTimestamp(wire.WrittenAt),
+        };
 
     /// <summary>Rounds up, so that a short time does not become 0.</summary>
     internal static ulong Milliseconds(TimeSpan time) => (ulong)Math.Max(0, Math.Ceiling(time.TotalMilliseconds));

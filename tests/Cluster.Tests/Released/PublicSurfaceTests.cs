@@ -63,6 +63,8 @@ public sealed partial class PublicSurfaceTests
             var text = line.Trim();
             var indent = line.Length - line.TrimStart().Length;
             if (text.Length == 0 || text[0] is '{' or '}' or '[') continue;
+            // The rest of an attribute whose text was wrapped.
+            if (text[0] == '"' && text.EndsWith(")]", StringComparison.Ordinal)) continue;
             while (types.TryPeek(out var outer) && outer.Indent >= indent) types.Pop();
             if (TypeHead().Match(text) is { Success: true } head)
             {

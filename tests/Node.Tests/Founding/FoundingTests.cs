@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class FoundingTests(ITestOutputHelper output)
 {
     private const int Parallelism = 4;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Sends requests to a running cluster and validates each request and response against the document that the node serves.</summary>
-public sealed class OpenApiResponseTests : IAsyncLifetime
+public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
 {
     private readonly TestCluster _cluster = new(hocon: "akkakv.repair-jobs.enabled = on\nakkakv.trials.cut-links = on");
     private readonly HashSet<string> _checkedRoutes = [];
@@ -13,7 +13,9 @@ public sealed class OpenApiResponseTests : IAsyncLifetime
         _api = new OpenApiChecker((await _cluster.Http.GetAsync("/openapi.json")).Text);
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task Responses_should_match_the_document()

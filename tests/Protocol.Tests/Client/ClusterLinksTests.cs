@@ -146,7 +146,10 @@ public sealed class ClusterLinksTests
     {
         _nodes.RefusesProbes = true;
         var check = new PendingRequest<ClientReply>(
-            MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false) { FailsFast = true };
+            MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false)
+        {
+            FailsFast = true,
+        };
         _nodes.Dispatcher.Accept(check);
         _nodes.Advance(2 * Moment);
         Assert.IsType<NotReady>(FakeNodes.ReplyOf(check.Task));
