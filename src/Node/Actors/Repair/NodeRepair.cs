@@ -37,6 +37,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,
         };
+        Loader = new BulkLoader(this, disk.Directory.Purges, disk.Stores.Length);
         Exchange = new NodeExchange(node, disk, administration, Server, replicaClient.AskAsync);
         Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
     }
@@ -46,6 +47,9 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 
     /// <summary>Serves exchange and purge requests.</summary>
     public RepairServer Server { get; }
+
+    /// <summary>Loads streamed partitions into this node's stores.</summary>
+    public IBulkLoader Loader { get; }
 
     /// <summary>Runs the exchanges that this node initiates.</summary>
     public IPartitionExchange Exchange { get; }
