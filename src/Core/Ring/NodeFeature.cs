@@ -36,4 +36,7 @@ public enum NodeFeature
 
     /// <summary>Recovery of strong keys: <see cref="Partition.Survivors"/> and <see cref="RingDocument.RevisionFloor"/>.</summary>
     StrongRecovery = 8,
+
+    /// <summary>A node lists its keys in byte order (<see cref="MessageKind.ReplicaKeyScan"/>). No ring requires this feature.</summary>
+    KeyIndex = 10,
 }

@@ -93,6 +93,9 @@ public enum MessageKind
     /// <summary>A proposed value of a strong key.</summary>
     RegisterAccept = 28,
 
+    /// <summary>A request for a node's keys in byte order.</summary>
+    ReplicaKeyScan = 29,
+
     /// <summary><see cref="Protocol.ReplicaRecord"/>.</summary>
     ReplicaRecord = 31,
 
@@ -107,6 +110,9 @@ public enum MessageKind
 
     /// <summary>An owner's vote on a strong key.</summary>
     RegisterVote = 35,
+
+    /// <summary>A page of a node's keys.</summary>
+    ReplicaKeys = 36,
 
     /// <summary><see cref="Protocol.LaneHello"/>.</summary>
     LaneHello = 41,

@@ -26,6 +26,24 @@ internal static class ReplicaCodec
             OmitsValues = wire.OmitsValues,
         };
 
+    public static Wire.ReplicaKeyScan ToWire(ReplicaKeyScan scan) =>
+        new() { From = Wrap(scan.From), Until = Wrap(scan.Until), LimitKeys = (uint)scan.LimitKeys, LimitBytes = (uint)scan.LimitBytes };
+
+    public static ReplicaKeyScan FromWire(Wire.ReplicaKeyScan wire) =>
+        new(wire.From.Memory, wire.Until.Memory, checked((int)wire.LimitKeys), checked((int)wire.LimitBytes));
+
+    public static Wire.ReplicaKeys ToWire(ReplicaKeys page) => new()
+    {
+        Keys = { page.Keys.Select(Wrap) },
+        IsEnd = page.IsEnd,
+        Lost = { page.Lost.Select(lost => new Wire.LostTokens { First = lost.First.Value, Last = lost.Last.Value }) },
+    };
+
+    public static ReplicaKeys FromWire(Wire.ReplicaKeys wire) => new([.. wire.Keys.Select(key => key.Memory)], wire.IsEnd)
+    {
+        Lost = [.. wire.Lost.Select(lost => new LostTokens(new Token(lost.First), new Token(lost.Last)))],
+    };
+
     public static Wire.HintSettled ToWire(HintSettled settled) =>
         new() { Key = Wrap(settled.Key), Target = settled.Target.Value, RecordHash = settled.RecordHash };
 

@@ -49,6 +49,7 @@ internal sealed class RingFence
         AssignDotRequest dotRequest => One(dotRequest.Key),
         RegisterRequest register => One(register.Key),
         ReplicaScan { From.Length: >= RowKey.TokenBytes } scan => new TokenRange(RowKey.TokenOf(scan.From.Span), LastOf(scan)),
+        ReplicaKeyScan => new TokenRange(default, new Token(ulong.MaxValue)),
         _ => null,
     };
 

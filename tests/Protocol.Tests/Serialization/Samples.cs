@@ -129,6 +129,8 @@ internal static class Samples
         ["replica-scan-purge-v1"] = new ReplicaScan(Bytes("from"), default, 100, 65536) { TakesPartial = true, PurgeNumber = 6 },
         ["replica-scan-v1"] = new ReplicaScan(Bytes("from"), Bytes("until"), 100, 65536),
         ["replica-scan-prefix-v1"] = new ReplicaScan(Bytes("from"), Bytes("until"), 100, 65536) { KeyPrefix = Bytes("user:"), OmitsValues = true },
+        ["replica-key-scan-v1"] = new ReplicaKeyScan(Bytes("from"), Bytes("until"), 100, 65536),
+        ["replica-keys-v1"] = new ReplicaKeys([Bytes("a"), Bytes("b")], IsEnd: true) { Lost = [new LostTokens(new Token(1), new Token(2))] },
         ["replica-record-v1"] = new ReplicaRecord(0x0123_4567_89AB_CDEF, RecordCodec.Encode(Versions.OneSibling())),
         ["replica-stored-v1"] = new ReplicaStored(),
         ["replica-store-unseen-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())) { AsksForUnseen = true },

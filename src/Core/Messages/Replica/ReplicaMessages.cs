@@ -206,6 +206,9 @@ public enum RefusalReason
 
     /// <summary>The replica has lost its rows of that range, and is fetching them from the other owners.</summary>
     Rebuilding = 61,
+
+    /// <summary>The replica's key index is being built or is unavailable. The detail reports the progress or the cause.</summary>
+    IndexNotReady = 62,
 }
 
 /// <summary>The replica has not executed the request, and will not.</summary>

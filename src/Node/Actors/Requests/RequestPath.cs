@@ -41,7 +41,7 @@ internal sealed class RequestPath
     {
         { RowToken: { } token } => Stores[StoreIndex.Of(token, Stores.Length)],
         // Any storage actor can scan all of the node's stores.
-        ReplicaScan => Stores[0],
+        ReplicaScan or ReplicaKeyScan => Stores[0],
         _ => throw new ArgumentException(
             $"A {request.GetType().Name} does not target a single row. Send it to each affected store.", nameof(request)),
     };

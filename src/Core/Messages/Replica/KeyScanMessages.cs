@@ -1,0 +1,35 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>
+/// Requests a page of a node's keys in byte order, from the key indexes of all its stores. The response is <see cref="ReplicaKeys"/> or
+/// <see cref="ReplicaRefusal"/>. The receiver must support <see cref="NodeFeature.KeyIndex"/>.
+/// </summary>
+/// <param name="From">The first key of the range, without a token; empty for no lower bound.</param>
+/// <param name="Until">The first key after the range; empty for no upper bound.</param>
+/// <param name="LimitKeys">The maximum number of keys in the response, from 1 to <see cref="MaximumKeys"/>.</param>
+/// <param name="LimitBytes">The response ends with the key that reaches this size, from 1 to <see cref="MaximumBytes"/>.</param>
+internal sealed record ReplicaKeyScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until, int LimitKeys, int LimitBytes) : ReplicaRequest
+{
+    /// <summary>The receiver lowers a larger <see cref="LimitKeys"/> to this value.</summary>
+    public const int MaximumKeys = 10_000;
+
+    /// <summary>The receiver lowers a larger <see cref="LimitBytes"/> to this value.</summary>
+    public const int MaximumBytes = 256 * 1024;
+}
+
+/// <summary>
+/// A page of a node's keys. It may include keys that are deleted or expired, but outside <see cref="Lost"/> it omits no live key whose
+/// write the node acknowledged before it received the request.
+/// </summary>
+/// <param name="Keys">The keys, in ascending order. A page that is not the last has at least one.</param>
+/// <param name="IsEnd">True if the range has no further keys. Otherwise the page is complete up to its last key.</param>
+internal sealed record ReplicaKeys(ImmutableArray<ReadOnlyMemory<byte>> Keys, bool IsEnd) : ReplicaReply
+{
+    /// <summary>The tokens whose rows the node has lost. The page does not count toward the quorum of the partitions they overlap.</summary>
+    public ImmutableArray<LostTokens> Lost { get; init; } = [];
+}
+
+/// <summary>An inclusive range of tokens for which a <see cref="ReplicaKeys"/> page may be incomplete.</summary>
+internal sealed record LostTokens(Token First, Token Last);
