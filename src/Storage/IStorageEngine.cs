@@ -136,6 +136,19 @@ public interface IStorageEngine : IAsyncDisposable
     long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until);
 
     /// <summary>
+    /// Estimates the rows and reclaimable bytes in [<paramref name="from"/>, <paramref name="until"/>). An empty <paramref name="until"/>
+    /// means no upper bound. It scans that range of the memtables and may read table metadata from disk, so cache the result.
+    /// </summary>
+    /// <remarks>
+    /// Overwritten rows are detected only with <see cref="StorageOptions.Sharding"/> or <see cref="StorageOptions.RowClassifier"/>, and
+    /// only among the memtables and the tables that lie within the range. The default implementation reports only the size.
+    /// </remarks>
+    SpaceEstimate EstimateSpace(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => new() { TableBytes = ApproximateSize(from, until) };
+
+    /// <summary>Frees all space that can be reclaimed now. The default implementation only flushes.</summary>
+    Task CompactAsync() => FlushAsync();
+
+    /// <summary>
     /// Returns the key ranges that are known to be unreadable: tables that could not be opened, and blocks that reads or compactions have
     /// since found corrupt. Corruption in a block that has not been read is not reported. A range is reported until it is dropped
     /// (<see cref="DropRangeAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte})"/>). If a table has more than 64 corrupt blocks, its whole

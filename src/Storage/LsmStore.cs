@@ -232,6 +232,13 @@ public sealed class LsmStore : IStorageEngine
     public long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => _reader.ApproximateSize(from, until);
 
     /// <inheritdoc/>
+    public SpaceEstimate EstimateSpace(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
+    {
+        using var snapshot = _reader.TakeSnapshot();
+        return SpaceEstimator.Estimate(snapshot.View, from, until, _options.RowClassifier);
+    }
+
+    /// <inheritdoc/>
     public Task<ulong> CheckpointAsync(string directory)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);

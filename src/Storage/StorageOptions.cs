@@ -66,6 +66,16 @@ public sealed record StorageOptions
     /// </summary>
     public TimeSpan CompactionDelay { get; init; }
 
+    /// <summary>
+    /// Selects sharded compaction instead of leveled compaction. <see cref="LevelZeroTables"/>, <see cref="SlowdownTables"/> and
+    /// <see cref="StopTables"/> then count the overlapping tables of similar size, and the level sizes are unused. Existing tables are
+    /// converted in the background. Default none.
+    /// </summary>
+    public ShardingOptions? Sharding { get; init; }
+
+    /// <summary>Identifies the application's tombstones and expiring values. Default none.</summary>
+    public IRowClassifier? RowClassifier { get; init; }
+
     /// <summary>A filter that can shrink values during compaction. Default none.</summary>
     public ICompactionFilter? CompactionFilter { get; init; }
 
@@ -140,6 +150,8 @@ public sealed record StorageOptions
     /// <summary>The log format to write: the older, more widely readable version unless notes are possible.</summary>
     internal uint LogVersion => NoteKeeper is null ? LogFormat.Version : LogFormat.NotedVersion;
 
+    internal bool SummarizesRows => Sharding is not null || RowClassifier is not null;
+
     internal long LogSpaceBytes => CommitLogSpaceBytes ?? MemtableLimitBytes + MemtableLimitBytes / 4;
 
     internal string LabelOf(string directory) => MetricsLabel ?? Path.GetFileName(Path.TrimEndingDirectorySeparator(directory));
@@ -173,6 +185,12 @@ public sealed record StorageOptions
         Require(TableTargetBytes is >= 1 << 10 and <= 1 << 30, nameof(TableTargetBytes), "1 KiB to 1 GiB");
         Require(CompactionBytesPerSecond >= 0, nameof(CompactionBytesPerSecond), "at least 0");
         Require(ManifestEditLimitBytes >= 1, nameof(ManifestEditLimitBytes), "at least 1");
+        if (Sharding is not { } sharding)
+            return;
+
+        Require(int.IsPow2(sharding.Partitions) && sharding.Partitions <= 1 << 16, nameof(sharding.Partitions), "a power of two up to 65,536");
+        Require(sharding.MinimumTableBytes >= 1, nameof(sharding.MinimumTableBytes), "at least 1");
+        Require(sharding.GarbageLimit is >= 0.1 and <= 10, nameof(sharding.GarbageLimit), "0.1 to 10");
     }
 
     private static void Require(bool holds, string option, string range)

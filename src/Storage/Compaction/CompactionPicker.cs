@@ -145,8 +145,8 @@ internal sealed class CompactionPicker(StorageOptions options)
         ImmutableArray<ImmutableArray<TableInfo>> levels, IReadOnlySet<ulong> stuck, double minRatio)
     {
         var most = levels[StoreVersion.LastLevel]
-            .Where(table => table.Deletes > 0 && table.Deletes >= minRatio * table.Rows && !stuck.Contains(table.Number))
-            .MaxBy(table => (double)table.Deletes / table.Rows);
+            .Where(table => HasDeletes(table, minRatio) && !stuck.Contains(table.Number))
+            .MaxBy(table => (double)table.Properties.Deletes / table.Properties.Rows);
         return most is null ? null : new CompactionPick([(StoreVersion.LastLevel, most)], StoreVersion.LastLevel, IsMove: false);
     }
 
@@ -167,15 +167,18 @@ internal sealed class CompactionPicker(StorageOptions options)
 
         return picks.Where(pick => pick is not null && DeletesIn(pick) >= DeleteShare).MaxBy(pick => DeletesIn(pick!));
 
-        static bool HasManyDeletes(TableInfo table) => table.Deletes > 0 && table.Deletes >= DeleteShare * table.Rows;
+        static bool HasManyDeletes(TableInfo table) => HasDeletes(table, DeleteShare);
     }
+
+    private static bool HasDeletes(TableInfo table, double minRatio) =>
+        table.Properties is { Deletes: > 0 and var deletes, Rows: var rows } && deletes >= minRatio * rows;
 
     /// <summary>The ratio of tombstones above the output level to all input rows, or 0 if a table's row count is unknown.</summary>
     private static double DeletesIn(CompactionPick pick)
     {
-        if (pick.Inputs.Any(input => input.Table.Rows == 0)) return 0;
-        var deletes = pick.Inputs.Where(input => input.Level != pick.OutputLevel).Sum(input => (double)input.Table.Deletes);
-        return deletes / pick.Inputs.Sum(input => (double)input.Table.Rows);
+        if (pick.Inputs.Any(input => input.Table.Properties.Rows == 0)) return 0;
+        var deletes = pick.Inputs.Where(input => input.Level != pick.OutputLevel).Sum(input => (double)input.Table.Properties.Deletes);
+        return deletes / pick.Inputs.Sum(input => (double)input.Table.Properties.Rows);
     }
 
     private static CompactionPick WithOverlapped(

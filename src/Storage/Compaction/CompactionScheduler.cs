@@ -211,7 +211,7 @@ internal sealed class CompactionScheduler(
         if (!health.AcceptsCommits)
             return null;
 
-        var levels = versions.Current.Levels.Infos();
+        var levels = versions.Current.Levels.DescribedInfos();
         var drops = versions.Current.Levels.Drops.All;
         if (_requests.Count == 0)
         {

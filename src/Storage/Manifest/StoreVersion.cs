@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
@@ -8,8 +7,9 @@ namespace AkkaKv.Storage;
 /// their unchanged tables.
 /// </summary>
 /// <remarks>
-/// Level 0 holds flushed memtables. Its tables may overlap and are searched newest first. In every other level, the tables are sorted and
-/// disjoint, so at most one can contain a key. If a key appears in two levels, the row in the lower-numbered level is newer.
+/// Level 0 holds flushed memtables and, with sharded compaction, all other tables too. Its tables may overlap, and the one with the greater
+/// largest sequence number is newer. In every other level, the tables are sorted and disjoint. If a key appears in two levels, the row in
+/// the lower-numbered level is newer.
 /// </remarks>
 internal sealed class StoreVersion : RefCounted
 {
@@ -29,13 +29,20 @@ internal sealed class StoreVersion : RefCounted
             [.. byLevel[0].OrderByDescending(table => table.Info.LargestSequence)],
             .. Enumerable.Range(1, LastLevel).Select(level => byLevel[level].Order(BySmallestKey).ToImmutableArray()),
         ];
-        Debug.Assert(_levels[1..].All(level => AreSortedAndDisjoint(level)));
+        Runs =
+        [
+            .. SortedRun.Stack(_levels[0]),
+            .. Enumerable.Range(1, LastLevel).Where(level => !_levels[level].IsEmpty).Select(level => new SortedRun(level, _levels[level])),
+        ];
         Drops = drops;
         foreach (var table in Tables)
             table.Acquire();
     }
 
     public RangeDrops Drops { get; }
+
+    /// <summary>All tables as sorted runs. If a key appears in two runs, the row in the earlier run is newer.</summary>
+    public ImmutableArray<SortedRun> Runs { get; }
 
     /// <summary>All tables, level by level.</summary>
     public IEnumerable<Table> Tables => _levels.SelectMany(level => level);
@@ -52,53 +59,13 @@ internal sealed class StoreVersion : RefCounted
     public StoreVersion With(IReadOnlyCollection<ulong> removed, IEnumerable<(int Level, Table Table)> added, RangeDrops drops) =>
         new(Entries.Where(entry => !removed.Contains(entry.Table.Info.Number)).Concat(added), drops);
 
-    /// <summary>The table metadata of every level, for the compaction picker.</summary>
+    /// <summary>The manifest entries of every level.</summary>
     public ImmutableArray<ImmutableArray<TableInfo>> Infos() =>
         [.. _levels.Select(level => level.Select(table => table.Info).ToImmutableArray())];
 
-    /// <summary>Looks up a key's newest row using only filters and cached blocks.</summary>
-    public MemoryRow GetFromMemory(ReadOnlySpan<byte> key)
-    {
-        var hash = BloomFilter.Hash(key);
-        foreach (var table in _levels[0])
-        {
-            if (MayContain(table, key, hash) && table.TryGetCached(key, out var row) is not false and var isFound)
-                return Known(key, isFound, row);
-        }
-
-        for (var level = 1; level < LevelCount; level++)
-        {
-            if (FindIn(level, key) is { } table
-                && MayContain(table, key, hash)
-                && table.TryGetCached(key, out var row) is not false and var isFound)
-                return Known(key, isFound, row);
-        }
-
-        return new MemoryRow(MemoryLookup.Absent, default);
-    }
-
-    /// <summary>
-    /// Finds a key's newest row. The caller must still apply <see cref="Drops"/>. A corrupt table causes an error; the search never falls
-    /// back to an older table.
-    /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out FoundRow row)
-    {
-        var hash = BloomFilter.Hash(key);
-        foreach (var table in _levels[0])
-        {
-            if (MayContain(table, key, hash) && table.TryGet(key, out row))
-                return true;
-        }
-
-        for (var level = 1; level < LevelCount; level++)
-        {
-            if (FindIn(level, key) is { } table && MayContain(table, key, hash) && table.TryGet(key, out row))
-                return true;
-        }
-
-        row = default;
-        return false;
-    }
+    /// <summary>The manifest entries with their properties, for the compaction pickers. May read from disk.</summary>
+    public ImmutableArray<ImmutableArray<TableInfo>> DescribedInfos() =>
+        [.. _levels.Select(level => level.Select(table => table.DescribedInfo).ToImmutableArray())];
 
     /// <summary>
     /// Whether all lower levels are empty, so that this level's tables are not compacted again until newer rows overlap them. Always false
@@ -109,9 +76,9 @@ internal sealed class StoreVersion : RefCounted
     /// <summary>Whether a table below the level covers the key and so may contain an older row for it.</summary>
     public bool CoversBelow(int level, ReadOnlySpan<byte> key)
     {
-        for (var below = level + 1; below < LevelCount; below++)
+        foreach (var run in Runs)
         {
-            if (FindIn(below, key) is not null)
+            if (run.Level > level && run.Find(key) is not null)
                 return true;
         }
 
@@ -124,32 +91,6 @@ internal sealed class StoreVersion : RefCounted
             table.Release();
     }
 
-    /// <summary>Also false if a range drop hides the key up to the table's largest sequence number.</summary>
-    public bool MayContain(Table table, ReadOnlySpan<byte> key, ulong hash) =>
-        table.MayContain(key, hash) && !Drops.Hides(key, table.Info.LargestSequence);
-
     public static bool AreSortedAndDisjoint(IReadOnlyList<Table> tables) =>
         tables.Zip(tables.Skip(1)).All(pair => pair.First.Info.LargestKey.Span.SequenceCompareTo(pair.Second.Info.SmallestKey.Span) < 0);
-
-    private MemoryRow Known(ReadOnlySpan<byte> key, bool? isFound, FoundRow row) =>
-        isFound is null ? new MemoryRow(MemoryLookup.OnDisk, default)
-        : Drops.Apply(key, row) is { Kind: RowKind.Put } put ? new MemoryRow(MemoryLookup.Found, put.Value)
-        : new MemoryRow(MemoryLookup.Absent, default);
-
-    /// <summary>The only table in a level other than 0 that can contain the key.</summary>
-    private Table? FindIn(int level, ReadOnlySpan<byte> key)
-    {
-        var tables = _levels[level];
-        var (low, high) = (0, tables.Length);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (tables[middle].Info.LargestKey.Span.SequenceCompareTo(key) < 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low < tables.Length && tables[low].Info.Covers(key) ? tables[low] : null;
-    }
 }

@@ -20,26 +20,28 @@ internal static class BatchLookup
         }
 
         pending.Sort(static (one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span));
-        foreach (var table in view.Levels.Tables)
-        {
-            if (pending.Count == 0)
-                break;
-            GetFromTable(view.Levels, table, pending, values);
-        }
+        foreach (var run in view.Levels.Runs)
+            GetFromRun(view.Levels, run, pending, values);
 
         return values;
     }
 
-    private static void GetFromTable(StoreVersion levels, Table table, List<Lookup> pending, ReadOnlyMemory<byte>?[] values)
+    /// <summary>Resolves the keys that the run contains, and removes them from <paramref name="pending"/>.</summary>
+    private static void GetFromRun(StoreVersion levels, SortedRun run, List<Lookup> pending, ReadOnlyMemory<byte>?[] values)
     {
-        var first = FirstAtOrAfter(pending, table.Info.SmallestKey.Span);
-        var kept = first;
+        var kept = 0;
+        Table? lastTable = null;
         var last = default(Table.LastBlock);
-        var next = first;
-        for (; next < pending.Count && table.Info.Covers(pending[next].Key.Span); next++)
+        for (var next = 0; next < pending.Count; next++)
         {
             var lookup = pending[next];
-            if (levels.MayContain(table, lookup.Key.Span, lookup.Hash) && table.TryGet(lookup.Key.Span, ref last, out var row))
+            var table = run.Find(lookup.Key.Span);
+            if (table != lastTable)
+                (lastTable, last) = (table, default);
+
+            if (table is not null
+                && levels.MayContain(table, lookup.Key.Span, lookup.Hash)
+                && table.TryGet(lookup.Key.Span, ref last, out var row))
             {
                 row = levels.Drops.Apply(lookup.Key.Span, row);
                 values[lookup.Index] = row.Kind == RowKind.Put ? row.Value : default(ReadOnlyMemory<byte>?);
@@ -50,22 +52,7 @@ internal static class BatchLookup
             }
         }
 
-        pending.RemoveRange(kept, next - kept);
-    }
-
-    private static int FirstAtOrAfter(List<Lookup> sorted, ReadOnlySpan<byte> key)
-    {
-        var (low, high) = (0, sorted.Count);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (sorted[middle].Key.Span.SequenceCompareTo(key) < 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low;
+        pending.RemoveRange(kept, pending.Count - kept);
     }
 
     private readonly record struct Lookup(ReadOnlyMemory<byte> Key, int Index, ulong Hash);

@@ -93,18 +93,9 @@ internal sealed class ReadView
         var sources = new List<RowIterator> { Open.Iterate() };
         foreach (var memtable in Immutable)
             sources.Add(memtable.Iterate());
-        for (var level = 0; level < StoreVersion.LevelCount; level++)
+        foreach (var run in Levels.Runs)
         {
-            var tables = new List<Table>();
-            foreach (var table in Levels[level])
-            {
-                if (table.Info.Overlaps(from, until))
-                    tables.Add(table);
-            }
-
-            if (level == 0)
-                sources.AddRange(tables.Select(table => table.Iterate(Levels.Drops, skipCorrupt: skipCorrupt)));
-            else if (tables.Count > 0)
+            if (run.Overlapping(from, until) is { IsEmpty: false } tables)
                 sources.Add(new LevelIterator(tables, Levels.Drops, skipCorrupt: skipCorrupt));
         }
 

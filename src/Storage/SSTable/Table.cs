@@ -45,6 +45,12 @@ internal sealed class Table : RefCounted
 
     public TableInfo Info { get; }
 
+    /// <summary>The table's properties, or the default value if it is corrupt. May read from disk, so do not hold a lock.</summary>
+    public TableProperties Properties { get; private init; }
+
+    /// <summary><see cref="Info"/> with <see cref="Properties"/>.</summary>
+    public TableInfo DescribedInfo => Info with { Properties = Properties };
+
     /// <summary>The error that makes the whole table unreadable, or null if the table is healthy.</summary>
     public CorruptionException? Damage { get; }
 
@@ -68,8 +74,7 @@ internal sealed class Table : RefCounted
             var properties = TableProperties.Parse(BlockIO.Read(file, path, footer.Properties));
             var filter = footer.Filter.Length == 0 ? default : BlockIO.Read(file, path, footer.Filter).Content;
             var index = TableIndex.Parse(BlockIO.Read(file, path, footer.Index));
-            var known = info with { Rows = properties.Rows, Deletes = properties.Deletes };
-            return new Table(known, cache, path, file, index, filter, damage: null);
+            return new Table(info, cache, path, file, index, filter, damage: null) { Properties = properties };
         }
         catch (FileNotFoundException)
         {

@@ -17,11 +17,8 @@ internal sealed record TableInfo
 
     public required ReadOnlyMemory<byte> LargestKey { get; init; }
 
-    /// <summary>The row count including tombstones, or 0 if unknown. Read from the table's properties, not the manifest.</summary>
-    public ulong Rows { get; init; }
-
-    /// <summary>The number of tombstones.</summary>
-    public ulong Deletes { get; init; }
+    /// <summary>Read from the table, not the manifest, so it is set only in <see cref="Table.DescribedInfo"/>.</summary>
+    public TableProperties Properties { get; init; }
 
     /// <summary>The table's exclusive upper bound: the immediate successor of its largest key.</summary>
     public ReadOnlyMemory<byte> EndKey => (byte[])[.. LargestKey.Span, 0];

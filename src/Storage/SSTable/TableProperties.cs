@@ -3,34 +3,40 @@ namespace AkkaKv.Storage;
 /// <summary>The table properties that the store uses. A missing property reads as 0.</summary>
 /// <param name="Rows">The row count, including tombstones.</param>
 /// <param name="Deletes">The number of tombstones.</param>
-internal readonly record struct TableProperties(ulong Rows, ulong Deletes)
+/// <param name="IsIngested">The table was ingested, so it has no key in common with any older table.</param>
+/// <param name="Summary">Null unless the table was written with <see cref="StorageOptions.Sharding"/> or a row classifier.</param>
+internal readonly record struct TableProperties(ulong Rows, ulong Deletes, bool IsIngested = false, RowSummary? Summary = null)
 {
     /// <exception cref="CorruptionException">The block is malformed.</exception>
-    public static TableProperties Parse(Block properties)
+    public static TableProperties Parse(Block block)
     {
-        var (rows, deletes) = (0ul, 0ul);
+        var properties = default(TableProperties);
         var cursor = new BlockCursor();
-        for (cursor.Load(properties); cursor.IsValid; cursor.MoveNext())
+        try
         {
-            if (cursor.Key.SequenceEqual("rows"u8))
-                rows = Read(cursor);
-            else if (cursor.Key.SequenceEqual("deletes"u8))
-                deletes = Read(cursor);
+            for (cursor.Load(block); cursor.IsValid; cursor.MoveNext())
+            {
+                if (cursor.Key.SequenceEqual("rows"u8))
+                    properties = properties with { Rows = Read(cursor) };
+                else if (cursor.Key.SequenceEqual("deletes"u8))
+                    properties = properties with { Deletes = Read(cursor) };
+                else if (cursor.Key.SequenceEqual("ingested"u8))
+                    properties = properties with { IsIngested = Read(cursor) != 0 };
+                else if (cursor.Key.SequenceEqual("summary"u8))
+                    properties = properties with { Summary = RowSummary.Decode(cursor.Payload) };
+            }
+        }
+        catch (InvalidDataException error)
+        {
+            throw block.Malformed(error.Message);
         }
 
-        return new TableProperties(rows, deletes);
+        return properties;
     }
 
     private static ulong Read(BlockCursor entry)
     {
-        try
-        {
-            var position = 0;
-            return Varint.Read(entry.Payload, ref position);
-        }
-        catch (InvalidDataException error)
-        {
-            throw entry.Block.Malformed(error.Message);
-        }
+        var position = 0;
+        return Varint.Read(entry.Payload, ref position);
     }
 }

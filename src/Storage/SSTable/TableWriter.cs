@@ -23,6 +23,7 @@ internal sealed class TableWriter : IDisposable
     private readonly List<ulong> _hashes = [];
     private byte[] _smallestKey = [];
     private byte[] _separator = [];
+    private RowSummaryBuilder? _summary;
     private ulong _largestSequence;
     private ulong _deletes;
 
@@ -39,6 +40,18 @@ internal sealed class TableWriter : IDisposable
         _options = options;
         _block = new BlockBuilder(options.RestartInterval);
     }
+
+    /// <summary>Declares that the table has no key in common with any older table.</summary>
+    public bool IsIngested { get; init; }
+
+    /// <summary>A minimum for the largest sequence number, which orders the tables of level 0.</summary>
+    public ulong LargestSequenceFloor
+    {
+        init => _largestSequence = value;
+    }
+
+    /// <summary>The rows have passed the compaction filter, which removed the values that expired by this time.</summary>
+    public long? FilteredBefore { get; init; }
 
     /// <summary>The key that was added last; empty before the first.</summary>
     public ReadOnlySpan<byte> LastKey => _block.LastKey;
@@ -58,7 +71,10 @@ internal sealed class TableWriter : IDisposable
 
         Span<byte> tag = stackalloc byte[Varint.MaxBytes];
         _block.Add(key, tag[..TableRow.WriteTag(tag, sequence - _smallestSequence, kind)], value);
-        _hashes.Add(BloomFilter.Hash(key));
+        var hash = BloomFilter.Hash(key);
+        _hashes.Add(hash);
+        if (_options.SummarizesRows)
+            (_summary ??= new RowSummaryBuilder(_options.RowClassifier, FilteredBefore)).Add(key, hash, kind, value);
         _largestSequence = Math.Max(_largestSequence, sequence);
         if (kind == RowKind.Delete)
             _deletes++;
@@ -127,9 +143,13 @@ internal sealed class TableWriter : IDisposable
     {
         var block = new BlockBuilder(restartInterval: 1);
         Add("deletes", _deletes);
+        if (IsIngested)
+            Add("ingested", 1);
         Add("largest-sequence", _largestSequence);
         Add("rows", (ulong)_hashes.Count);
         Add("smallest-sequence", _smallestSequence);
+        if (_summary is not null)
+            block.Add("summary"u8, _summary.Build().Encode());
         return block.Finish();
 
         void Add(string name, ulong number)

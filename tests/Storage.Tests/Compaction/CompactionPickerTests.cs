@@ -68,7 +68,7 @@ public sealed class CompactionPickerTests
         for (var level = 0; level < levels.Length; level++)
         {
             levels[level] = [.. levels[level].Select(table =>
-                table.Number == number ? table with { Deletes = Number(share[0]), Rows = Number(share[1]) } : table)];
+                table.Number == number ? table with { Properties = new TableProperties(Number(share[1]), Number(share[0])) } : table)];
         }
     }
 

@@ -1,0 +1,47 @@
+namespace AkkaKv.Storage;
+
+/// <summary>Finds a key's newest row in a version's tables, searching its sorted runs from newest to oldest.</summary>
+internal static class TableLookup
+{
+    /// <summary>Looks up a key using only filters and cached blocks.</summary>
+    public static MemoryRow GetFromMemory(this StoreVersion version, ReadOnlySpan<byte> key)
+    {
+        var hash = BloomFilter.Hash(key);
+        foreach (var run in version.Runs)
+        {
+            if (run.Find(key) is not { } table || !version.MayContain(table, key, hash))
+                continue;
+
+            var isFound = table.TryGetCached(key, out var row);
+            if (isFound is null)
+                return new MemoryRow(MemoryLookup.OnDisk, default);
+            if (isFound.Value && version.Drops.Apply(key, row) is { Kind: RowKind.Put } put)
+                return new MemoryRow(MemoryLookup.Found, put.Value);
+            if (isFound.Value)
+                break;
+        }
+
+        return new MemoryRow(MemoryLookup.Absent, default);
+    }
+
+    /// <summary>
+    /// Looks up a key. The caller must still apply the version's range drops. A corrupt table causes an error; the search never falls back
+    /// to an older table.
+    /// </summary>
+    public static bool TryGet(this StoreVersion version, ReadOnlySpan<byte> key, out FoundRow row)
+    {
+        var hash = BloomFilter.Hash(key);
+        foreach (var run in version.Runs)
+        {
+            if (run.Find(key) is { } table && version.MayContain(table, key, hash) && table.TryGet(key, out row))
+                return true;
+        }
+
+        row = default;
+        return false;
+    }
+
+    /// <summary>Also false if a range drop hides the key up to the table's largest sequence number.</summary>
+    public static bool MayContain(this StoreVersion version, Table table, ReadOnlySpan<byte> key, ulong hash) =>
+        table.MayContain(key, hash) && !version.Drops.Hides(key, table.Info.LargestSequence);
+}

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+
+namespace AkkaKv.Storage;
+
+/// <summary>Builds a <see cref="RowSummary"/> from rows with distinct keys.</summary>
+/// <param name="classifier">Null if the application has no tombstones or expiry.</param>
+/// <param name="filteredBefore">
+/// The rows have just passed the compaction filter, which removed what it could of the values that expired by this time. Counting the rest
+/// as removable would make compaction rewrite the table forever.
+/// </param>
+internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filteredBefore = null)
+{
+    /// <summary>Each bucket holds an equal share of the expiring rows.</summary>
+    private const int ExpiryBuckets = 8;
+
+    private readonly KeySketch _keys = new();
+    private readonly List<long> _expiryTimes = [];
+    private readonly List<int> _expiringBytes = [];
+    private long _rows;
+    private long _bytes;
+    private long _deletes;
+    private long _deleteBytes;
+    private long _tombstones;
+
+    public void Add(ReadOnlySpan<byte> key, ulong hash, RowKind kind, ReadOnlySpan<byte> value)
+    {
+        _keys.Add(hash);
+        _rows++;
+        _bytes += key.Length + value.Length;
+        if (kind == RowKind.Delete)
+        {
+            _deletes++;
+            _deleteBytes += key.Length;
+            return;
+        }
+
+        var traits = classifier?.Classify(key, value) ?? default;
+        if (traits.IsTombstone)
+        {
+            _tombstones++;
+        }
+        else if (traits.ExpiresAt > 0)
+        {
+            _expiryTimes.Add(traits.ExpiresAt);
+            _expiringBytes.Add(traits.ExpiresAt <= filteredBefore ? 0 : Math.Clamp(traits.ExpiringBytes, 0, value.Length));
+        }
+    }
+
+    public RowSummary Build() => new(_rows, _bytes, _deletes, _deleteBytes, _tombstones, _keys, Buckets());
+
+    private ImmutableArray<ExpiryBucket> Buckets()
+    {
+        var times = CollectionsMarshal.AsSpan(_expiryTimes);
+        var sizes = CollectionsMarshal.AsSpan(_expiringBytes);
+        times.Sort(sizes);
+        var buckets = ImmutableArray.CreateBuilder<ExpiryBucket>();
+        var rowsPerBucket = (times.Length + ExpiryBuckets - 1) / ExpiryBuckets;
+        for (var start = 0; start < times.Length; start += rowsPerBucket)
+        {
+            var rows = Math.Min(rowsPerBucket, times.Length - start);
+            var bytes = 0L;
+            foreach (var size in sizes.Slice(start, rows))
+                bytes += size;
+            buckets.Add(new ExpiryBucket(times[start + rows - 1], rows, bytes));
+        }
+
+        return buckets.ToImmutable();
+    }
+}
