@@ -3,6 +3,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- storage --peers [--quick] [--rounds N] [--only WORKLOAD] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key [--quick] [--rounds N] [--seconds N] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
@@ -11,6 +12,7 @@ return args switch
     [ChildRequest.Verb, .. var rest] => await StorageChild.RunAsync(ChildRequest.Parse(rest)),
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
     [DistributedDataServers.Verb, .. var rest] => await DistributedDataNode.RunAsync(DistributedDataNode.Parse(rest)),
+    ["large", .. var rest] => await LargeSuite.RunAsync(rest),
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
     ["planner", .. var rest] => PlannerSuite.Run(rest),
     _ => Usage(),
@@ -28,6 +30,7 @@ static int Usage()
 {
     Console.Error.WriteLine(SuiteOptions.Usage);
     Console.Error.WriteLine(ClusterOptions.Usage);
+    Console.Error.WriteLine(LargeOptions.Usage);
     Console.Error.WriteLine(SteadyOptions.Usage);
     Console.Error.WriteLine(PlannerSuite.Usage);
     return 2;

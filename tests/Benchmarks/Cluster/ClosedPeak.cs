@@ -9,11 +9,11 @@ internal static class ClosedPeak
         AkkaKvServers servers, LoadRows rows, ClusterWorkload workload, ClusterOptions options, CancellationToken stop)
     {
         await using var driver = new AkkaKvDriver(servers, options.Clients);
-        var load = new Load(driver, servers, rows);
-        await load.FillAsync(stop);
+        var target = new DriverTarget(driver, rows);
+        await target.FillAsync(stop);
         var length = new LoadLength(
             TimeSpan.FromSeconds(options.WarmUpSeconds), TimeSpan.FromSeconds(options.Seconds), options.OperationsLimit);
-        var result = await load.RunClosedAsync(workload, workload.Concurrency, length, stop);
+        var result = await new Load(target, servers).RunClosedAsync(workload, workload.Concurrency, length, stop);
         return result.Failures is { } failures
             ? throw new InvalidOperationException($"Could not measure the peak throughput: {failures}")
             : Math.Max(2, result.Steady.DonePerSecond);

@@ -173,7 +173,7 @@ internal sealed record ClusterOptions
 
     private bool Asks(string workload) => Only.Count == 0 || Only.Any(part => workload.Contains(part, StringComparison.OrdinalIgnoreCase));
 
-    private static string ExistingFile(string path) => File.Exists(path)
+    public static string ExistingFile(string path) => File.Exists(path)
         ? Path.GetFullPath(path)
         : throw new ArgumentException($"File {path} does not exist. Pass the path of the release's akkakv.dll or akkakv executable.");
 

@@ -65,13 +65,14 @@ internal sealed class ClusterSuite
         {
             await Console.Error.WriteLineAsync($"{where}: starting {product.Name}");
             await using var servers = await product.StartAsync(folder, stop);
+            Load LoadOf(IClusterDriver driver) => new(new DriverTarget(driver, rows), servers);
             try
             {
                 foreach (var system in systems)
                     drivers.Add(system, await system.ConnectAsync(servers, _options));
-                await new Load(drivers[systems[0]], servers, rows).FillAsync(stop);
+                await new DriverTarget(drivers[systems[0]], rows).FillAsync(stop);
                 foreach (var driver in drivers.Values)
-                    await new Load(driver, servers, rows).RunClosedAsync(ClusterWorkloads.WarmUp, ClusterWorkloads.PlainConnections, Length(), stop);
+                    await LoadOf(driver).RunClosedAsync(ClusterWorkloads.WarmUp, ClusterWorkloads.PlainConnections, Length(), stop);
 
                 foreach (var workload in _options.Workloads)
                 {
@@ -79,7 +80,7 @@ internal sealed class ClusterSuite
                     {
                         var system = systems[(turn + round) % systems.Count];
                         await Console.Error.WriteLineAsync($"{where}: {workload.Name}, {system.Name}");
-                        await RunWorkloadAsync(workload, system, drivers[system], new Load(drivers[system], servers, rows), rowSet.Name, stop);
+                        await RunWorkloadAsync(workload, system, drivers[system], LoadOf(drivers[system]), rowSet.Name, stop);
                     }
                 }
 

@@ -5,4 +5,5 @@ namespace AkkaKv.Benchmarks;
 /// <param name="Value">The measured value.</param>
 /// <param name="Unit">Its unit.</param>
 /// <param name="MoreIsBetter">Whether a higher value is better.</param>
-internal sealed record Figure(string Work, double Value, string Unit, bool MoreIsBetter);
+/// <param name="IsPartial">Whether a time limit ended the measurement before its work was complete.</param>
+internal sealed record Figure(string Work, double Value, string Unit, bool MoreIsBetter, bool IsPartial = false);

@@ -6,6 +6,8 @@ namespace AkkaKv.Benchmarks;
 /// <summary>Describes the machine, as context for the results.</summary>
 internal static class Machine
 {
+    private static readonly Lazy<string> CommitAtFirstUse = new(ReadCommit);
+
     public static string Describe()
     {
         var model = Value("/proc/cpuinfo", "model name") ?? "unknown CPU";
@@ -16,7 +18,9 @@ internal static class Machine
     /// <summary>The load average of the last minute: what else the machine was doing.</summary>
     public static string Load() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 
-    public static string Commit()
+    public static string Commit() => CommitAtFirstUse.Value;
+
+    private static string ReadCommit()
     {
         try
         {

@@ -27,7 +27,8 @@ internal sealed class Report(ReportHead head)
     private readonly string _loadBefore = Machine.Load();
 
     private sealed record Row(
-        string Data, string Work, string System, string Unit, double Median, double Min, double Max, int Rounds, double? Ratio);
+        string Data, string Work, string System, string Unit, double Median, double Min, double Max, int Rounds, double? Ratio,
+        bool IsPartial);
 
     public bool HasFailures => _failures.Count > 0;
 
@@ -50,7 +51,7 @@ internal sealed class Report(ReportHead head)
         output.WriteLine($"Median of {head.Rounds} rounds, with (min-max) for throughput.{ratios} ^ higher is better, v lower is better.");
         foreach (var note in _notes)
             output.WriteLine(note);
-        foreach (var table in head.Tables)
+        foreach (var table in head.Tables.Where(table => RowsOf(table).Any()))
             Print(output, table);
         foreach (var (table, system, workload, why) in _failures)
             output.WriteLine($"FAILED: {table}, {workload}, {system}: {why}");
@@ -117,14 +118,15 @@ internal sealed class Report(ReportHead head)
                 var values = one.Select(entry => entry.Figure.Value).ToList();
                 double? ratio = medians.TryGetValue(head.Systems[0], out var own) && medians[one.Key] != 0 ? own / medians[one.Key] : null;
                 yield return new Row(
-                    table, workload.Key, one.Key, one.First().Figure.Unit, medians[one.Key], values.Min(), values.Max(), values.Count, ratio);
+                    table, workload.Key, one.Key, one.First().Figure.Unit, medians[one.Key], values.Min(), values.Max(), values.Count,
+                    ratio, one.Any(entry => entry.Figure.IsPartial));
             }
         }
     }
 
     private static string Cell(Row? row) => row is { Rounds: > 1, Unit: "ops/s" or "rows/s" }
         ? $"{Text(row.Median)} ({Text(row.Min)}-{Text(row.Max)})"
-        : Text(row?.Median);
+        : Text(row?.Median) + (row is { IsPartial: true } ? " (partial)" : "");
 
     private static string Ratio(Row? numerator, Row? denominator) =>
         Text(denominator is { Median: not 0 } ? numerator?.Median / denominator.Median : null);
@@ -135,7 +137,7 @@ internal sealed class Report(ReportHead head)
         return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
     }
 
-    private static string Text(double? number) => number switch
+    public static string Text(double? number) => number switch
     {
         null => "-",
         >= 1000 => number.Value.ToString("N0", CultureInfo.InvariantCulture),

@@ -30,6 +30,8 @@ internal sealed class AkkaKvDriver : IClusterDriver
             var other => Answer.Failed(other.GetType().Name),
         };
 
+    public Task<ClientReply> SendAsync(int lane, ClientRequest request) => ClientOf(lane).SendAsync(request);
+
     public async ValueTask DisposeAsync()
     {
         foreach (var client in _clients)

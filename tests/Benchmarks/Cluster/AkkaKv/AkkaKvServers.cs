@@ -1,36 +1,57 @@
 using System.Globalization;
 using System.Text.Json;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Three <c>akkakv node</c> processes with default settings (N=3, synced writes) and an optional override.</summary>
+/// <summary>How to start AkkaKv nodes.</summary>
+/// <param name="Program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable, or null for this build.</param>
+/// <param name="Settings">HOCON lines under <c>akkakv</c>, or empty for none.</param>
+/// <param name="FirstPort">The first of two consecutive ports per node, or null to choose free ports.</param>
+internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPort = null);
+
+/// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
+internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string Folder)
+{
+    public string Contact => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{AkkaPort}");
+
+    public Uri HttpAddress => new(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{HttpPort}"));
+
+    public string DataDirectory => Path.Combine(Folder, "data");
+}
+
+/// <summary>Three <c>akkakv node</c> processes with default settings (N=3, synced writes) and optional overrides.</summary>
 internal sealed class AkkaKvServers : ServerGroup
 {
-    private const int Nodes = 3;
+    public const int Replicas = 3;
 
-    private readonly int[] _akkaPorts = FreePorts(Nodes);
-    private readonly int[] _httpPorts = FreePorts(Nodes);
+    private readonly List<NodeSlot> _nodes = [];
+    private readonly Dictionary<NodeSlot, ServerProcess> _running = [];
+    private readonly NodeLaunch _launch;
+    private readonly string _folder;
 
-    private readonly string _setting;
-    private readonly string _program;
+    private AkkaKvServers(NodeLaunch launch, string folder) => (_launch, _folder) = (launch, folder);
 
-    private AkkaKvServers(string setting, string program) => (_setting, _program) = (setting, program);
+    public IReadOnlyList<NodeSlot> Nodes => _nodes;
 
-    /// <summary>The nodes' Akka addresses, as contact points for the client.</summary>
-    public IReadOnlyList<string> Contacts => [.. _akkaPorts.Select(port => $"127.0.0.1:{Text(port)}")];
+    public IEnumerable<ServerProcess> Running => _running.Values;
 
-    public IReadOnlyList<Uri> HttpAddresses => [.. _httpPorts.Select(port => new Uri($"http://127.0.0.1:{Text(port)}"))];
+    /// <summary>The first three nodes' Akka addresses, which are the seed nodes and the client's contact points.</summary>
+    public IReadOnlyList<string> Contacts => [.. _nodes.Take(Replicas).Select(node => node.Contact)];
+
+    public IReadOnlyList<Uri> HttpAddresses => [.. _nodes.Select(node => node.HttpAddress)];
 
     /// <summary>Returns a function that starts the nodes.</summary>
     /// <param name="setting">One HOCON line under <c>akkakv</c>, or empty for none.</param>
     /// <param name="program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable. Defaults to this build.</param>
     public static Func<string, CancellationToken, Task<ServerGroup>> With(string setting, string? program = null) =>
-        (folder, stop) => StartAsync(folder, setting, program ?? Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), stop);
+        async (folder, stop) => await StartAsync(new NodeLaunch(program, setting), folder, stop);
 
-    private static Task<ServerGroup> StartAsync(string folder, string setting, string program, CancellationToken stop)
+    public static async Task<AkkaKvServers> StartAsync(NodeLaunch launch, string folder, CancellationToken stop)
     {
-        var group = new AkkaKvServers(setting, program);
-        return StartedAsync(group, () => group.StartNodesAsync(folder, stop));
+        var group = new AkkaKvServers(launch, folder);
+        await StartedAsync(group, () => group.StartNodesAsync(stop));
+        return group;
     }
 
     /// <summary>Reports how late the nodes' heartbeats were under load.</summary>
@@ -61,36 +82,52 @@ internal sealed class AkkaKvServers : ServerGroup
             .Sum(line => (long)double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture)));
     }
 
-    private async Task StartNodesAsync(string folder, CancellationToken stop)
+    public ServerProcess ProcessOf(NodeSlot node) => _running[node];
+
+    /// <summary>Reserves the name and ports of another node, without starting it.</summary>
+    public NodeSlot AddNode()
     {
-        var nodes = Enumerable.Range(0, Nodes).Select(node => StartNode(folder, node)).ToList();
-        for (var node = 0; node < Nodes; node++)
-            await nodes[node].WaitForLineAsync($"n{node + 1} serves", StartLimit, stop);
+        var name = $"n{_nodes.Count + 1}";
+        var port = _launch.FirstPort + (2 * _nodes.Count) ?? LoopbackPorts.Reserve(2);
+        _nodes.Add(new NodeSlot(name, port, port + 1, Path.Combine(_folder, name)));
+        return _nodes[^1];
     }
 
-    private ServerProcess StartNode(string folder, int node)
+    /// <summary>Starts a node's process, without waiting for it to serve requests.</summary>
+    public ServerProcess Start(NodeSlot node)
     {
-        var name = $"n{node + 1}";
-        var own = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
-        var configuration = Path.Combine(own, "node.conf");
+        var configuration = Path.Combine(Directory.CreateDirectory(node.Folder).FullName, "node.conf");
         File.WriteAllText(configuration, $$"""
             akkakv {
-              node.name = "{{name}}"
-              node.data-directory = "{{Path.Combine(own, "data")}}"
-              remote.port = {{_akkaPorts[node]}}
-              http.port = {{_httpPorts[node]}}
+              node.name = "{{node.Name}}"
+              node.data-directory = "{{node.DataDirectory}}"
+              remote.port = {{node.AkkaPort}}
+              http.port = {{node.HttpPort}}
               cluster.seed-nodes = [{{string.Join(", ", Contacts.Select(contact => $"\"{contact}\""))}}]
               log-level = warning
-              {{_setting}}
+              {{_launch.Settings}}
             }
             """);
         string[] arguments = ["node", "--config", configuration, "--until-input-closes"];
-        var process = _program.EndsWith(".dll", StringComparison.Ordinal)
-            ? ServerProcess.Start(name, Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", own, [_program, .. arguments])
-            : ServerProcess.Start(name, _program, own, arguments);
+        var program = _launch.Program ?? Path.Combine(AppContext.BaseDirectory, "akkakv.dll");
+        var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        var process = program.EndsWith(".dll", StringComparison.Ordinal)
+            ? ServerProcess.Start(node.Name, host, node.Folder, [program, .. arguments])
+            : ServerProcess.Start(node.Name, program, node.Folder, arguments);
         Add(process);
+        _running.Add(node, process);
         return process;
     }
 
-    private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
+    public ValueTask StopAsync(NodeSlot node) => _running.Remove(node, out var process) ? StopAsync(process) : ValueTask.CompletedTask;
+
+    private async Task StartNodesAsync(CancellationToken stop)
+    {
+        while (_nodes.Count < Replicas)
+            AddNode();
+        foreach (var node in _nodes)
+            Start(node);
+        foreach (var node in _nodes)
+            await ProcessOf(node).WaitForLineAsync($"{node.Name} serves", StartLimit, stop);
+    }
 }

@@ -5,13 +5,10 @@ namespace AkkaKv.Benchmarks;
 /// requests that would reveal the stall. A paced load schedules requests at fixed times and measures latency from the scheduled time, which
 /// avoids this coordinated omission.
 /// </summary>
-internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows rows)
+internal sealed class Load(ILoadTarget rows, ServerGroup servers)
 {
-    private const int FillConcurrency = 256;
-    private const int FillTries = 20;
     private const int InFlightLimit = 8_192;
     private const int FailuresLimit = 100_000;
-    private const int CompareEvery = 64;
     private const long CapacityPollNanoseconds = 100_000;
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(5);
@@ -22,26 +19,8 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
     private volatile bool _isStopping;
     private int _inFlight;
 
-    /// <summary>Puts every row once.</summary>
-    /// <exception cref="InvalidOperationException">A row could not be written.</exception>
-    public async Task FillAsync(CancellationToken stop)
-    {
-        var next = -1;
-        await Task.WhenAll(Enumerable.Range(0, FillConcurrency).Select(lane => Task.Run(() => FillLaneAsync(lane), stop)));
-
-        async Task FillLaneAsync(int lane)
-        {
-            for (int row; (row = Interlocked.Increment(ref next)) < rows.Count;)
-            {
-                for (var attempt = 1; await driver.PutAsync(lane, rows.Key(row), rows.Value(row), w: 2) is { Failure: { } failure }; attempt++)
-                {
-                    stop.ThrowIfCancellationRequested();
-                    if (attempt == FillTries)
-                        throw new InvalidOperationException($"Could not write row {row} in {attempt} attempts: {failure}.");
-                }
-            }
-        }
-    }
+    /// <summary>Each lane of each run gets a new seed, so that a run does not repeat an earlier run's cached keys.</summary>
+    private int _lastSeed;
 
     /// <summary>Keeps a fixed number of requests in flight.</summary>
     public async Task<LoadResult> RunClosedAsync(ClusterWorkload workload, int concurrency, LoadLength length, CancellationToken stop)
@@ -62,12 +41,12 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         async Task WorkAsync(int lane)
         {
-            var random = new Random(lane + 1);
+            var random = NextRandom();
             while (!_isStopping)
             {
                 var (row, isWrite) = (choice.Next(random), IsWrite(workload, random));
                 var begun = MonotonicClock.Now;
-                var failure = await OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
+                var failure = await rows.OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
                 _window.Count(failure, MonotonicClock.Now - begun);
             }
         }
@@ -96,7 +75,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         void Pace()
         {
-            var random = new Random(1);
+            var random = NextRandom();
             var begun = MonotonicClock.Now;
             var warm = begun + (long)length.WarmUp.TotalNanoseconds;
             for (var number = 0; !_isStopping; number++)
@@ -115,7 +94,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         async Task BeginAsync(int lane, int row, bool isWrite, long due, LoadWindow window)
         {
-            var failure = await OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
+            var failure = await rows.OperateAsync(workload, lane, row, isWrite).ConfigureAwait(false);
             window.Count(failure, MonotonicClock.Now - due);
             End();
         }
@@ -145,7 +124,8 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
 
         async Task UntilAsync(LoadWindow window, long end, int operationsLimit)
         {
-            while (MonotonicClock.Now < end && window.Done < operationsLimit && window.Failed < FailuresLimit)
+            while (MonotonicClock.Now < end && window.Done < operationsLimit && window.Failed < FailuresLimit
+                && length.Until is not { IsCompleted: true })
             {
                 servers.CheckAlive();
                 await timer.WaitForNextTickAsync(stop);
@@ -153,14 +133,7 @@ internal sealed class Load(IClusterDriver driver, ServerGroup servers, LoadRows 
         }
     }
 
-    private async ValueTask<string?> OperateAsync(ClusterWorkload workload, int lane, int row, bool isWrite)
-    {
-        if (isWrite)
-            return (await driver.PutAsync(lane, rows.Key(row), rows.Value(row), workload.W).ConfigureAwait(false)).Failure;
-
-        var answer = await driver.GetAsync(lane, rows.Key(row), workload.R).ConfigureAwait(false);
-        return answer.Failure ?? (rows.IsValue(row, answer.Value, isCompared: row % CompareEvery == 0) ? null : "WrongValue");
-    }
+    private Random NextRandom() => new(Interlocked.Increment(ref _lastSeed));
 
     private static bool IsWrite(ClusterWorkload workload, Random random) => workload.WriteShare == 1 || random.NextDouble() < workload.WriteShare;
 }

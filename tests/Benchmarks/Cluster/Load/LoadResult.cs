@@ -8,7 +8,11 @@ namespace AkkaKv.Benchmarks;
 /// <param name="WarmUp">The unmeasured time at the start.</param>
 /// <param name="Duration">The measured time.</param>
 /// <param name="OperationsLimit">The measurement ends early after this many operations.</param>
-internal sealed record LoadLength(TimeSpan WarmUp, TimeSpan Duration, int OperationsLimit);
+internal sealed record LoadLength(TimeSpan WarmUp, TimeSpan Duration, int OperationsLimit)
+{
+    /// <summary>The measurement ends early when this task completes.</summary>
+    public Task? Until { get; init; }
+}
 
 /// <summary>The cumulative resource usage of the client and servers at one moment.</summary>
 /// <param name="At">The <see cref="MonotonicClock"/> time.</param>

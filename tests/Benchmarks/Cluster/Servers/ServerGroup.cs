@@ -7,7 +7,7 @@ namespace AkkaKv.Benchmarks;
 /// <summary>One product's server processes and their combined resource usage.</summary>
 internal abstract class ServerGroup : IAsyncDisposable
 {
-    protected static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -35,6 +35,13 @@ internal abstract class ServerGroup : IAsyncDisposable
     public async ValueTask DisposeAsync() => await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()));
 
     protected void Add(ServerProcess process) => _processes.Add(process);
+
+    /// <summary>Stops one process. Do not call this during a measurement.</summary>
+    protected ValueTask StopAsync(ServerProcess process)
+    {
+        _processes.Remove(process);
+        return process.DisposeAsync();
+    }
 
     /// <summary>Starts the group's processes. If one fails, those already started are stopped.</summary>
     protected static async Task<ServerGroup> StartedAsync(ServerGroup group, Func<Task> startAsync)

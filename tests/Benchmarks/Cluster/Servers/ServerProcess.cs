@@ -51,6 +51,15 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>Resident memory.</summary>
     public long MemoryBytes => Number("status", "VmRSS:") * 1024;
 
+    /// <summary>The highest resident memory since it was started.</summary>
+    public long PeakMemoryBytes => Number("status", "VmHWM:") * 1024;
+
+    /// <summary>Open file descriptors, including sockets.</summary>
+    public int OpenFiles => Directory.GetFileSystemEntries(Proc("fd")).Length;
+
+    /// <summary>Bytes read from the disk since it was started. Reads that the page cache serves do not count.</summary>
+    public long ReadBytes => Number("io", "read_bytes:");
+
     /// <summary>Bytes sent to the disk since it was started.</summary>
     public long WrittenBytes => Number("io", "write_bytes:");
 
