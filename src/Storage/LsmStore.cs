@@ -12,7 +12,8 @@ namespace AkkaKv.Storage;
 ///   CommitLog           appends and syncs; LogRecycler reuses its files
 ///   WriteThrottle       slows or stalls commits if background work is behind
 /// Flusher               writes immutable memtables to level 0 tables           flush thread
-/// CompactionScheduler   compacts tables into lower levels                      compaction thread
+/// CompactionScheduler   merges tables and removes garbage                      compaction thread
+///   IdleWatcher         starts work that is due without further writes         timer
 /// VersionSet            owns the manifest and the current view                 the threads above
 /// StoreReader           reads from the current view                            calling threads, lock-free
 /// </code>
@@ -42,6 +43,7 @@ public sealed class LsmStore : IStorageEngine
     private readonly WriteThrottle _throttle;
     private readonly Flusher _flusher;
     private readonly CompactionScheduler _compactions;
+    private readonly IdleWatcher? _idleWatcher;
 
     /// <summary>All three threads are null if the store opened read-only.</summary>
     private readonly Thread? _logThread;
@@ -62,7 +64,7 @@ public sealed class LsmStore : IStorageEngine
         _reader = new StoreReader(Versions);
         _logs = new LogRecycler(directory, options, _health);
         _flusher = new Flusher(directory, options, _health, Versions, _logs);
-        _compactions = new CompactionScheduler(directory, options, _health, Versions, time);
+        _compactions = new CompactionScheduler(directory, options, _health, Versions, _flusher, time);
         _throttle = new WriteThrottle(options, _health, Versions, _compactions, time);
         _log = new CommitLog(directory, options, _logs, opened.Log, report.LastSequence, time);
         _queue = new CommitQueue(options.CommitQueueLimitBytes);
@@ -83,6 +85,8 @@ public sealed class LsmStore : IStorageEngine
         _logThread = StartThread(pipeline.Run, "log");
         _flushThread = StartThread(_flusher.Run, "flush");
         _compactionThread = StartThread(_compactions.Run, "compaction");
+        if (options.Sharding is { } sharding)
+            _idleWatcher = new IdleWatcher(_health, Versions, _compactions, sharding, FlushInBackground, time);
     }
 
     /// <inheritdoc/>
@@ -178,8 +182,8 @@ public sealed class LsmStore : IStorageEngine
     }
 
     /// <summary>
-    /// Flushes, then compacts all tables into the last level, which minimizes the store's size. Reads and rewrites every table above the
-    /// last level and the last-level tables that they overlap.
+    /// Flushes, then compacts all tables into one sorted run, which minimizes the store's size. Leveled compaction rewrites every table
+    /// above the last level and the last-level tables that they overlap. Sharded compaction rewrites every table, a few at a time.
     /// </summary>
     /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     /// <exception cref="CompactionFailedException">A table is corrupt, or an I/O error occurred. Commits and reads continue.</exception>
@@ -258,6 +262,7 @@ public sealed class LsmStore : IStorageEngine
     private void Close()
     {
         StorageMeter.Remove(this);
+        _idleWatcher?.Dispose();
 
         // Stop compactions first, so that the remaining commits do not stall waiting for them.
         _queue.Close();
@@ -274,6 +279,9 @@ public sealed class LsmStore : IStorageEngine
         _log.Dispose();
         _directory.Dispose();
     }
+
+    /// <summary>A failure needs no handling: a full queue is retried at the next tick, and other errors show in <see cref="State"/>.</summary>
+    private void FlushInBackground() => _queue.Enqueue(new Commit(batch: null, static _ => { }));
 
     private void ValidateBatch(WriteBatch batch)
     {

@@ -156,9 +156,7 @@ public sealed record StorageOptions
 
     internal string LabelOf(string directory) => MetricsLabel ?? Path.GetFileName(Path.TrimEndingDirectorySeparator(directory));
 
-    /// <summary>The compression for a compaction into the given level.</summary>
-    internal BlockCompression CompressionOf(StoreVersion levels, int outputLevel) =>
-        LastLevelCompression is { } last && levels.IsLast(outputLevel) ? last : Compression;
+    internal BlockCompression CompressionOf(CompactionPick pick) => LastLevelCompression is { } last && pick.IsLast ? last : Compression;
 
     internal void Validate()
     {

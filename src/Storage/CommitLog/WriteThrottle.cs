@@ -88,5 +88,5 @@ internal sealed class WriteThrottle(
         };
     }
 
-    private bool IsCompactionBehind(int tables) => versions.Current.Levels[0].Length >= tables && compactions.MayHelp;
+    private bool IsCompactionBehind(int tables) => compactions.Backlog >= tables && compactions.MayHelp;
 }

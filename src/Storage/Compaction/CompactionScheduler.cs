@@ -3,16 +3,16 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Runs compactions one at a time on the compaction thread. <see cref="CompactionPicker"/> chooses the inputs, <see cref="Compactor"/>
-/// merges them, and <see cref="VersionSet"/> installs the result.
+/// Runs compactions one at a time on the compaction thread. An <see cref="ICompactionPicker"/> chooses the inputs,
+/// <see cref="Compactor"/> merges them, and <see cref="VersionSet"/> installs the result.
 /// </summary>
 /// <remarks>
 /// <para><b>Outline:</b></para>
 /// <code>
 /// until the store closes:
 ///     delete the files of obsolete tables that no reader holds
-///     pick all tables for a manual compaction; otherwise an oversized level or a table with deleted rows
-///     if there is no work, wait for a new version, a request or the end of a pause
+///     plan, outside the gate, because table properties may have to be read
+///     if there is no work, wait for a new version, a request, the end of a pause or a change reported by IdleWatcher
 ///     move the inputs if they overlap nothing in the output level; otherwise merge them, subject to the rate limit
 ///     replace the inputs with the outputs                          VersionSet
 /// </code>
@@ -24,16 +24,19 @@ namespace AkkaKv.Storage;
 /// the blocks that readers use.</para>
 /// </remarks>
 internal sealed class CompactionScheduler(
-    StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, TimeProvider time)
+    StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, Flusher flusher, TimeProvider time)
 {
     private readonly object _gate = health.Gate;
-    private readonly CompactionPicker _picker = new(options);
+
+    /// <summary>Owned by the compaction thread.</summary>
+    private readonly ICompactionPicker _picker =
+        options.Sharding is { } sharding ? new ShardedPicker(options, sharding) : new LeveledPicker(options);
 
     /// <summary>Owned by the compaction thread.</summary>
     private readonly RateLimit _rate = new(options.CompactionBytesPerSecond, time);
 
     /// <summary>Callers waiting for a manual compaction. This field and the following ones are guarded by the gate.</summary>
-    private readonly List<TaskCompletionSource> _requests = [];
+    private readonly List<(ManualCompaction Scope, TaskCompletionSource Completion)> _requests = [];
 
     /// <summary>Corrupt tables that compactions have encountered. See <see cref="StuckTables"/>.</summary>
     private readonly HashSet<ulong> _stuckTables = [];
@@ -45,6 +48,18 @@ internal sealed class CompactionScheduler(
 
     /// <summary>The last version that needed no compaction. Compared by reference, so every new version is examined.</summary>
     private StoreVersion? _idleVersion;
+
+    /// <summary>Something other than the version has changed since the last plan.</summary>
+    private bool _mustPlan;
+
+    /// <summary>The last values that <see cref="OnTick"/> received.</summary>
+    private (ulong? IdleSequence, ulong? StoppedDrop) _idle;
+
+    /// <summary>The next time at which values in the tables expire, as of the last plan.</summary>
+    private long? _nextExpiry;
+
+    /// <summary>The last plan's backlog, and the flush count at that time.</summary>
+    private (int Runs, long Flushes) _backlog;
 
     /// <summary>Written under the gate. The compaction thread also reads it without the gate.</summary>
     private volatile bool _isStopping;
@@ -69,6 +84,14 @@ internal sealed class CompactionScheduler(
         }
     }
 
+    /// <summary>The overlapping tables that wait for compaction, which is what throttles writers. The caller holds the gate.</summary>
+    public long Backlog => options.Sharding is null ? versions.Current.Levels[0].Length : _backlog.Runs + flusher.Flushes - _backlog.Flushes;
+
+    /// <summary>The rows in all tables, as of the last plan. Guarded by the gate.</summary>
+    public long TableRows { get; private set; }
+
+    private bool IsPaused => _pausedUntil is { } until && time.GetTimestamp() < until;
+
     public CompactionStatistics Statistics
     {
         get
@@ -80,13 +103,15 @@ internal sealed class CompactionScheduler(
                 Moves = Volatile.Read(ref _moves),
                 BytesRead = Volatile.Read(ref _readBytes),
                 BytesWritten = Volatile.Read(ref _writtenBytes),
+                IsActive = !versions.IsClosed && health.AcceptsCommits && (MayHelp || (_mustPlan && !IsPaused)),
+                Backlog = versions.IsClosed ? 0 : Backlog,
                 Failure = _failure,
                 StuckTables = [.. StuckTables().Order().Select(number => directory.PathOf(FileKind.Table, number))],
             };
         }
     }
 
-    /// <summary>Compacts all tables into the last level.</summary>
+    /// <summary>Compacts all tables that exist now into one sorted run.</summary>
     /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
     /// <exception cref="CompactionFailedException">A table is corrupt, or an I/O error occurred.</exception>
     public Task CompactAllAsync()
@@ -96,7 +121,7 @@ internal sealed class CompactionScheduler(
         {
             ObjectDisposedException.ThrowIf(_isStopping, typeof(LsmStore));
             health.ThrowIfReadOnly();
-            _requests.Add(request);
+            _requests.Add((new ManualCompaction(directory.NextFileNumber, versions.VisibleSequence), request));
             Monitor.PulseAll(_gate);
         }
 
@@ -112,6 +137,23 @@ internal sealed class CompactionScheduler(
         lock (_gate)
         {
             _stuckTables.Clear();
+            _mustPlan = true;
+            Monitor.PulseAll(_gate);
+        }
+    }
+
+    /// <summary>Plans again if the passage of time may have made work due.</summary>
+    /// <param name="idleSequence">The visible sequence number, if it has not changed for a while.</param>
+    /// <param name="stoppedDrop">The number of the newest pending range drop, if it has not changed for a while.</param>
+    public void OnTick(ulong? idleSequence, ulong? stoppedDrop)
+    {
+        var expiredBefore = options.RowClassifier?.ExpiredBefore;
+        lock (_gate)
+        {
+            if (_idle == (idleSequence, stoppedDrop) && !(expiredBefore >= _nextExpiry))
+                return;
+
+            (_idle, _mustPlan) = ((idleSequence, stoppedDrop), true);
             Monitor.PulseAll(_gate);
         }
     }
@@ -119,19 +161,24 @@ internal sealed class CompactionScheduler(
     /// <summary>The body of the compaction thread.</summary>
     public void Run()
     {
-        while (WaitForWork(out var pick, out var levels))
+        while (WaitForWork(out var levels))
         {
             versions.DeleteObsoleteTables();
-            if (pick is null)
+            if (levels is null)
                 continue;
 
+            CompactionPick? pick = null;
             try
             {
+                pick = Plan(levels);
+                if (pick is null)
+                    continue;
+
                 // Rewrite if the compression differs. Otherwise sequentially written data would keep its flush compression forever.
-                if (pick.IsMove && options.CompressionOf(levels!, pick.OutputLevel) == options.Compression)
+                if (pick.IsMove && options.CompressionOf(pick) == options.Compression)
                     Move(pick);
                 else
-                    Merge(pick, levels!);
+                    Merge(pick, levels);
                 Succeed();
             }
             catch (OperationCanceledException)
@@ -144,7 +191,7 @@ internal sealed class CompactionScheduler(
             }
             finally
             {
-                levels!.Release();
+                levels.Release();
             }
         }
     }
@@ -167,69 +214,78 @@ internal sealed class CompactionScheduler(
         // Their continuations run on the thread pool, outside the gate.
         lock (_gate)
         {
-            _requests.ForEach(request => request.SetException(failure));
+            _requests.ForEach(request => request.Completion.SetException(failure));
             _requests.Clear();
         }
     }
 
-    /// <summary>Waits for files to delete or for a compaction, whose version the caller must release. Returns false on close.</summary>
-    private bool WaitForWork(out CompactionPick? pick, out StoreVersion? levels)
+    /// <summary>Waits for files to delete or for a version to examine, which the caller must release. Returns false on close.</summary>
+    private bool WaitForWork(out StoreVersion? levels)
     {
         lock (_gate)
         {
-            (pick, levels) = (null, null);
+            levels = null;
             while (!_isStopping)
             {
                 // Delete files first, so that the old files are gone when a manual compaction completes.
                 if (versions.HasObsoleteTables && health.AcceptsCommits)
                     return true;
 
-                pick = NextPick();
-                if (pick is not null)
+                var isPaused = IsPaused;
+                var isDue = !isPaused && options.LevelZeroTables != int.MaxValue && (_mustPlan || versions.Current.Levels != _idleVersion);
+                if (health.AcceptsCommits && (_requests.Count > 0 || isDue))
                 {
-                    _idleVersion = null;
                     levels = versions.Current.Levels;
                     levels.Acquire();
+                    (_mustPlan, _idleVersion) = (false, null);
                     return true;
                 }
 
+                _mustPlan |= isPaused;
                 _idleVersion = versions.Current.Levels;
                 Monitor.PulseAll(_gate);
-                if (_pausedUntil is null)
-                    Monitor.Wait(_gate);
-                else
-                    Monitor.Wait(_gate, TimeSpan.FromSeconds(1));
+                Monitor.Wait(_gate, isPaused ? TimeSpan.FromSeconds(1) : Timeout.InfiniteTimeSpan);
             }
 
             return false;
         }
     }
 
-    private CompactionPick? NextPick()
+    private CompactionPick? Plan(StoreVersion levels)
     {
-        Debug.Assert(Monitor.IsEntered(_gate));
-        if (!health.AcceptsCommits)
-            return null;
-
-        var levels = versions.Current.Levels.DescribedInfos();
-        var drops = versions.Current.Levels.Drops.All;
-        if (_requests.Count == 0)
+        var flushes = flusher.Flushes;
+        var (tables, expiredBefore) = (levels.DescribedInfos(), options.RowClassifier?.ExpiredBefore);
+        CompactionState state;
+        TaskCompletionSource? request = null;
+        lock (_gate)
         {
-            if (_pausedUntil is { } until && time.GetTimestamp() < until)
+            state = new CompactionState(tables, StuckTables().ToHashSet(), levels.Drops.All)
+            {
+                IsIdle = _idle.IdleSequence == versions.VisibleSequence,
+                HaveDropsStopped = levels.Drops.All.All(drop => drop.Number <= _idle.StoppedDrop),
+                ExpiredBefore = expiredBefore,
+            };
+
+            // A request that arrived after this version was replaced may cover tables that the version lacks.
+            if (levels != versions.Current.Levels && _requests.Count > 0)
                 return null;
-            return options.LevelZeroTables == int.MaxValue ? null : _picker.Pick(levels, StuckTables(), drops);
+            if (_requests is [var oldest, ..])
+                (state, request) = (state with { Manual = oldest.Scope }, oldest.Completion);
         }
 
-        var pick = CompactionPicker.PickAll(levels)
-            ?? CompactionPicker.PickForDrops(levels, StuckTables(), drops)
-            ?? CompactionPicker.PickForDeletes(levels, StuckTables(), minRatio: 0);
-        if (pick is null)
+        var plan = _picker.Plan(state);
+        var properties = tables.SelectMany(level => level).Select(table => table.Properties).ToList();
+        var nextExpiry = properties.Min(table => table.Summary?.NextExpiryAfter(expiredBefore));
+        var rows = properties.Sum(table => (long)table.Rows);
+        lock (_gate)
         {
-            _requests.ForEach(request => request.SetResult());
-            _requests.Clear();
+            (_backlog, _nextExpiry, TableRows) = ((plan.Backlog, flushes), nextExpiry, rows);
+            _idleVersion = plan.Pick is null && request is null ? levels : null;
+            if (plan.IsManualDone && _requests.RemoveAll(pending => pending.Completion == request) > 0)
+                request!.SetResult();
+            Monitor.PulseAll(_gate);
+            return plan.Pick;
         }
-
-        return pick;
     }
 
     private void Merge(CompactionPick pick, StoreVersion levels)
@@ -318,12 +374,12 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    private void Fail(CompactionPick pick, Exception failure)
+    private void Fail(CompactionPick? pick, Exception failure)
     {
         lock (_gate)
         {
             _failure = failure;
-            if (failure is CorruptionException damage && CorruptInput(pick, damage) is { } number)
+            if (pick is not null && failure is CorruptionException damage && CorruptInput(pick, damage) is { } number)
                 _stuckTables.Add(number);
             else
                 _pausedUntil = After(LsmStore.CompactionRetry, time);

@@ -1,7 +1,7 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Merges tables into new ones, keeping the newest row of each key unless a range drop hides it. A tombstone is discarded when no lower
+/// Merges tables into new ones, keeping the newest row of each key unless a range drop hides it. A tombstone is discarded when no older
 /// table can contain its key. Readers are unaffected, because they hold the tables that they started with (<see cref="ReadView"/>).
 /// </summary>
 /// <remarks>
@@ -18,9 +18,13 @@ internal sealed class Compactor : IDisposable
     private readonly StorageOptions _options;
     private readonly CompactionPick _pick;
     private readonly StoreVersion _levels;
-    private readonly List<Table> _inputs;
+    private readonly HashSet<Table> _inputs;
+    private readonly ulong _smallestSequence;
+    private readonly ulong _largestSequence;
+    private readonly long? _expiredBefore;
     private readonly List<TableInfo> _outputs = [];
     private TableWriter? _writer;
+    private Shard _shard;
     private RangeDrops _drops;
     private byte[] _key = new byte[64];
     private int _keyLength = -1;
@@ -35,12 +39,15 @@ internal sealed class Compactor : IDisposable
     {
         _files = files;
         _directory = directory;
-        _options = options with { Compression = options.CompressionOf(levels, pick.OutputLevel) };
+        _options = options with { Compression = options.CompressionOf(pick) };
         _pick = pick;
         _levels = levels;
         _drops = levels.Drops;
         var numbers = pick.Inputs.Select(input => input.Table.Number).ToHashSet();
         _inputs = [.. levels.Tables.Where(table => numbers.Contains(table.Info.Number))];
+        _smallestSequence = _inputs.Min(table => table.Info.SmallestSequence);
+        _largestSequence = _inputs.Max(table => table.Info.LargestSequence);
+        _expiredBefore = options.RowClassifier?.ExpiredBefore;
     }
 
     /// <summary>
@@ -74,19 +81,14 @@ internal sealed class Compactor : IDisposable
     private List<RowIterator> Sources()
     {
         // Skip tables whose rows are all dropped. They may even be corrupt.
-        var alive = _inputs.Where(table => !_drops.HidesAll(table.Info)).Select(table => table.Info.Number).ToHashSet();
-        InputBytes = _inputs.Where(table => alive.Contains(table.Info.Number)).Sum(table => table.Info.FileBytes);
-        var sources = new List<RowIterator>();
-        for (var level = 0; level < StoreVersion.LevelCount; level++)
-        {
-            var tables = _levels[level].Where(table => alive.Contains(table.Info.Number)).ToList();
-            if (level == 0)
-                sources.AddRange(tables.Select(table => table.Iterate(_levels.Drops, keepBlocks: false)));
-            else if (tables.Count > 0)
-                sources.Add(new LevelIterator(tables, _levels.Drops, keepBlocks: false));
-        }
-
-        return sources;
+        var alive = _inputs.Where(table => !_drops.HidesAll(table.Info)).ToHashSet();
+        InputBytes = alive.Sum(table => table.Info.FileBytes);
+        return
+        [
+            .. _levels.Runs.Select(run => run.Tables.Where(alive.Contains).ToList())
+                .Where(tables => tables.Count > 0)
+                .Select(tables => new LevelIterator(tables, _levels.Drops, keepBlocks: false)),
+        ];
     }
 
     private void Merge(RowIterator row)
@@ -99,6 +101,12 @@ internal sealed class Compactor : IDisposable
         if (IsObsolete(row))
             return;
 
+        if (_pick.ShardBits is { } bits && Shard.Of(row.Key, bits) is var shard && shard != _shard)
+        {
+            FinishOutput();
+            _shard = shard;
+        }
+
         if (_writer is null)
         {
             BeginOutput();
@@ -107,15 +115,28 @@ internal sealed class Compactor : IDisposable
         }
 
         _writer!.Add(row.Key, row.Sequence, row.Kind, row.Kind == RowKind.Put ? Filtered(row) : default);
-        if (_writer.Bytes >= _options.TableTargetBytes)
+
+        // Shards are sized for the target, so the size limit applies only to keys that are not evenly distributed.
+        if (_writer.Bytes >= (_pick.ShardBits is null ? 1 : 2) * _options.TableTargetBytes)
             FinishOutput();
     }
 
     private bool IsObsolete(RowIterator row) =>
         _drops.Hides(row.Key, row.Sequence) || (row.Kind == RowKind.Delete && !MayHaveOlderRow(row.Key));
 
-    /// <summary>Tables above the output hold only newer rows, except when a level 0 table is rewritten in place.</summary>
-    private bool MayHaveOlderRow(ReadOnlySpan<byte> key) => _pick.OutputLevel == 0 || _levels.CoversBelow(_pick.OutputLevel, key);
+    private bool MayHaveOlderRow(ReadOnlySpan<byte> key)
+    {
+        foreach (var run in _levels.Runs)
+        {
+            if (run.Level >= _pick.OutputLevel
+                && run.Find(key) is { } table
+                && (run.Level > _pick.OutputLevel || table.Info.LargestSequence <= _largestSequence)
+                && !_inputs.Contains(table))
+                return true;
+        }
+
+        return false;
+    }
 
     private ReadOnlySpan<byte> Filtered(RowIterator row)
     {
@@ -132,8 +153,12 @@ internal sealed class Compactor : IDisposable
     {
         (var number, _drops) = NextOutput();
         CreatedFiles.Add(FileNames.Of(FileKind.Table, number));
-        var smallestSequence = _inputs.Min(table => table.Info.SmallestSequence);
-        _writer = new TableWriter(_files, _directory, number, smallestSequence, _options);
+        _writer = new TableWriter(_files, _directory, number, _smallestSequence, _options)
+        {
+            // In level 0, an output takes the place of the newest input, even if none of that input's rows fall into it.
+            LargestSequenceFloor = _pick.OutputLevel == 0 ? _largestSequence : 0,
+            FilteredBefore = _expiredBefore,
+        };
     }
 
     private void FinishOutput()

@@ -173,6 +173,12 @@ public sealed class FileInspector
         var cursor = new BlockCursor();
         for (cursor.Load(BlockIO.Read(file, _path, handle)); cursor.IsValid; cursor.MoveNext())
         {
+            if (cursor.Key.SequenceEqual("summary"u8))
+            {
+                Show(handle.Offset, "property", ("name", "summary"), ("bytes", (long)cursor.Payload.Length));
+                continue;
+            }
+
             var position = 0;
             var (name, number) = (Encoding.ASCII.GetString(cursor.Key), Number(cursor, ref position));
             if (name == "smallest-sequence")

@@ -170,7 +170,7 @@ internal sealed class TableVerifier
     {
         Expect("rows", (ulong)_rows);
         Expect("deletes", _deletes);
-        Expect("largest-sequence", _largestSequence);
+        Expect("largest-sequence", Math.Max(_largestSequence, _properties.GetValueOrDefault("largest-sequence")));
         Expect("smallest-sequence", _smallestSequence);
 
         void Expect(string name, ulong counted)
@@ -186,8 +186,10 @@ internal sealed class TableVerifier
             AddError(0, "the table has no rows");
         else if (!info.SmallestKey.Span.SequenceEqual(_firstKey) || !info.LargestKey.Span.SequenceEqual(_lastKey))
             AddError(0, "the table's key range does not match the manifest");
-        if (info.LargestSequence != _largestSequence)
-            AddError(0, $"the table's largest sequence is {_largestSequence}, but the manifest records {info.LargestSequence}");
+
+        var largest = _properties.GetValueOrDefault("largest-sequence", _largestSequence);
+        if (info.LargestSequence != largest)
+            AddError(0, $"the table's largest sequence is {largest}, but the manifest records {info.LargestSequence}");
     }
 
     private void AddError(long offset, string what) => _report.AddError(_path, offset, what);

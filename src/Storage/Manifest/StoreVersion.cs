@@ -57,7 +57,7 @@ internal sealed class StoreVersion : RefCounted
 
     /// <summary>Returns the next version.</summary>
     public StoreVersion With(IReadOnlyCollection<ulong> removed, IEnumerable<(int Level, Table Table)> added, RangeDrops drops) =>
-        new(Entries.Where(entry => !removed.Contains(entry.Table.Info.Number)).Concat(added), drops);
+        new(Entries.ExceptBy(removed, entry => entry.Table.Info.Number).Concat(added), drops);
 
     /// <summary>The manifest entries of every level.</summary>
     public ImmutableArray<ImmutableArray<TableInfo>> Infos() =>
@@ -66,24 +66,6 @@ internal sealed class StoreVersion : RefCounted
     /// <summary>The manifest entries with their properties, for the compaction pickers. May read from disk.</summary>
     public ImmutableArray<ImmutableArray<TableInfo>> DescribedInfos() =>
         [.. _levels.Select(level => level.Select(table => table.DescribedInfo).ToImmutableArray())];
-
-    /// <summary>
-    /// Whether all lower levels are empty, so that this level's tables are not compacted again until newer rows overlap them. Always false
-    /// for level 0, whose tables are compacted soon.
-    /// </summary>
-    public bool IsLast(int level) => level > 0 && _levels[(level + 1)..].All(tables => tables.IsEmpty);
-
-    /// <summary>Whether a table below the level covers the key and so may contain an older row for it.</summary>
-    public bool CoversBelow(int level, ReadOnlySpan<byte> key)
-    {
-        foreach (var run in Runs)
-        {
-            if (run.Level > level && run.Find(key) is not null)
-                return true;
-        }
-
-        return false;
-    }
 
     protected override void OnUnused()
     {

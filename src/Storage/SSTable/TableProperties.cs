@@ -3,9 +3,8 @@ namespace AkkaKv.Storage;
 /// <summary>The table properties that the store uses. A missing property reads as 0.</summary>
 /// <param name="Rows">The row count, including tombstones.</param>
 /// <param name="Deletes">The number of tombstones.</param>
-/// <param name="IsIngested">The table was ingested, so it has no key in common with any older table.</param>
 /// <param name="Summary">Null unless the table was written with <see cref="StorageOptions.Sharding"/> or a row classifier.</param>
-internal readonly record struct TableProperties(ulong Rows, ulong Deletes, bool IsIngested = false, RowSummary? Summary = null)
+internal readonly record struct TableProperties(ulong Rows, ulong Deletes, RowSummary? Summary = null)
 {
     /// <exception cref="CorruptionException">The block is malformed.</exception>
     public static TableProperties Parse(Block block)
@@ -20,8 +19,6 @@ internal readonly record struct TableProperties(ulong Rows, ulong Deletes, bool 
                     properties = properties with { Rows = Read(cursor) };
                 else if (cursor.Key.SequenceEqual("deletes"u8))
                     properties = properties with { Deletes = Read(cursor) };
-                else if (cursor.Key.SequenceEqual("ingested"u8))
-                    properties = properties with { IsIngested = Read(cursor) != 0 };
                 else if (cursor.Key.SequenceEqual("summary"u8))
                     properties = properties with { Summary = RowSummary.Decode(cursor.Payload) };
             }

@@ -41,9 +41,6 @@ internal sealed class TableWriter : IDisposable
         _block = new BlockBuilder(options.RestartInterval);
     }
 
-    /// <summary>Declares that the table has no key in common with any older table.</summary>
-    public bool IsIngested { get; init; }
-
     /// <summary>A minimum for the largest sequence number, which orders the tables of level 0.</summary>
     public ulong LargestSequenceFloor
     {
@@ -143,8 +140,6 @@ internal sealed class TableWriter : IDisposable
     {
         var block = new BlockBuilder(restartInterval: 1);
         Add("deletes", _deletes);
-        if (IsIngested)
-            Add("ingested", 1);
         Add("largest-sequence", _largestSequence);
         Add("rows", (ulong)_hashes.Count);
         Add("smallest-sequence", _smallestSequence);

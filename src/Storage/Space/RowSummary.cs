@@ -27,6 +27,9 @@ internal sealed record RowSummary(
         return (rows, bytes);
     }
 
+    /// <summary>The first time after the given one at which <see cref="ExpiredBy"/> reports more bytes, if any.</summary>
+    public long? NextExpiryAfter(long? time) => Expiry.Where(bucket => bucket.Bytes > 0 && !(bucket.Latest <= time)).Min(bucket => (long?)bucket.Latest);
+
     public byte[] Encode()
     {
         var target = new ArrayBufferWriter<byte>();

@@ -49,6 +49,8 @@ internal static class StorageMeter
         Count("flush.written", "By", "Bytes written by memtable flushes.", stats => stats.Compaction.FlushBytesWritten);
         Count("compaction.read", "By", "Bytes read by compactions.", stats => stats.Compaction.BytesRead);
         Count("compaction.written", "By", "Bytes written by compactions.", stats => stats.Compaction.BytesWritten);
+        Size("compaction.active", "{compaction}", "1 until compaction has settled, else 0.", stats => stats.Compaction.IsActive ? 1 : 0);
+        Size("compaction.backlog", "{table}", "Overlapping SSTables waiting for compaction.", stats => stats.Compaction.Backlog);
         Size("compaction.stuck_tables", "{table}", "Corrupt SSTables left uncompacted.", stats => stats.Compaction.StuckTables.Count);
         Size("memtable.size", "By", "Size of all memtables.", stats => stats.Tables.MemtableBytes + stats.Tables.ClosedMemtableBytes);
         Size("memtable.closed", "{memtable}", "Immutable memtables waiting to be flushed.", stats => stats.Tables.ClosedMemtables);

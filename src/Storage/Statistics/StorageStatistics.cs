@@ -79,6 +79,15 @@ public sealed record CompactionStatistics
     /// <summary>Bytes written by compactions.</summary>
     public long BytesWritten { get; init; }
 
+    /// <summary>Whether a compaction is running or about to be planned. False once compaction has settled, and while it is paused.</summary>
+    public bool IsActive { get; init; }
+
+    /// <summary>
+    /// The overlapping tables that wait for compaction, which <see cref="StorageOptions.SlowdownTables"/> and
+    /// <see cref="StorageOptions.StopTables"/> limit.
+    /// </summary>
+    public long Backlog { get; init; }
+
     /// <summary>
     /// The error that stopped compaction, or null. It is an I/O error (retried after <see cref="LsmStore.CompactionRetry"/>), a compaction
     /// filter error or the most recent corruption. Commits and reads continue.

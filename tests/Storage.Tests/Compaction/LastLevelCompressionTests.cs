@@ -50,7 +50,7 @@ public sealed class LastLevelCompressionTests
     }
 
     [Fact]
-    public async Task Level_should_be_the_last_if_it_is_not_level_0_and_no_table_is_below()
+    public async Task Output_level_should_be_the_last_if_no_table_is_below()
     {
         await using (var store = Rows.Open(_files, Options))
             await PutAsync(store, 0);
@@ -70,11 +70,12 @@ public sealed class LastLevelCompressionTests
         var table = TestTables.Open(_files, info);
 
         var levels = new StoreVersion([(3, table)], new RangeDrops([]));
+        var pick = new LeveledPicker(Options).Plan(new CompactionState(levels.DescribedInfos(), new HashSet<ulong>(), [])).Pick!;
 
-        Assert.Equal([3, 4, 5, 6], Enumerable.Range(0, StoreVersion.LevelCount).Where(levels.IsLast));
-        Assert.Equal(BlockCompression.Lz4, Options.CompressionOf(levels, 2));
-        Assert.Equal(BlockCompression.Zstd, Options.CompressionOf(levels, 3));
-        Assert.Equal(BlockCompression.Lz4, (Options with { LastLevelCompression = null }).CompressionOf(levels, 3));
+        Assert.Equal(4, pick.OutputLevel);
+        Assert.Equal(BlockCompression.Zstd, Options.CompressionOf(pick));
+        Assert.Equal(BlockCompression.Lz4, Options.CompressionOf(pick with { IsLast = false }));
+        Assert.Equal(BlockCompression.Lz4, (Options with { LastLevelCompression = null }).CompressionOf(pick));
         levels.Release();
         table.Release();
     }

@@ -151,5 +151,6 @@ internal sealed class CrashScenario
         return (_handedIn, store.CommitAsync(batch));
     }
 
-    private static string KeyName(int key) => $"key-{key:D2}";
+    /// <summary>With sharded compaction, the first byte spreads the keys over the shards.</summary>
+    private string KeyName(int key) => _options.Sharding is null ? $"key-{key:D2}" : $"{(char)(key * 256 / Keys)}key-{key:D2}";
 }

@@ -40,7 +40,11 @@ public sealed class CrashTests(ITestOutputHelper output)
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_flushes_and_compactions() =>
         CrashEverywhereAsync(Overlapping);
 
-    /// <summary>Proves that the two tests above can fail.</summary>
+    [Fact]
+    public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_sharded_compactions() =>
+        CrashEverywhereAsync(Overlapping with { Sharding = new ShardingOptions { Partitions = 4, MinimumTableBytes = 200 } });
+
+    /// <summary>Proves that the tests above can fail.</summary>
     [Theory]
     [InlineData(IoOperation.Sync)]
     [InlineData(IoOperation.SyncDirectory)]

@@ -45,6 +45,7 @@ public sealed class MetamorphicTests
         yield return tiny with { RestartInterval = 1 };
         yield return tiny with { RestartInterval = 1_000, BlockBytes = 64 << 10 };
         yield return tiny with { BloomBitsPerKey = 0 };
+        yield return tiny with { Sharding = new ShardingOptions(), LevelZeroTables = 2, TableTargetBytes = 1 << 10 };
         yield return tiny with { LevelZeroTables = 1, LevelBaseBytes = 1 << 10, LevelMultiplier = 2, TableTargetBytes = 1 << 10 };
         yield return tiny with
         {

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>The cases are human-readable text files: see testdata/compaction/README.md.</summary>
-public sealed class CompactionPickerTests
+public sealed class LeveledPickerTests
 {
     private static readonly StorageOptions Options = new() { LevelZeroTables = 2, LevelMultiplier = 10 };
 
@@ -42,7 +42,7 @@ public sealed class CompactionPickerTests
         }
 
         // The cases use small sizes for readability, so a 100-byte base is scaled up to a size that the options allow.
-        var picked = new CompactionPicker(Options with { LevelBaseBytes = 100 * Scale }).Pick([.. levels], stuck, drops);
+        var picked = new LeveledPicker(Options with { LevelBaseBytes = 100 * Scale }).Pick([.. levels], stuck, drops);
 
         Assert.True(lines[^1] == $"=> {Text(picked)}", $"{file}, {lines[0]}: {lines[^1]}, but the choice was {Text(picked)}");
     }

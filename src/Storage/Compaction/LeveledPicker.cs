@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Chooses the next compaction. Deterministic: the same tables and options always give the same choice.</summary>
+/// <summary>Chooses compactions for keys of any distribution, as in LevelDB and RocksDB.</summary>
 /// <remarks>
 /// <para><b>Levels.</b> The last level holds most of the data and has no size limit. By default, each level above may hold a tenth of the
 /// level below it. The highest level whose limit is at least <see cref="StorageOptions.LevelBaseBytes"/> is the <i>base level</i>. Level 0
@@ -21,10 +21,24 @@ namespace AkkaKv.Storage;
 /// their tombstones make up that share of all input rows. An idle store therefore releases the space of deleted rows, and copies only a few
 /// live rows for each one removed.</para>
 /// </remarks>
-internal sealed class CompactionPicker(StorageOptions options)
+internal sealed class LeveledPicker(StorageOptions options) : ICompactionPicker
 {
     /// <summary>The tombstone ratio at which a rewrite is worth its cost.</summary>
     public const double DeleteShare = 0.25;
+
+    public CompactionPlan Plan(CompactionState state)
+    {
+        var (levels, stuck, drops) = state;
+        var pick = state.Manual is null
+            ? Pick(levels, stuck, drops)
+            : PickAll(levels) ?? PickForDrops(levels, stuck, drops) ?? PickForDeletes(levels, stuck, minRatio: 0);
+        if (pick is null)
+            return new CompactionPlan(null, IsManualDone: state.Manual is not null);
+
+        // Level 0 is never the last level, because its tables are compacted soon.
+        var isLast = pick.OutputLevel > 0 && levels[(pick.OutputLevel + 1)..].All(tables => tables.IsEmpty);
+        return new CompactionPlan(pick with { IsLast = isLast });
+    }
 
     /// <summary>Returns the next compaction, or null if none is needed.</summary>
     /// <param name="levels">The live tables of every level, ordered as in a <see cref="StoreVersion"/>.</param>

@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Storage;
+
+/// <summary>A table and its place in the tree of shards.</summary>
+internal sealed class ShardedTable(int level, TableInfo info)
+{
+    public int Level => level;
+
+    public TableInfo Info => info;
+
+    public PrefixRange Range { get; } = PrefixRange.Of(info);
+
+    /// <summary>The depth of the smallest shard that contains the table, which is the shard that <i>owns</i> it.</summary>
+    public int Bits => Shard.BitsOf(Range);
+
+    /// <summary>Sorts tables from newest to oldest. Tables of equal age have no key in common.</summary>
+    public (int Level, ulong Age) Age => (level, level == 0 ? ulong.MaxValue - info.LargestSequence : 0);
+}
+
+/// <summary>The tables of equal age within a shard: one flush, the outputs of one compaction, or a level other than 0.</summary>
+internal sealed record ShardRun(ImmutableArray<ShardedTable> Tables)
+{
+    public long Bytes { get; } = Tables.Sum(table => table.Info.FileBytes);
+
+    public bool IsOwnedBy(Shard shard) => Tables.Any(table => table.Bits == shard.Bits);
+}
+
+/// <summary>Runs within one shard, such that any consecutive ones can be merged without changing what a read returns.</summary>
+/// <remarks>
+/// A merge gives its outputs the age of its newest input. That is safe unless a table that stays behind has an age between those of the
+/// inputs, because older rows would then overtake it. Such a table, one that extends beyond the shard or is pinned, separates two stacks.
+/// </remarks>
+/// <param name="Shard">The shard. It owns at least one of the tables.</param>
+/// <param name="Runs">The runs, newest first.</param>
+/// <param name="HasOlderTables">An older table outside the stack overlaps the shard.</param>
+internal sealed record ShardStack(Shard Shard, ImmutableArray<ShardRun> Runs, bool HasOlderTables)
+{
+    public long Bytes { get; } = Runs.Sum(run => run.Bytes);
+
+    public IEnumerable<ShardedTable> Tables => Runs.SelectMany(run => run.Tables);
+
+    /// <summary>Returns the stacks of all shards, each shard before those within it.</summary>
+    /// <param name="tables">All tables, newest first.</param>
+    /// <param name="isPinned">Selects tables that must not be merged.</param>
+    public static List<ShardStack> Of(List<ShardedTable> tables, Func<TableInfo, bool> isPinned)
+    {
+        var stacks = new List<ShardStack>();
+        Visit(default, tables);
+        return stacks;
+
+        void Visit(Shard shard, List<ShardedTable> overlapping)
+        {
+            if (overlapping.Exists(table => table.Bits == shard.Bits))
+                stacks.AddRange(Split(shard, overlapping, isPinned).Where(stack => stack.Runs.Any(run => run.IsOwnedBy(shard))));
+            if (!overlapping.Exists(table => table.Bits > shard.Bits))
+                return;
+
+            foreach (var half in (Shard[])[shard.Lower, shard.Upper])
+                Visit(half, overlapping.FindAll(table => table.Range.Overlaps(half.Range)));
+        }
+    }
+
+    private static IEnumerable<ShardStack> Split(Shard shard, List<ShardedTable> overlapping, Func<TableInfo, bool> isPinned)
+    {
+        var runs = new List<ShardRun>();
+
+        // A level other than 0 can join level 0 only if its sequence numbers would not make the outputs look newer than they are.
+        var oldestInLevelZero = overlapping.FindLast(table => table.Level == 0)?.Info.LargestSequence ?? ulong.MaxValue;
+        var areLevelsApart = overlapping.Exists(table => table.Level > 0 && table.Info.LargestSequence >= oldestInLevelZero);
+
+        foreach (var sameAge in overlapping.GroupBy(table => table.Age))
+        {
+            var isBlocked = sameAge.Any(table => table.Bits < shard.Bits || isPinned(table.Info));
+            if (runs.Count > 0 && (isBlocked || (areLevelsApart && sameAge.Key.Level > 0 && runs[0].Tables[0].Level == 0)))
+                yield return Finish();
+            if (!isBlocked)
+                runs.Add(new ShardRun([.. sameAge]));
+        }
+
+        if (runs.Count > 0)
+            yield return Finish();
+
+        ShardStack Finish()
+        {
+            var stack = new ShardStack(shard, [.. runs], HasOlderTables: runs[^1].Tables[0].Age != overlapping[^1].Age);
+            runs.Clear();
+            return stack;
+        }
+    }
+}
