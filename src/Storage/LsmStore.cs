@@ -122,6 +122,8 @@ public sealed class LsmStore : IStorageEngine
 
     internal VersionSet Versions { get; }
 
+    internal StoreHealth Health => _health;
+
     /// <summary>
     /// Opens the store in a directory, or creates one if there is none. Returns once recovery has made every acknowledged write readable.
     /// </summary>

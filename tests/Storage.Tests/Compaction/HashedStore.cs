@@ -73,7 +73,7 @@ internal sealed class HashedStore : IAsyncDisposable, IRowClassifier, ICompactio
 
             await Store.CommitAsync(batch);
             await Store.FlushAsync();
-            await SettleAsync();
+            Settle();
         }
     }
 
@@ -86,27 +86,24 @@ internal sealed class HashedStore : IAsyncDisposable, IRowClassifier, ICompactio
         await Store.CommitAsync(batch);
     }
 
-    public async Task PassAsync(TimeSpan time)
+    public void Pass(TimeSpan time)
     {
         for (; time > TimeSpan.Zero; time -= IdleWatcher.Interval)
         {
             _time.Advance(IdleWatcher.Interval);
-
-            // The log thread handles requests in order, but commits would end the idle period, so wait on the statistics.
-            await UntilAsync(statistics => statistics.Commits.QueuedBytes == 0);
-            await SettleAsync();
+            Settle();
         }
     }
 
-    public Task SettleAsync() => UntilAsync(statistics => !statistics.Compaction.IsActive && statistics.Tables.ClosedMemtables == 0);
+    public void Settle() => WaitUntil(statistics => !statistics.Compaction.IsActive && statistics.Tables.ClosedMemtables == 0);
 
-    public async Task UntilAsync(Func<StorageStatistics, bool> condition)
+    /// <summary>Waits on the gate, which the store pulses whenever its tables or its compaction state change.</summary>
+    public void WaitUntil(Func<StorageStatistics, bool> condition)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!condition(Store.Statistics))
+        lock (Store.Health.Gate)
         {
-            Assert.False(limit.IsCancellationRequested, $"The store did not reach the expected state: {Store.Statistics.Compaction}");
-            await Task.Yield();
+            while (!condition(Store.Statistics))
+                Assert.True(Monitor.Wait(Store.Health.Gate, TimeSpan.FromMinutes(1)), $"No progress: {Store.Statistics.Compaction}");
         }
 
         Assert.Null(Store.Statistics.Compaction.Failure);

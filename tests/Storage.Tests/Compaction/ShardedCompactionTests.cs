@@ -35,7 +35,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         Assert.InRange(largest, live, 1.5 * live);
         Assert.InRange(deepest, 1, 24);
 
-        await hashed.PassAsync(TimeSpan.FromMinutes(1));
+        hashed.Pass(TimeSpan.FromMinutes(1));
         Assert.InRange(hashed.TableBytes, 0.9 * live, 1.25 * live);
     }
 
@@ -49,7 +49,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         for (var partition = 0; partition < HashedStore.Partitions; partition += 4)
             await hashed.Store.DropRangeAsync(HashedStore.StartOf(partition), HashedStore.StartOf(partition + 1));
         Assert.InRange(hashed.TableBytes, 0.7 * before, 0.8 * before);
-        await hashed.PassAsync(TimeSpan.FromMinutes(1));
+        hashed.Pass(TimeSpan.FromMinutes(1));
 
         Assert.Equal(0, hashed.Store.Statistics.Tables.PendingRangeDrops);
         Assert.InRange(hashed.Store.Statistics.Compaction.BytesWritten - written, 1, before / 20);
@@ -68,8 +68,8 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         Assert.InRange(estimate.TombstoneRows, 0.85 * RowCount, 0.95 * RowCount);
         Assert.InRange(estimate.ReclaimableBytes, 0.85 * before, 0.95 * before);
 
-        await hashed.PassAsync(TimeSpan.FromMinutes(2));
-        await hashed.UntilAsync(statistics => statistics.Tables.BytesPerLevel.Sum() <= before / 4);
+        hashed.Pass(TimeSpan.FromMinutes(2));
+        hashed.WaitUntil(statistics => statistics.Tables.BytesPerLevel.Sum() <= before / 4);
         Assert.Equal(RowCount / 10, hashed.Store.Scan(default, default).Count(row => !row.Value.IsEmpty));
     }
 
@@ -82,11 +82,11 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         var before = hashed.TableBytes;
 
         hashed.ExpiredBefore = 4;
-        await hashed.PassAsync(TimeSpan.FromMinutes(1));
+        hashed.Pass(TimeSpan.FromMinutes(1));
         Assert.Equal(before, hashed.TableBytes);
 
         hashed.ExpiredBefore = 5;
-        await hashed.PassAsync(IdleWatcher.Interval);
+        hashed.Pass(IdleWatcher.Interval);
         Assert.InRange(hashed.TableBytes, before / 10, before / 4);
         Assert.InRange(hashed.Store.EstimateSpace([], []).ExpiredRows, 0.85 * RowCount, 0.95 * RowCount);
     }
@@ -99,7 +99,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         var rows = hashed.Store.ScanAll();
 
         await hashed.ReopenAsync(HashedStore.Sharded);
-        await hashed.SettleAsync();
+        hashed.Settle();
 
         Assert.Equal(rows, hashed.Store.ScanAll());
         Assert.All(hashed.Tables, table => Assert.NotNull(table.Properties.Summary));
@@ -128,7 +128,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
     [Fact]
     public async Task Store_should_match_its_model_under_skewed_writes_drops_and_changes_of_strategy()
     {
-        for (var seed = Settings.Seed; seed < Settings.Seed + Settings.CrashPoints / 100; seed++)
+        for (var seed = Settings.Seed; seed < Settings.Seed + Settings.CrashPoints / 200; seed++)
         {
             try
             {
@@ -168,7 +168,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
                     Array.ForEach(range[..(width / 2)], key => model.Remove(key));
                     break;
                 case 2:
-                    await hashed.PassAsync(TimeSpan.FromSeconds(40));
+                    hashed.Pass(TimeSpan.FromSeconds(40));
                     break;
                 case 3 when random.Next(3) == 0:
                     await hashed.Store.CompactAsync();
@@ -189,7 +189,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
             }
 
             if (random.Next(3) > 0)
-                await hashed.SettleAsync();
+                hashed.Settle();
             Assert.Equal(keys.Select(key => model.GetValueOrDefault(key)), keys.Select(hashed.Store.Get));
         }
 

@@ -106,6 +106,10 @@ internal sealed class NodeDisk : IAsyncDisposable
             BlockCacheBytes = settings.BlockCacheBytes / directory.Stores,
             LastLevelCompression = settings.LastLevelCompression,
             ZstdLevel = settings.ZstdLevel,
+            Sharding = new ShardingOptions { Partitions = ring?.Partitions.Length ?? settings.Cluster.Partitions },
+            LevelZeroTables = 8,
+            SlowdownTables = 20,
+            StopTables = 32,
             CompactionDelay = CompactionDelay,
             CompactionFilter = expiry,
         };
