@@ -1,0 +1,37 @@
+namespace AkkaKv.Node;
+
+/// <summary>The sorted, durable set of keys behind a <see cref="KeyIndex"/>: an LSM store in production, and memory in the simulation.</summary>
+/// <remarks>
+/// <see cref="Scan"/> and <see cref="IsSparse"/> may be called at any time, from any thread. The other calls are serialized. All calls may
+/// block on the disk, and throw if it fails.
+/// </remarks>
+internal interface IKeyIndexStore
+{
+    /// <summary>True if the store is open and accepts commits.</summary>
+    bool IsWritable { get; }
+
+    /// <summary>True if a part of the open store is known to be unreadable.</summary>
+    bool IsCorrupt { get; }
+
+    /// <summary>Opens or reopens the store, and creates it if necessary.</summary>
+    /// <returns>The state of the last commit; null if the store is new.</returns>
+    /// <exception cref="InvalidDataException">The store is corrupt or has an unknown format.</exception>
+    KeyIndexState? Open();
+
+    /// <summary>Applies the changes in order and replaces the state, atomically. Durable on return.</summary>
+    void Commit(IEnumerable<KeyChange> changes, KeyIndexState state);
+
+    /// <summary>The keys in [from, until), in ascending order. An empty bound means unbounded.</summary>
+    IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
+
+    /// <summary>True if scanning [from, until), which holds the given keys, mostly reads removed entries.</summary>
+    bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys);
+
+    /// <summary>Discards the removed entries in a sparse range, so that scans no longer read them.</summary>
+    void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
+
+    /// <summary>Closes the store if it is open, and deletes it. Durable on return.</summary>
+    void Delete();
+
+    void Close();
+}

@@ -1,0 +1,392 @@
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>The result of <see cref="KeyIndex.Maintain"/>.</summary>
+internal enum MaintenanceResult
+{
+    /// <summary>There is nothing to do until <see cref="KeyIndex.WorkArrived"/> is raised.</summary>
+    Idle,
+
+    /// <summary>A step was completed, and there may be more.</summary>
+    Worked,
+
+    /// <summary>The next step must wait for a commit, a range drop or a bulk load.</summary>
+    Blocked,
+
+    /// <summary>The step failed, and should be retried later.</summary>
+    Failed,
+}
+
+/// <summary>
+/// The keys of one store in byte order, derived from its rows. It has no thread or clock: <see cref="KeyIndexWorker"/> or the simulation
+/// calls <see cref="Apply"/> and <see cref="Maintain"/>.
+/// </summary>
+/// <remarks>
+/// <para><b>Invariant.</b> Once the build is complete, every indexed record (<see cref="IndexedRecord"/>) that is visible in the store has
+/// its key in the <see cref="IKeyIndexStore"/> or in the <see cref="KeyBacklog"/>. Extra entries are harmless, and are removed in time.</para>
+/// <para><b>Writes.</b> A batch's note lists the keys that appear and disappear, so the store's commit log makes them durable at no extra
+/// sync. They are applied in large batches, and at the latest before that log is discarded (<see cref="Keep"/>). The index records the
+/// sequence number that it has reached. If the log does not continue from there, the index is deleted and built again.</para>
+/// <para><b>Rows without notes.</b> A dropped range is marked as stale, and a sweep of the whole index removes its entries. The keys of a
+/// bulk load are added before their rows exist. Removals in the load's token range are deferred to a sweep, because they may concern a row
+/// that the load is about to replace.</para>
+/// <para><b>Failures</b> never reach the store. While the index cannot be written, listings use it together with the backlog. It is built
+/// again only if it is corrupt, or if the backlog outgrows <see cref="BacklogLimitBytes"/>.</para>
+/// <para>Thread-safe. All writes to the index hold one lock for a bounded step; <see cref="Take"/> and <see cref="Read"/> never take it.
+/// </para>
+/// </remarks>
+/// <param name="entries">Stores the index. It is opened on first use, when the store has replayed its log.</param>
+/// <param name="storeId">The ID of the indexed store.</param>
+internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposable
+{
+    private readonly KeyBacklog _backlog = new();
+    private readonly Lock _writeLock = new();
+
+    /// <summary>The bulk loads. Those that have ended are removed lazily. Guarded by the write lock.</summary>
+    private readonly List<PendingLoad> _loads = [];
+
+    /// <summary>The dropped ranges that the state does not include yet. Guarded by the write lock, as is the next field.</summary>
+    private TokenSet _dropped = TokenSet.Empty;
+    private bool _isClosed;
+
+    /// <summary>The committed state; null while the index is closed or invalid. Written under the write lock.</summary>
+    private volatile KeyIndexState? _state;
+
+    /// <summary>Incremented whenever the entries are closed, so that a concurrent read can discard its result.</summary>
+    private volatile int _generation;
+    private volatile bool _isDropping;
+    private volatile string? _buildReason;
+    private volatile Exception? _failure;
+    private volatile SparseRange? _sparse;
+    private volatile Func<ISnapshot>? _takeSnapshot;
+
+    /// <summary>Raised on any thread when <see cref="Apply"/> or <see cref="Maintain"/> has new work. Handlers must not block.</summary>
+    public event Action? WorkArrived;
+
+    public KeyIndexSteps Steps { get; init; } = new();
+
+    /// <summary>The size of the changes that are retained in memory while the index cannot be written.</summary>
+    public long BacklogLimitBytes { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>The size of the changes that wait for <see cref="Apply"/>.</summary>
+    public long BacklogBytes => _backlog.Bytes;
+
+    public KeyIndexStatus Status =>
+        new(_state?.Progress ?? 0, _state is { BuildFrom: null } ? null : _buildReason, _failure?.GetBaseException().Message);
+
+    /// <summary>Connects the index to its opened store, and runs a first step, which completes the index of a small store.</summary>
+    public void Start(Func<ISnapshot> takeSnapshot)
+    {
+        _takeSnapshot = takeSnapshot;
+        Maintain();
+    }
+
+    /// <summary>Called during recovery: the key changes up to this sequence number will not be delivered.</summary>
+    public void Skip(ulong sequence) => _backlog.Discard(sequence);
+
+    /// <summary>Queues the encoded <see cref="KeyChanges"/> of a batch that is durable but not yet visible. Never blocks on I/O.</summary>
+    public void Take(ulong lastSequence, ReadOnlySpan<byte> changes)
+    {
+        if (_backlog.Add(lastSequence, changes)) WorkArrived?.Invoke();
+    }
+
+    /// <summary>Makes all changes so far durable, because their commit log is about to be discarded.</summary>
+    public void Keep()
+    {
+        lock (_writeLock)
+        {
+            if (TryWrite(() => ApplyBacklog(advancesSequence: true)) || _backlog.Bytes <= BacklogLimitBytes) return;
+            Suspend();
+            _backlog.Discard(_backlog.Through);
+        }
+    }
+
+    /// <summary>Records durably that the rows of a range are about to be dropped.</summary>
+    public void Dropping(TokenRange tokens)
+    {
+        lock (_writeLock)
+        {
+            _isDropping = true;
+            _dropped = _dropped.With([tokens]);
+            TryWrite(() => ApplyBacklog());
+        }
+    }
+
+    /// <summary>Called when a drop has taken effect.</summary>
+    public void Dropped()
+    {
+        _isDropping = false;
+        WorkArrived?.Invoke();
+    }
+
+    /// <summary>Adds the keys of rows that are about to bypass the commit log. Durable on return.</summary>
+    /// <returns>A handle to dispose of once the rows are visible, or will never be. Disposing of it does not block.</returns>
+    /// <exception cref="IOException">
+    /// The disk is full, or the index can be neither written nor deleted. The rows must not be added to the store.
+    /// </exception>
+    public IDisposable AddBulk(BulkKeys keys)
+    {
+        var load = new PendingLoad(this, keys.Tokens ?? default);
+        if (keys.Tokens is null) return load;
+        lock (_writeLock) _loads.Add(load);
+        try
+        {
+            // Each batch releases the lock, so that a large load does not delay a flush or a range drop.
+            foreach (var batch in keys.Batches)
+            {
+                if (!TryAddBulk(batch)) break;
+            }
+
+            return load;
+        }
+        catch
+        {
+            load.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Reads a page. Returns null if the index is incomplete or unavailable. Reads from disk on the calling thread.</summary>
+    public KeyIndexPage? Read(ReplicaKeyScan scan)
+    {
+        var generation = _generation;
+        if (_state is not { BuildFrom: null }) return null;
+        try
+        {
+            // Changes move from the backlog to the entries, so reading in that order misses none.
+            var (changes, _) = _backlog.Snapshot();
+            var page = KeyIndexPage.Of(entries.Scan(scan.From, scan.Until), scan);
+            var end = page.EndIn(scan);
+            if (entries.IsSparse(scan.From.Span, end.Span, page.Keys))
+            {
+                _sparse = new SparseRange(scan.From.ToArray(), end.ToArray());
+                WorkArrived?.Invoke();
+            }
+
+            return generation == _generation ? page.With(changes.Where(change => change.IsAdded).Select(change => change.Key), scan) : null;
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+        catch (CorruptionException corruption)
+        {
+            _failure = corruption;
+            WorkArrived?.Invoke();
+            return null;
+        }
+    }
+
+    /// <summary>Applies the backlog. Does nothing while the index cannot be written; <see cref="Maintain"/> reopens it.</summary>
+    public void Apply()
+    {
+        lock (_writeLock)
+        {
+            if (_state is not null && entries.IsWritable) TryWrite(() => ApplyBacklog());
+        }
+    }
+
+    /// <summary>Runs one bounded step of reopening, building, compacting or sweeping the index.</summary>
+    public MaintenanceResult Maintain()
+    {
+        lock (_writeLock)
+        {
+            var result = MaintenanceResult.Failed;
+            if (TryWrite(() => result = RunStep())) _failure = null;
+            return result;
+        }
+    }
+
+    /// <summary>Applies the backlog and closes the index. Call it after the store has been closed.</summary>
+    public void Dispose()
+    {
+        lock (_writeLock)
+        {
+            if (_state is not null && entries.IsWritable) Keep();
+            _isClosed = true;
+            Suspend();
+            entries.Close();
+        }
+    }
+
+    private bool TryAddBulk(ReadOnlyMemory<byte> batch)
+    {
+        lock (_writeLock)
+        {
+            // Apply the backlog first: it may remove one of these keys, and it records the load in the state.
+            var isAdded = TryWrite(() =>
+            {
+                ApplyBacklog();
+                entries.Commit(KeyChanges.Read(batch), _state!);
+            });
+            if (isAdded) return true;
+            if (_isClosed) throw new IOException("The key index is closed.");
+            if (StoreOutage.IsTransient(_failure))
+                throw new IOException($"The key index cannot be written: {_failure!.GetBaseException().Message}", _failure);
+
+            // No sequence number would reveal that these keys are missing.
+            Delete("it could not be written");
+            return false;
+        }
+    }
+
+    /// <summary>Opens the index if necessary, and runs a write. Returns false, and records the failure, if either throws.</summary>
+    private bool TryWrite(Action write)
+    {
+        Invariant.Assert(_writeLock.IsHeldByCurrentThread);
+        if (_isClosed) return false;
+        try
+        {
+            if (entries.IsCorrupt) Delete("it was corrupt");
+            if (_state is null || !entries.IsWritable) Open();
+            write();
+            return true;
+        }
+        catch (Exception failure)
+        {
+            // The callers include the store's log and flush threads, where an exception would make the store read-only.
+            _failure = failure;
+            WorkArrived?.Invoke();
+            return false;
+        }
+    }
+
+    private void Open()
+    {
+        Suspend();
+        string reason;
+        try
+        {
+            if (entries.Open() is not { } state)
+            {
+                BeginBuild();
+                return;
+            }
+
+            if (WhyInvalid(state) is not { } invalid)
+            {
+                _backlog.Discard(state.Sequence);
+                _state = state;
+                return;
+            }
+
+            reason = invalid;
+        }
+        catch (InvalidDataException corruption)
+        {
+            reason = $"it was unreadable ({corruption.Message.TrimEnd('.')})";
+        }
+
+        Delete(reason);
+        entries.Open();
+        BeginBuild();
+    }
+
+    private string? WhyInvalid(KeyIndexState state) =>
+        state.StoreId != storeId ? "its store was replaced"
+        : state.Sequence < _backlog.After ? "it missed writes, for example those of an older release"
+        : state.Sequence > _backlog.Through ? "it was newer than its store"
+        : null;
+
+    private void BeginBuild()
+    {
+        _buildReason ??= "it did not exist";
+        // The build reads the rows of all batches so far, and those of the loads in progress once they have ended.
+        var through = _backlog.Through;
+        _loads.ForEach(load => load.IsIndexed = false);
+        Commit([], new KeyIndexState(storeId, through) { BuildFrom = [] });
+        _backlog.Discard(through);
+        WorkArrived?.Invoke();
+    }
+
+    private void Delete(string reason)
+    {
+        _buildReason = reason;
+        Suspend();
+        entries.Delete();
+    }
+
+    /// <summary>Stops serving reads until the index has been opened again.</summary>
+    private void Suspend()
+    {
+        _state = null;
+        _generation++;
+    }
+
+    /// <param name="advancesSequence">True to commit the sequence number even if no key has changed.</param>
+    private void ApplyBacklog(bool advancesSequence = false)
+    {
+        var state = _state!;
+        // Read the loads before the backlog, so that the backlog includes every removal from the time of a load that has ended.
+        _loads.RemoveAll(load => load.HasEnded);
+        var loading = TokenSet.Of(_loads.Select(load => load.Tokens));
+        var isChanged = _backlog.Bytes > 0 || !_dropped.IsEmpty || !loading.Ranges.SequenceEqual(state.Loading.Ranges);
+        if (!isChanged && !(advancesSequence && _backlog.Through > state.Sequence)) return;
+        var (changes, through) = _backlog.Snapshot();
+        Commit(changes, state with { Sequence = through, Stale = state.Stale.With(_dropped.Ranges), Loading = loading });
+        _backlog.Discard(through);
+        _dropped = TokenSet.Empty;
+    }
+
+    private MaintenanceResult RunStep()
+    {
+        // A load that has ended still defers removals until the backlog is applied.
+        _loads.RemoveAll(load => load.HasEnded);
+        if (!_dropped.IsEmpty || (_loads.Count == 0 && !_state!.Loading.IsEmpty)) ApplyBacklog();
+        var state = _state!;
+        if (_sparse is { } sparse)
+        {
+            _sparse = null;
+            entries.Compact(sparse.From, sparse.Until);
+            return MaintenanceResult.Worked;
+        }
+
+        var isBuilding = state.BuildFrom is not null;
+        if (!isBuilding && state.Sweeping.IsEmpty && state.Stale.IsEmpty) return MaintenanceResult.Idle;
+        if (_isDropping || (isBuilding ? _loads.Exists(load => !load.IsIndexed) : _loads.Count > 0)) return MaintenanceResult.Blocked;
+
+        // A note arrives just before its batch becomes visible. Older rows would undo the changes that the index has already applied.
+        using var rows = _takeSnapshot!();
+        if (rows.Sequence < state.Sequence) return MaintenanceResult.Blocked;
+        var (changes, next) = isBuilding ? Steps.Build(state, rows) : Steps.Sweep(state, rows, entries);
+        Commit(changes, next);
+        return MaintenanceResult.Worked;
+    }
+
+    /// <summary>Commits changes, except for removals in a range that was being loaded when the previous state was committed.</summary>
+    private void Commit(IEnumerable<KeyChange> changes, KeyIndexState next)
+    {
+        if (_state is { Loading: { IsEmpty: false } loading })
+        {
+            var isDeferred = changes.ToLookup(change => !change.IsAdded && loading.Contains(Token.Of(change.Key.Span)));
+            var tokens = isDeferred[true].Select(change => Token.Of(change.Key.Span));
+            next = next with { Stale = next.Stale.With([.. tokens.Select(token => new TokenRange(token, token))]) };
+            changes = isDeferred[false];
+        }
+
+        entries.Commit(changes, next);
+        _state = next;
+    }
+
+    private sealed record SparseRange(byte[] From, byte[] Until);
+
+    private sealed class PendingLoad(KeyIndex index, TokenRange tokens) : IDisposable
+    {
+        private volatile bool _hasEnded;
+
+        public TokenRange Tokens => tokens;
+
+        public bool HasEnded => _hasEnded;
+
+        /// <summary>False if the index was deleted during the load, so that only the build can find the load's keys.</summary>
+        public bool IsIndexed { get; set; } = true;
+
+        public void Dispose()
+        {
+            _hasEnded = true;
+            index.WorkArrived?.Invoke();
+        }
+    }
+}

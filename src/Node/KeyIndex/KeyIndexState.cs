@@ -1,0 +1,74 @@
+using AkkaKv.Protocol;
+using Google.Protobuf;
+using Wire = AkkaKv.Protocol.Wire;
+
+namespace AkkaKv.Node;
+
+/// <summary>Describes what a key index covers. It is committed atomically with every change to the index.</summary>
+/// <param name="StoreId">The ID of the indexed store, which tells the index apart from that of a replaced store.</param>
+/// <param name="Sequence">The store's sequence number up to which all key changes have been applied.</param>
+internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
+{
+    private const uint Version = 1;
+
+    /// <summary>The row key at which the build continues; null once the index is complete.</summary>
+    public byte[]? BuildFrom { get; init; }
+
+    /// <summary>The tokens that may have stale entries, which the next sweep removes.</summary>
+    public TokenSet Stale { get; init; } = TokenSet.Empty;
+
+    /// <summary>The tokens whose stale entries the current sweep removes; empty if there is no sweep.</summary>
+    public TokenSet Sweeping { get; init; } = TokenSet.Empty;
+
+    /// <summary>The key at which the current sweep continues.</summary>
+    public byte[] SweepFrom { get; init; } = [];
+
+    /// <summary>The tokens of the bulk loads in progress, whose entries must not be removed.</summary>
+    public TokenSet Loading { get; init; } = TokenSet.Empty;
+
+    /// <summary>The fraction of the rows that have been indexed. Tokens are uniform, so the build position measures it.</summary>
+    public double Progress => BuildFrom is null ? 1 : Math.Min(0.999, RowKey.TokenAt(BuildFrom).Value / (double)ulong.MaxValue);
+
+    public byte[] Encode() => new Wire.KeyIndexState
+    {
+        Version = Version,
+        StoreId = StoreId,
+        Sequence = Sequence,
+        IsComplete = BuildFrom is null,
+        BuildFrom = ByteString.CopyFrom(BuildFrom ?? []),
+        Stale = { BoundsOf(Stale) },
+        Sweeping = { BoundsOf(Sweeping) },
+        SweepFrom = ByteString.CopyFrom(SweepFrom),
+        Loading = { BoundsOf(Loading) },
+    }.ToByteArray();
+
+    /// <exception cref="InvalidDataException">The bytes are invalid, or another release wrote them in an unknown format.</exception>
+    public static KeyIndexState Decode(ReadOnlySpan<byte> bytes)
+    {
+        Wire.KeyIndexState wire;
+        try
+        {
+            wire = Wire.KeyIndexState.Parser.ParseFrom(bytes);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new InvalidDataException($"The key index state is invalid: {e.Message}", e);
+        }
+
+        if (wire.Version != Version) throw new InvalidDataException($"The key index has the unknown format version {wire.Version}.");
+        return new KeyIndexState(wire.StoreId, wire.Sequence)
+        {
+            BuildFrom = wire.IsComplete ? null : wire.BuildFrom.ToByteArray(),
+            Stale = SetOf(wire.Stale),
+            Sweeping = SetOf(wire.Sweeping),
+            SweepFrom = wire.SweepFrom.ToByteArray(),
+            Loading = SetOf(wire.Loading),
+        };
+    }
+
+    private static IEnumerable<ulong> BoundsOf(TokenSet set) =>
+        set.Ranges.SelectMany(range => new[] { range.First.Value, range.Last.Value });
+
+    private static TokenSet SetOf(IEnumerable<ulong> bounds) =>
+        TokenSet.Of(bounds.Chunk(2).Select(pair => new TokenRange(new Token(pair[0]), new Token(pair[^1]))));
+}

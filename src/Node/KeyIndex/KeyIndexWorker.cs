@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+
+namespace AkkaKv.Node;
+
+/// <summary>The one thread of a node that applies the backlogs of its key indexes, and builds and sweeps them. It sleeps when idle.</summary>
+/// <remarks>
+/// After each maintenance step, the thread rests <see cref="RestFactor"/> times as long as the step took. Building and sweeping therefore
+/// use at most a quarter of one core and of one disk request slot, and slow down when the machine is busy.
+/// </remarks>
+internal sealed class KeyIndexWorker : IDisposable
+{
+    private const int RestFactor = 3;
+
+    private static readonly TimeSpan ApplyInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BlockedRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FailureRetry = TimeSpan.FromSeconds(10);
+
+    private readonly ImmutableArray<KeyIndex> _indexes;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly Thread _thread;
+
+    /// <summary>Guards the following two fields.</summary>
+    private readonly object _gate = new();
+    private bool _hasWork;
+    private bool _isStopping;
+
+    /// <summary>The earliest times of the next commit of a small backlog, the next step, and each index's retry. Owned by the thread.</summary>
+    private TimeSpan _applyAt;
+    private TimeSpan _stepAt;
+    private readonly TimeSpan[] _retryAt;
+
+    public KeyIndexWorker(ImmutableArray<KeyIndex> indexes)
+    {
+        _indexes = indexes;
+        _retryAt = new TimeSpan[indexes.Length];
+        foreach (var index in indexes) index.WorkArrived += Wake;
+        _thread = new Thread(Run) { IsBackground = true, Name = "key index" };
+        _thread.Start();
+    }
+
+    /// <summary>Stops the thread after its current step.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isStopping = true;
+            Monitor.Pulse(_gate);
+        }
+
+        _thread.Join();
+    }
+
+    private void Wake()
+    {
+        lock (_gate)
+        {
+            _hasWork = true;
+            Monitor.Pulse(_gate);
+        }
+    }
+
+    private void Run()
+    {
+        TimeSpan? next;
+        do
+        {
+            next = new[] { ApplyBacklogs(), Maintain() }.Min();
+        }
+        while (WaitUntil(next));
+    }
+
+    /// <returns>When to apply the backlogs again; null if they are empty.</returns>
+    private TimeSpan? ApplyBacklogs()
+    {
+        var isDue = _clock.Elapsed >= _applyAt;
+        if (isDue) _applyAt = _clock.Elapsed + ApplyInterval;
+        foreach (var index in _indexes.Where(index => index.BacklogBytes >= (isDue ? 1 : KeyBacklog.BatchBytes))) index.Apply();
+        return _indexes.Any(index => index.BacklogBytes > 0) ? _applyAt : null;
+    }
+
+    /// <returns>When to run the next step; null if every index is idle.</returns>
+    private TimeSpan? Maintain()
+    {
+        if (_clock.Elapsed < _stepAt) return _stepAt;
+        var (next, busy) = (default(TimeSpan?), TimeSpan.Zero);
+        for (var store = 0; store < _indexes.Length; store++)
+        {
+            var started = _clock.Elapsed;
+            if (started >= _retryAt[store])
+            {
+                var result = _indexes[store].Maintain();
+                if (result == MaintenanceResult.Idle) continue;
+                if (result == MaintenanceResult.Worked) busy += _clock.Elapsed - started;
+                else _retryAt[store] = _clock.Elapsed + (result == MaintenanceResult.Blocked ? BlockedRetry : FailureRetry);
+            }
+
+            if (next is null || _retryAt[store] < next) next = _retryAt[store];
+        }
+
+        _stepAt = _clock.Elapsed + (RestFactor * busy);
+        return next < _stepAt ? _stepAt : next;
+    }
+
+    /// <summary>Waits for new work or until a time, if one is given. Returns false if the worker is stopping.</summary>
+    private bool WaitUntil(TimeSpan? time)
+    {
+        lock (_gate)
+        {
+            var milliseconds = time is { } due ? (int)Math.Max(0, Math.Ceiling((due - _clock.Elapsed).TotalMilliseconds)) : Timeout.Infinite;
+            if (!_hasWork && !_isStopping) Monitor.Wait(_gate, milliseconds);
+            _hasWork = false;
+            return !_isStopping;
+        }
+    }
+}

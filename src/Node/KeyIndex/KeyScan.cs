@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Serves one <see cref="ReplicaKeyScan"/> from the key indexes of all of a node's stores.</summary>
+/// <remarks>
+/// Create it when the request passes the ring fence. It records which rows the node has at that moment, because the page may be read later.
+/// </remarks>
+/// <param name="indexes">The index of each store.</param>
+/// <param name="lost">The node's lost ranges.</param>
+/// <param name="scan">The request.</param>
+internal sealed class KeyScan(ImmutableArray<KeyIndex> indexes, IEnumerable<LostRange> lost, ReplicaKeyScan scan)
+{
+    private readonly int _drops = indexes.Sum(index => index.Drops);
+
+    private readonly TokenSet _lost = TokenSet.Of(lost.Where(range => !range.IsFetched)
+        .Select(range => TokenSet.RangeOfRows(range.From.Span, range.Until.Span)).OfType<TokenRange>());
+
+    /// <summary>Reads the page, or explains why it cannot. Reads from disk on the calling thread.</summary>
+    public ReplicaReply Read()
+    {
+        if (indexes.IsEmpty) return new ReplicaRefusal(RefusalReason.IndexNotReady, "it has no key index");
+        var pages = new List<KeyIndexPage>(indexes.Length);
+        foreach (var index in indexes)
+        {
+            if (index.Read(scan) is not { } page)
+                return new ReplicaRefusal(RefusalReason.IndexNotReady, $"its key index {KeyIndexStatus.Of(indexes).Describe()}");
+            pages.Add(page);
+        }
+
+        if (indexes.Sum(index => index.Drops) != _drops)
+            return new ReplicaRefusal(RefusalReason.Overloaded, "a range was dropped while its keys were being read");
+        var merged = KeyIndexPage.Merge(pages, scan);
+        return new ReplicaKeys([.. merged.Keys], merged.IsEnd)
+        {
+            Lost = [.. _lost.Ranges.Select(range => new LostTokens(range.First, range.Last))],
+        };
+    }
+}

@@ -1,0 +1,157 @@
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>Stores a key index in a small leveled <see cref="LsmStore"/>, in a subdirectory of the store that it indexes.</summary>
+/// <remarks>
+/// An entry's row key is the byte 1 followed by the key, and its value is empty. The <see cref="KeyIndexState"/> is the last row, so that
+/// ascending keys and the state overlap only the last table of each level.
+/// </remarks>
+/// <param name="files">The file system.</param>
+/// <param name="directory">The index's directory (<see cref="DirectoryOf"/>).</param>
+/// <param name="options">The options (<see cref="OptionsFrom"/>).</param>
+/// <param name="time">The clock.</param>
+internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, StorageOptions options, TimeProvider time) : IKeyIndexStore
+{
+    private const byte EntryPrefix = 1;
+    private const string LockName = "LOCK";
+    private const string CurrentName = "CURRENT";
+
+    /// <summary>The size of a row in a table, excluding its key, rounded up.</summary>
+    private const int RowOverheadBytes = 16;
+
+    /// <summary>The most live entries that <see cref="Compact"/> rewrites. The range may have been refilled since it was sparse.</summary>
+    private const int RewrittenKeysLimit = 16_384;
+
+    private static readonly byte[] StateKey = [2];
+
+    private volatile LsmStore? _engine;
+
+    /// <summary>The size of the removed entries that a scan may read before its range is compacted.</summary>
+    public long SparseBytes { get; init; } = 256 * 1024;
+
+    /// <inheritdoc/>
+    public bool IsWritable => _engine?.State.AcceptsCommits == true;
+
+    /// <inheritdoc/>
+    public bool IsCorrupt => _engine?.DamagedRanges().Count > 0;
+
+    private LsmStore Engine => _engine ?? throw new ObjectDisposedException(nameof(LsmKeyIndexStore));
+
+    public static string DirectoryOf(string storeDirectory) => Path.Combine(storeDirectory, "keys");
+
+    /// <summary>Derives the index's options from those of its store, whose cache it shares.</summary>
+    public static StorageOptions OptionsFrom(StorageOptions store, string storeDirectory, long memtableBytes) => store with
+    {
+        MetricsLabel = $"{Path.GetFileName(storeDirectory)}-keys",
+        MemtableLimitBytes = memtableBytes,
+        TableTargetBytes = 2 * memtableBytes,
+        LevelBaseBytes = memtableBytes,
+        LevelMultiplier = 8,
+        BlockBytes = 4096,
+        // A backlog of tables only slows listings, whereas a stalled index would delay the store's flushes.
+        SlowdownTables = 32,
+        StopTables = 64,
+        // Commits are rare and large, so preallocated logs would gain nothing.
+        CommitLogSpaceBytes = 0,
+        // The index is only scanned.
+        BloomBitsPerKey = 0,
+        LastLevelCompression = null,
+        Sharding = null,
+        RowClassifier = null,
+        CompactionFilter = null,
+        NoteKeeper = null,
+    };
+
+    /// <inheritdoc/>
+    public KeyIndexState? Open()
+    {
+        Close();
+        try
+        {
+            var engine = _engine = LsmStore.Open(directory, options, files, time);
+            if (engine.Get(StateKey) is { } state) return KeyIndexState.Decode(state.Span);
+            return engine.SyncedSequence == 0 ? null : throw new InvalidDataException("The key index has entries but no state.");
+        }
+        catch (StorageException e) when (e is CorruptionException or UnsupportedFormatException)
+        {
+            throw new InvalidDataException(e.Message, e);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Commit(IEnumerable<KeyChange> changes, KeyIndexState state)
+    {
+        var batch = BatchOf(changes);
+        batch.Put(StateKey, state.Encode());
+        Engine.CommitAsync(batch).GetAwaiter().GetResult();
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
+        Engine.Scan(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => row.Key[1..]);
+
+    /// <inheritdoc/>
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    {
+        var liveBytes = keys.Sum(key => (long)key.Length + RowOverheadBytes);
+        return Engine.ApproximateSize(RowKeyOf(from), EndOf(until)) > (4 * liveBytes) + SparseBytes;
+    }
+
+    /// <summary>
+    /// Rewrites the range's live entries and drops its older rows, which makes the engine rewrite only the tables that overlap the range.
+    /// </summary>
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    {
+        var engine = Engine;
+        // The tables still include the rows of an earlier drop, so the range may only appear to be sparse.
+        if (engine.Statistics.Tables.PendingRangeDrops > 0) return;
+        var live = Scan(from, until).Take(RewrittenKeysLimit).ToList();
+        if (live.Count == RewrittenKeysLimit) return;
+        engine.FlushAsync().GetAwaiter().GetResult();
+        var upTo = engine.SyncedSequence;
+        if (live.Count > 0) engine.CommitAsync(BatchOf(live.Select(key => new KeyChange(key, IsAdded: true)))).GetAwaiter().GetResult();
+        engine.DropRangeAsync(RowKeyOf(from.Span), EndOf(until.Span), upTo).GetAwaiter().GetResult();
+    }
+
+    /// <inheritdoc/>
+    public void Delete()
+    {
+        Close();
+        var names = files.ListFiles(directory).Where(name => name != LockName).ToList();
+        if (names.Count == 0) return;
+        // Without CURRENT the store cannot be opened, so a partly deleted index is never used.
+        files.Delete(Path.Combine(directory, CurrentName));
+        files.SyncDirectory(directory);
+        foreach (var name in names) files.Delete(Path.Combine(directory, name));
+        files.SyncDirectory(directory);
+    }
+
+    /// <inheritdoc/>
+    public void Close()
+    {
+        var engine = _engine;
+        _engine = null;
+        engine?.DisposeAsync().AsTask().GetAwaiter().GetResult();
+    }
+
+    private static WriteBatch BatchOf(IEnumerable<KeyChange> changes)
+    {
+        var batch = new WriteBatch();
+        byte[] buffer = [];
+        foreach (var (key, isAdded) in changes)
+        {
+            if (buffer.Length <= key.Length) buffer = RowKeyOf(key.Span);
+            else key.Span.CopyTo(buffer.AsSpan(1));
+            var rowKey = buffer.AsSpan(0, 1 + key.Length);
+            if (isAdded) batch.Put(rowKey, []);
+            else batch.Delete(rowKey);
+        }
+
+        return batch;
+    }
+
+    private static byte[] RowKeyOf(ReadOnlySpan<byte> key) => [EntryPrefix, .. key];
+
+    private static byte[] EndOf(ReadOnlySpan<byte> until) => until.IsEmpty ? StateKey : RowKeyOf(until);
+}
