@@ -15,6 +15,9 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     /// <summary>Returns the node's ring, which determines the strong keys.</summary>
     public Func<Ring?> Ring { get; set; } = () => null;
 
+    /// <summary>The lost ranges of all stores.</summary>
+    public IEnumerable<LostRange> Lost => lost.SelectMany(ranges => ranges.All);
+
     /// <summary>Returns the rejection for a request, or null if it may proceed.</summary>
     public ReplicaRefusal? WhyNot(ReplicaRequest request)
     {

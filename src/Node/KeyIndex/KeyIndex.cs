@@ -56,6 +56,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
 
     /// <summary>Incremented whenever the entries are closed, so that a concurrent read can discard its result.</summary>
     private volatile int _generation;
+    private volatile int _drops;
     private volatile bool _isDropping;
     private volatile string? _buildReason;
     private volatile Exception? _failure;
@@ -72,6 +73,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
 
     /// <summary>The size of the changes that wait for <see cref="Apply"/>.</summary>
     public long BacklogBytes => _backlog.Bytes;
+
+    /// <summary>The number of range drops that have begun since the store was opened.</summary>
+    public int Drops => _drops;
 
     public KeyIndexStatus Status =>
         new(_state?.Progress ?? 0, _state is { BuildFrom: null } ? null : _buildReason, _failure?.GetBaseException().Message);
@@ -109,6 +113,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         lock (_writeLock)
         {
             _isDropping = true;
+            _drops++;
             _dropped = _dropped.With([tokens]);
             TryWrite(() => ApplyBacklog());
         }
@@ -269,6 +274,8 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             {
                 _backlog.Discard(state.Sequence);
                 _state = state;
+                // On a full disk the entries open read-only. They can serve reads, and this commit reports the cause.
+                if (!entries.IsWritable) entries.Commit([], state);
                 return;
             }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -34,6 +35,9 @@ internal sealed class RoundRow(byte[] key)
     public ulong Hash => _encoded is { } bytes
         ? RecordHashReader.Hash(bytes, Key.AsSpan(RowKey.TokenBytes))
         : _record?.Hash(Key.AsSpan(RowKey.TokenBytes)) ?? 0;
+
+    /// <summary>True if the key has a record that belongs in the key index.</summary>
+    public bool IsIndexed => _encoded is { } bytes ? IndexedRecord.IsIndexed(bytes) : _record is not null && IndexedRecord.IsIndexed(_record);
 
     /// <summary>True if the encoded record is available without encoding it, or if the key has no record.</summary>
     public bool IsEncoded(out ReadOnlyMemory<byte>? bytes)
@@ -87,7 +91,8 @@ internal sealed class RoundRow(byte[] key)
 /// two rounds: one accepts writes while the other commits. They then swap roles and reuse their buffers.
 /// </remarks>
 /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
-internal sealed class CommitRound(bool keepsLeaves = false)
+/// <param name="keepsKeys">True if each batch also carries its changes to the store's key index.</param>
+internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = false)
 {
     /// <summary>A round stops accepting writes once its rows and batch reach this size.</summary>
     private const int LimitBytes = 4 * 1024 * 1024;
@@ -95,6 +100,8 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     private readonly Dictionary<byte[], RoundRow> _rows = new(RowKeyComparer.Instance);
     private readonly List<(object Caller, ulong Number, ReplicaReply Reply)> _writers = [];
     private readonly LeafDeltas? _leaves = keepsLeaves ? new LeafDeltas() : null;
+    private readonly KeyChanges? _keys = keepsKeys ? new KeyChanges() : null;
+    private readonly ArrayBufferWriter<byte> _note = new();
     private long _loadedBytes;
 
     public WriteBatch Batch { get; private set; } = new();
@@ -135,13 +142,13 @@ internal sealed class CommitRound(bool keepsLeaves = false)
 
     /// <summary>
     /// Replaces a row's record. Every change to a record must go through this method, its overload or <see cref="Remove"/>, so that the
-    /// Merkle tree stays in sync.
+    /// Merkle tree and the key index stay in sync.
     /// </summary>
     public void Replace(RoundRow row, Record record, ReadOnlySpan<byte> encoded)
     {
         Invariant.Assert(row.IsLoaded);
         Batch.Put(row.Key, encoded);
-        var before = HashOf(row);
+        var before = DigestOf(row);
         row.Set(record);
         NoteChange(row, before);
     }
@@ -151,7 +158,7 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     {
         Invariant.Assert(row.IsLoaded);
         Batch.Put(row.Key, encoded.Span);
-        var before = HashOf(row);
+        var before = DigestOf(row);
         row.Set(encoded);
         NoteChange(row, before);
     }
@@ -161,9 +168,25 @@ internal sealed class CommitRound(bool keepsLeaves = false)
     {
         Invariant.Assert(row.LookupResult == MemoryLookup.Found);
         Batch.Delete(row.Key);
-        var before = HashOf(row);
+        // A purge also removes the entry of a tombstone, in case an abandoned bulk load has left one.
+        var before = DigestOf(row) with { IsIndexed = true };
         row.Set((Record?)null);
         NoteChange(row, before);
+    }
+
+    /// <summary>Attaches the note of the round's changes to its batch, and returns the batch. Call it just before the commit.</summary>
+    public WriteBatch Seal()
+    {
+        if (_keys is null)
+        {
+            Batch.Note = _leaves?.Note ?? default;
+            return Batch;
+        }
+
+        _note.ResetWrittenCount();
+        StoreNote.Write(_note, _leaves is null ? StoreNote.UnknownLeafChanges : _leaves.Note.Span, _keys.Encoded.Span);
+        Batch.Note = _note.WrittenMemory;
+        return Batch;
     }
 
     /// <summary>Queues a response that is sent when the round commits.</summary>
@@ -185,18 +208,22 @@ internal sealed class CommitRound(bool keepsLeaves = false)
         _rows.Clear();
         _loadedBytes = 0;
         _leaves?.Clear();
+        _keys?.Clear();
 
         // Do not retain a buffer that one huge record has inflated.
         if (Batch.ByteSize > LimitBytes) Batch = new WriteBatch();
         else Batch.Clear();
     }
 
-    private ulong HashOf(RoundRow row) => _leaves is null ? 0 : row.Hash;
+    private RowDigest DigestOf(RoundRow row) => new(_leaves is null ? 0 : row.Hash, _keys is not null && row.IsIndexed);
 
-    private void NoteChange(RoundRow row, ulong before)
+    private void NoteChange(RoundRow row, RowDigest before)
     {
-        if (_leaves is null) return;
-        _leaves.Add(row.Key, before, row.Hash);
-        Batch.Note = _leaves.Note;
+        var after = DigestOf(row);
+        _leaves?.Add(row.Key, before.Hash, after.Hash);
+        if (before.IsIndexed != after.IsIndexed) _keys?.Add(row.Key.AsSpan(RowKey.TokenBytes), after.IsIndexed);
     }
+
+    /// <summary>What the Merkle tree and the key index know about a row.</summary>
+    private readonly record struct RowDigest(ulong Hash, bool IsIndexed);
 }

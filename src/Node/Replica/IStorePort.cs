@@ -32,6 +32,9 @@ internal interface IStorePort
 
     void Scan(object caller, ulong number, ReplicaScan scan);
 
+    /// <summary>Responds with the result of a <see cref="KeyScan"/>.</summary>
+    void ScanKeys(object caller, ulong number, ReplicaKeyScan scan);
+
     /// <summary>Reports a failure to the node's operator.</summary>
     void Report(string what, Exception failure);
 }

@@ -21,6 +21,7 @@ namespace AkkaKv.Node;
 /// StoreHintsRequest, StoreRegisterHint -> ReplicaStored when durable
 /// RemoveHintRequest, HintSettled       -> ReplicaStored when durable
 /// ReplicaScan                          -> ReplicaRows
+/// ReplicaKeyScan                       -> ReplicaKeys
 /// RemoveRequest, PruneRequest          -> PurgeApplied when durable
 /// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
 /// RewriteRequest                       -> ReplicaStored; the node sends this to itself after losing rows
@@ -67,14 +68,16 @@ internal sealed class StoreReplica
     /// <param name="merge">Applies a write to a record.</param>
     /// <param name="time">The clock, for deadlines.</param>
     /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
-    public StoreReplica(IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false)
+    /// <param name="keepsKeys">True if each batch also carries its changes to the store's key index.</param>
+    public StoreReplica(
+        IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, bool keepsKeys = false)
     {
         _port = port;
         _engine = engine;
         _merge = merge;
         _time = time;
-        _next = new CommitRound(keepsLeaves);
-        _current = new CommitRound(keepsLeaves);
+        _next = new CommitRound(keepsLeaves, keepsKeys);
+        _current = new CommitRound(keepsLeaves, keepsKeys);
         _reads = new ReadGroup(engine);
         _purgesAtReads = merge.Purges.Current;
         _writer = new RoundWriter(engine, merge, _pending, port, time, _fence, _watch);
@@ -181,7 +184,7 @@ internal sealed class StoreReplica
     /// </summary>
     public void Close()
     {
-        if (_next.Batch.Count > 0) _port.Commit(_next.Batch);
+        if (_next.Batch.Count > 0) _port.Commit(_next.Seal());
     }
 
     /// <summary>Called when the rows that parked writes are waiting for have been read from disk.</summary>
@@ -233,7 +236,7 @@ internal sealed class StoreReplica
         }
 
         // Writes are checked against the ring when they are applied.
-        if (work.Request is ReplicaRead or ReplicaScan && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
+        if (work.Request is ReplicaRead or ReplicaScan or ReplicaKeyScan && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
         {
             _port.Respond(caller, new WorkResponse(work.Number, refusal));
             return;
@@ -248,6 +251,9 @@ internal sealed class StoreReplica
                 break;
             case ReplicaScan scan:
                 _port.Scan(caller, work.Number, scan);
+                break;
+            case ReplicaKeyScan scan:
+                _port.ScanKeys(caller, work.Number, scan);
                 break;
             case AssignDotRequest dotRequest:
                 Enqueue(caller, work, RowKey.Of(dotRequest.Key.Span));
@@ -378,7 +384,7 @@ internal sealed class StoreReplica
         }
 
         _isCommitting = true;
-        _port.Commit(_current.Batch);
+        _port.Commit(_current.Seal());
     }
 
     /// <summary>Reports the oldest ring that any write which is not yet durable, or any future write, is checked against.</summary>
