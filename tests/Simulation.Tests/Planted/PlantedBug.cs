@@ -92,4 +92,10 @@ internal enum PlantedBug
 
     /// <summary>Replicas expose unsynced data to readers.</summary>
     ShownBeforeSync,
+
+    /// <summary>A restarted node uses a key index that ends before the commit log begins. Covered by <see cref="KeyIndexBugTests"/>.</summary>
+    KeyIndexGapIgnored,
+
+    /// <summary>Rows that bypass the commit log are not added to the key index. Covered by <see cref="KeyIndexBugTests"/>.</summary>
+    KeyIndexMissesBulkLoad,
 }

@@ -28,6 +28,9 @@ internal sealed class SimDisk
     private readonly ConditionalWeakTable<byte[], Row> _read = [];
     private SortedDictionary<string, Row>? _records;
 
+    /// <summary>The key index, which observes every write. Null until the node first starts.</summary>
+    public SimKeyIndex? Keys { get; set; }
+
     public uint Epoch { get; set; } = 1;
 
     /// <summary>The serialized purge numbers, or null before the first purge.</summary>
@@ -92,10 +95,12 @@ internal sealed class SimDisk
     /// <summary>Writes a row, or removes it.</summary>
     public void Write(byte[] rowKey, Row? row)
     {
+        Keys?.Writing(rowKey, row);
         if (row is null) _rows.Remove(rowKey);
         else _rows[rowKey] = row;
         if (row is not null) _read.TryAdd(row.Value, row);
         if (!rowKey.AsSpan().StartsWith(RowKey.End)) _records = null;
+        Keys?.Written(rowKey);
     }
 
     /// <summary>Silently loses a record.</summary>

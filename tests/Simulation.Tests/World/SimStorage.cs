@@ -25,7 +25,8 @@ internal class SimStorage : IStorePort, IStoreObserver
         Purges = new PurgeTable(bytes => node.Disk.Purges = bytes) { PartitionAround = token => node.Ring.RangeOf(node.Ring.PartitionOf(token)) };
         if (node.Disk.Purges is { } kept) Purges.TakeAll(kept);
         var merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
-        _replica = new StoreReplica(this, Engine, merge, node.Time)
+        (node.Disk.Keys ??= new SimKeyIndex(node)).Start();
+        _replica = new StoreReplica(this, Engine, merge, node.Time, keepsKeys: true)
         {
             Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
             OnRingApplied = epoch => TakenEpoch = epoch,
@@ -161,6 +162,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     {
         var made = _made;
         var rows = SimEngine.RowsOf(batch, key => made.GetValueOrDefault(key));
+        Node.Disk.Keys!.Committing(rows, batch.Note);
         (_committing, _made) = (made, new(RowKeyComparer.Instance));
         Write(rows, () =>
         {
@@ -190,6 +192,9 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) =>
         ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreScan.Page([Engine], scan)));
+
+    void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) =>
+        ((IStorePort)this).Respond(caller, new WorkResponse(number, Node.Disk.Keys!.Read(scan)));
 
     void IStorePort.Report(string what, Exception failure) => throw new SimulationFault($"{Node}: {what}", failure);
 

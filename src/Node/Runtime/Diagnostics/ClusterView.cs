@@ -23,6 +23,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>Why the node is read-only, as a clause; null if all stores accept writes.</summary>
     public string? WhyReadOnly { get; init; }
 
+    /// <summary>The condition of the node's key indexes; null if it is unknown.</summary>
+    public KeyIndexStatus? KeyIndexStatus { get; init; }
+
     /// <summary>The fraction of the disk that is free; null if the operating system does not report it.</summary>
     public double? FreeShare { get; init; }
 
@@ -72,6 +75,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             ClockLeadMilliseconds = context.Clocks.LeadMilliseconds,
             ClocksOff = [.. context.Clocks.SkewedPeers().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
             WhyReadOnly = disk.WhyReadOnly,
+            KeyIndexStatus = KeyIndexStatus.Of(disk.KeyIndexes),
             FreeShare = DiskSpace.Of(context.Settings.DataDirectory) is (var free, > 0 and var size) ? (double)free / size : null,
             IsDiskUnverified = disk.Identity is { IsConfirmed: true, IsVerified: false },
             OutdatedDisks =

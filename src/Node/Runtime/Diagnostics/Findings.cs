@@ -22,7 +22,7 @@ internal static class Findings
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
         .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
-        .. Moves(view), .. Hints(view), .. Waiting(view),
+        .. Moves(view), .. Hints(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>
@@ -115,6 +115,23 @@ internal static class Findings
                 "lost-rows", view.Name,
                 Text($"{view.Name} has lost rows in {view.LostRanges} ranges and is restoring them from other replicas."),
                 "Keep the other nodes running until the rebuild finishes. If this happens again, replace the disk.");
+        }
+    }
+
+    private static IEnumerable<Finding> KeyIndexes(ClusterView view)
+    {
+        if (view.KeyIndexStatus is { Failure: not null } failed && view.WhyReadOnly is null)
+        {
+            yield return new Finding(
+                "key-index-failed", view.Name, $"The key index of {view.Name} {failed.Describe()}.",
+                "Check the disk. The node keeps trying, and no data is affected. Listings in key order use the other replicas.");
+        }
+        else if (view.KeyIndexStatus is { IsComplete: false, Failure: null } building)
+        {
+            var because = building.BuildReason is { } reason ? $", because {reason}" : "";
+            yield return new Finding(
+                "key-index-building", view.Name, $"The key index of {view.Name} {building.Describe()}{because}.",
+                "No action is needed. Listings in key order are unavailable while too few replicas have a complete index.");
         }
     }
 

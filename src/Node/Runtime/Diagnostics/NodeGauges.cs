@@ -14,6 +14,9 @@ internal static class NodeGauges
         ShowRing(meter, parts);
         ShowHints(meter, parts);
         ShowRepair(meter, parts);
+        meter.CreateObservableGauge(
+            "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
+            "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)

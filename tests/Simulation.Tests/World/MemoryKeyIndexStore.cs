@@ -1,0 +1,63 @@
+using AkkaKv.Storage;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The entries of a simulated node's key index. They survive restarts, and can fail or become corrupt.</summary>
+internal sealed class MemoryKeyIndexStore : IKeyIndexStore
+{
+    private readonly SortedSet<byte[]> _keys = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+    private byte[]? _state;
+    private bool _isDamaged;
+    private int _failures;
+
+    /// <summary>True while commits fail. Every second failed commit takes effect nevertheless, as after a failed sync.</summary>
+    public bool IsFailing { get; set; }
+
+    public bool IsWritable { get; private set; }
+
+    public bool IsCorrupt { get; private set; }
+
+    /// <summary>Damages the entries. The next scan or open finds out.</summary>
+    public void Corrupt() => _isDamaged = true;
+
+    public KeyIndexState? Open()
+    {
+        Close();
+        if (_isDamaged) throw new InvalidDataException("The simulated key index is corrupt.");
+        IsWritable = !IsFailing;
+        return _state is null ? null : KeyIndexState.Decode(_state);
+    }
+
+    public void Commit(IEnumerable<KeyChange> changes, KeyIndexState state)
+    {
+        if (IsWritable && (!IsFailing || ++_failures % 2 == 0))
+        {
+            foreach (var (key, isAdded) in changes) _ = isAdded ? _keys.Add(key.ToArray()) : _keys.Remove(key.ToArray());
+            _state = state.Encode();
+        }
+
+        IsWritable &= !IsFailing;
+        if (!IsWritable) throw new IOException("The simulated key index cannot be written.");
+    }
+
+    public IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    {
+        IsCorrupt = _isDamaged;
+        if (IsCorrupt) throw new CorruptionException("keys", 0, "the simulated key index is corrupt");
+        return _keys.Where(key => from.Span.SequenceCompareTo(key) <= 0 && (until.IsEmpty || until.Span.SequenceCompareTo(key) > 0))
+            .Select(key => (ReadOnlyMemory<byte>)key);
+    }
+
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys) => false;
+
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => throw new NotSupportedException();
+
+    public void Delete()
+    {
+        Close();
+        _keys.Clear();
+        (_state, _isDamaged) = (null, false);
+    }
+
+    public void Close() => IsWritable = IsCorrupt = false;
+}

@@ -1,0 +1,185 @@
+using System.Text;
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>
+/// Runs the real <see cref="KeyIndex"/> beside a <see cref="SimDisk"/>, and checks that a complete index lists every record with a value.
+/// It models the notes in the commit log, and flushes, applies, builds, sweeps, fails and corrupts the index at random.
+/// </summary>
+/// <remarks>
+/// A row that reaches the disk outside of a replica's batch counts as a bulk load, or as a range drop if it is removed. While the node is
+/// down, it counts as a write by an older release. The random choices have their own generator and schedule no events, so the index does
+/// not change the rest of a seed's run.
+/// </remarks>
+internal sealed class SimKeyIndex(SimNode node)
+{
+    private const ulong StoreId = 1;
+
+    private static readonly ReplicaKeyScan All = new(default, default, ReplicaKeyScan.MaximumKeys, ReplicaKeyScan.MaximumBytes);
+
+    private readonly Random _random = new((node.Simulation.Chance.Seed * 31) + (int)node.Id.Value);
+    private readonly MemoryKeyIndexStore _entries = new();
+    private readonly List<(ulong Sequence, byte[] Note)> _log = [];
+
+    /// <summary>The rows of the batches in flight, by the identity of their row keys.</summary>
+    private readonly Dictionary<byte[], (byte[] Note, bool IsFirst, bool IsLast)> _committing = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>
+    /// The rows that were removed without the replica's knowledge. A batch in flight may restore one as an overwrite, which the storage
+    /// actor prevents by running a drop between batches.
+    /// </summary>
+    private readonly HashSet<byte[]> _removed = new(RowKeyComparer.Instance);
+
+    private KeyIndex _index = null!;
+    private StoreNotes _notes = null!;
+    private IDisposable? _load;
+    private ulong _flushed;
+    private ulong _sequence;
+    private ulong _visible;
+
+    private Simulation Simulation => node.Simulation;
+
+    /// <summary>Recovers the index as a starting process does.</summary>
+    public void Start()
+    {
+        _committing.Clear();
+        _entries.Close();
+        _index = new KeyIndex(_entries, StoreId) { Steps = new KeyIndexSteps(rowLimit: 1 + _random.Next(3)), BacklogLimitBytes = 32 };
+        _notes = new StoreNotes(leaves: null, _index);
+        _notes.Begin(Simulation.Bug == PlantedBug.KeyIndexGapIgnored ? 0 : _flushed);
+        if (_log.Count == 0) _notes.Take(_flushed, []);
+        foreach (var (sequence, note) in _log) _notes.Take(sequence, note);
+        Flush();
+        _index.Start(() => new Snapshot(node.Disk, _visible));
+        Check();
+    }
+
+    /// <summary>Announces a batch, whose note takes effect if its rows reach the disk.</summary>
+    public void Committing(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, ReadOnlyMemory<byte> note)
+    {
+        var copy = note.ToArray();
+        for (var row = 0; row < rows.Count; row++) _committing[rows[row].Key] = (copy, row == 0, row == rows.Count - 1);
+    }
+
+    /// <summary>Called before a row is written to the disk.</summary>
+    public void Writing(byte[] rowKey, Row? row)
+    {
+        var isNoted = _committing.TryGetValue(rowKey, out var batch);
+        if (batch.IsFirst)
+        {
+            Log(batch.Note);
+            _notes.Take(_sequence, batch.Note);
+            Act();
+        }
+
+        if (!RowKey.IsRecord(rowKey) || (isNoted && !_removed.Remove(rowKey))) return;
+        if (!node.IsUp && !isNoted) Log([1]);
+        else if (row is not null) Load(rowKey, row);
+        else if (!isNoted) Drop(rowKey);
+    }
+
+    /// <summary>Called after a row has been written to the disk.</summary>
+    public void Written(byte[] rowKey)
+    {
+        _load?.Dispose();
+        _load = null;
+        if (_committing.Remove(rowKey, out var batch) && !batch.IsLast) return;
+        _visible = _sequence;
+        if (!node.IsUp) return;
+        _notes.Dropped();
+        Act();
+        if (_random.Next(4) == 0) Check();
+    }
+
+    /// <summary>Serves a request. It completes the index first, so that scenarios do not depend on this class's random faults.</summary>
+    public ReplicaReply Read(ReplicaKeyScan scan)
+    {
+        _entries.IsFailing = false;
+        while (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Sight("key index step");
+        return new KeyScan([_index], [], scan).Read();
+    }
+
+    private void Log(byte[] note) => _log.Add((++_sequence, note));
+
+    private void Load(byte[] rowKey, Row row)
+    {
+        if (Simulation.Bug == PlantedBug.KeyIndexMissesBulkLoad) return;
+        var keys = new BulkKeys();
+        keys.Add(rowKey, row.Value);
+        _load = _index.AddBulk(keys);
+        Simulation.Checker.Sight("key index bulk load");
+        Act();
+    }
+
+    private void Drop(byte[] rowKey)
+    {
+        _removed.Add(rowKey);
+        _notes.Dropping(rowKey, RowKey.After(rowKey));
+        Simulation.Checker.Sight("key index drop");
+        Act();
+    }
+
+    private void Flush()
+    {
+        _notes.Keep();
+        _log.Clear();
+        _flushed = _sequence;
+    }
+
+    private void Act()
+    {
+        switch (_random.Next(100))
+        {
+            case < 20:
+                _index.Apply();
+                break;
+            case < 50:
+                if (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Sight("key index step");
+                break;
+            case < 60:
+                Flush();
+                break;
+            case < 62:
+                _entries.IsFailing = true;
+                break;
+            case < 70:
+                _entries.IsFailing = false;
+                break;
+            case 70:
+                _entries.Corrupt();
+                Simulation.Checker.Sight("key index corrupt");
+                break;
+        }
+    }
+
+    private void Check()
+    {
+        if (_index.Read(All) is not { IsEnd: true } page) return;
+        Simulation.Checker.Sight("key index checked");
+        var listed = page.Keys.Select(key => Encoding.UTF8.GetString(key.Span)).ToHashSet();
+        foreach (var (key, row) in node.Disk.Rows)
+        {
+            if (!listed.Contains(key) && row.Record.Siblings.Any(sibling => !sibling.IsTombstone))
+                throw new SimulationFault($"The key index of {node} omits '{key}', whose record is {row.Record}.");
+        }
+    }
+
+    private sealed class Snapshot(SimDisk disk, ulong sequence) : ISnapshot
+    {
+        public ulong Sequence => sequence;
+
+        public ReadOnlyMemory<byte>? Get(ReadOnlySpan<byte> key) => disk.RowOf(key.ToArray()) is { } row ? (ReadOnlyMemory<byte>?)row.Value : null;
+
+        public IReadOnlyList<ReadOnlyMemory<byte>?> Get(IReadOnlyList<ReadOnlyMemory<byte>> keys) => [.. keys.Select(key => Get(key.Span))];
+
+        public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward) =>
+            disk.All.Where(row => from.Span.SequenceCompareTo(row.Key) <= 0 && until.Span.SequenceCompareTo(row.Key) > 0)
+                .Select(row => new StorageRow(row.Key, row.Value.Value));
+
+        public void Dispose()
+        {
+        }
+    }
+}
