@@ -69,7 +69,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         LogSettings(Context.GetLogger());
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
             StorageActor.Props(
-                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate)
+                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate,
+                    disk.KeyIndexes)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>The sorted, durable set of keys behind a <see cref="KeyIndex"/>: an LSM store in production, and memory in the simulation.</summary>
+/// <summary>The sorted, durable keys of a <see cref="KeyIndex"/>: an LSM store in production, and memory in the simulation.</summary>
 /// <remarks>
 /// <see cref="Scan"/> and <see cref="IsSparse"/> may be called at any time, from any thread. The other calls are serialized. All calls may
 /// block on the disk, and throw if it fails.

@@ -20,7 +20,7 @@ internal static class IndexedRecord
         return false;
     }
 
-    /// <summary>Inspects an encoded record without decoding it. An invalid record is indexed, so that reading it reports the error.</summary>
+    /// <summary>Inspects a record without decoding it. An invalid record is indexed, so that reading it reports the error.</summary>
     public static bool IsIndexed(ReadOnlyMemory<byte> encoded)
     {
         try

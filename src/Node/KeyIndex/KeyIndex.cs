@@ -25,7 +25,7 @@ internal enum MaintenanceResult
 /// </summary>
 /// <remarks>
 /// <para><b>Invariant.</b> Once the build is complete, every indexed record (<see cref="IndexedRecord"/>) that is visible in the store has
-/// its key in the <see cref="IKeyIndexStore"/> or in the <see cref="KeyBacklog"/>. Extra entries are harmless, and are removed in time.</para>
+/// its key in the <see cref="IKeyIndexStore"/> or in the <see cref="KeyBacklog"/>. Extra entries only cost listings time.</para>
 /// <para><b>Writes.</b> A batch's note lists the keys that appear and disappear, so the store's commit log makes them durable at no extra
 /// sync. They are applied in large batches, and at the latest before that log is discarded (<see cref="Keep"/>). The index records the
 /// sequence number that it has reached. If the log does not continue from there, the index is deleted and built again.</para>
@@ -47,7 +47,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>The bulk loads. Those that have ended are removed lazily. Guarded by the write lock.</summary>
     private readonly List<PendingLoad> _loads = [];
 
-    /// <summary>The dropped ranges that the state does not include yet. Guarded by the write lock, as is the next field.</summary>
+    /// <summary>The stale ranges that the state does not include yet. Guarded by the write lock, as is the next field.</summary>
     private TokenSet _dropped = TokenSet.Empty;
     private bool _isClosed;
 
@@ -273,6 +273,8 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             if (WhyInvalid(state) is not { } invalid)
             {
                 _backlog.Discard(state.Sequence);
+                // A load that was interrupted by a crash may have added keys whose rows never arrived.
+                _dropped = _dropped.With(state.Loading.Ranges);
                 _state = state;
                 // On a full disk the entries open read-only. They can serve reads, and this commit reports the cause.
                 if (!entries.IsWritable) entries.Commit([], state);

@@ -17,8 +17,8 @@ internal sealed record KeyIndexStatus(double Progress, string? BuildReason, stri
             all.Select(status => status.Failure).FirstOrDefault(failure => failure is not null));
     }
 
-    /// <summary>Why the index cannot serve a listing, as the predicate of a sentence.</summary>
+    /// <summary>Describes an index that has failed or is incomplete, as the predicate of a sentence.</summary>
     public string Describe() => Failure is not null
-        ? $"is unavailable: {Failure.TrimEnd('.')}"
+        ? $"has failed: {Failure.TrimEnd('.')}"
         : FormattableString.Invariant($"is being built ({Math.Min(99, (int)(100 * Progress))}% done)");
 }

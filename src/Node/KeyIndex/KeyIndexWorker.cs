@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace AkkaKv.Node;
 
-/// <summary>The one thread of a node that applies the backlogs of its key indexes, and builds and sweeps them. It sleeps when idle.</summary>
+/// <summary>The thread that applies the backlogs of a node's key indexes, and builds and sweeps them. It sleeps when idle.</summary>
 /// <remarks>
 /// After each maintenance step, the thread rests <see cref="RestFactor"/> times as long as the step took. Building and sweeping therefore
 /// use at most a quarter of one core and of one disk request slot, and slow down when the machine is busy.
@@ -25,9 +25,13 @@ internal sealed class KeyIndexWorker : IDisposable
     private bool _hasWork;
     private bool _isStopping;
 
-    /// <summary>The earliest times of the next commit of a small backlog, the next step, and each index's retry. Owned by the thread.</summary>
+    /// <summary>When a small backlog may be applied next. This field and the following ones are owned by the thread.</summary>
     private TimeSpan _applyAt;
+
+    /// <summary>When the rest after the last maintenance step ends.</summary>
     private TimeSpan _stepAt;
+
+    /// <summary>When each index that was blocked or has failed may be maintained again.</summary>
     private readonly TimeSpan[] _retryAt;
 
     public KeyIndexWorker(ImmutableArray<KeyIndex> indexes)
@@ -39,7 +43,7 @@ internal sealed class KeyIndexWorker : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Stops the thread after its current step.</summary>
+    /// <summary>Stops the thread after its current step, and closes the indexes. Call it after their stores have been closed.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -49,6 +53,7 @@ internal sealed class KeyIndexWorker : IDisposable
         }
 
         _thread.Join();
+        foreach (var index in _indexes) index.Dispose();
     }
 
     private void Wake()
@@ -107,8 +112,8 @@ internal sealed class KeyIndexWorker : IDisposable
     {
         lock (_gate)
         {
-            var milliseconds = time is { } due ? (int)Math.Max(0, Math.Ceiling((due - _clock.Elapsed).TotalMilliseconds)) : Timeout.Infinite;
-            if (!_hasWork && !_isStopping) Monitor.Wait(_gate, milliseconds);
+            var wait = time is { } due ? (int)Math.Max(0, Math.Ceiling((due - _clock.Elapsed).TotalMilliseconds)) : Timeout.Infinite;
+            if (!_hasWork && !_isStopping) Monitor.Wait(_gate, wait);
             _hasWork = false;
             return !_isStopping;
         }

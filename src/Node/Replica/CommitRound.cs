@@ -37,7 +37,8 @@ internal sealed class RoundRow(byte[] key)
         : _record?.Hash(Key.AsSpan(RowKey.TokenBytes)) ?? 0;
 
     /// <summary>True if the key has a record that belongs in the key index.</summary>
-    public bool IsIndexed => _encoded is { } bytes ? IndexedRecord.IsIndexed(bytes) : _record is not null && IndexedRecord.IsIndexed(_record);
+    public bool IsIndexed =>
+        _encoded is { } bytes ? IndexedRecord.IsIndexed(bytes) : _record is not null && IndexedRecord.IsIndexed(_record);
 
     /// <summary>True if the encoded record is available without encoding it, or if the key has no record.</summary>
     public bool IsEncoded(out ReadOnlyMemory<byte>? bytes)

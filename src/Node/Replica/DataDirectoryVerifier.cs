@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Verifies a node's metadata files, individually and against each other: identity, ring, vote, dot epochs, purge numbers and peer history.
-/// In each store it verifies the identity copy, the lost ranges and the Merkle tree leaves. Never writes.
+/// In each store it verifies the identity copy, the lost ranges, the Merkle tree leaves and the key index. Never writes.
 /// </summary>
 public static class DataDirectoryVerifier
 {
@@ -58,6 +58,12 @@ public static class DataDirectoryVerifier
 
         foreach (var store in found.Where(store => LeafFile.IsDamaged(files, store)))
             fault(Path.Combine(store, LeafFile.Name), "the Merkle tree leaves are corrupt; the node will rebuild them");
+        foreach (var keys in found.Select(LsmKeyIndexStore.DirectoryOf).Where(keys => files.FileExists(Path.Combine(keys, "CURRENT"))))
+        {
+            if (StoreVerifier.Verify(keys, files).Faults is [var first, ..])
+                fault(first.File, $"the key index is corrupt ({first.What}); delete {keys}, and the node will rebuild it");
+        }
+
         return found;
 
         T? Read<T>(string name, bool isNeeded, Func<byte[], T> parse)

@@ -5,7 +5,9 @@ internal sealed class Chance
 {
     private readonly Random _random;
 
-    public Chance(int seed) => _random = new Random(seed);
+    public Chance(int seed) => (Seed, _random) = (seed, new Random(seed));
+
+    public int Seed { get; }
 
     public bool Of(double probability) => probability > 0 && _random.NextDouble() < probability;
 

@@ -26,6 +26,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private const int ScanLimit = 256;
 
     private readonly ImmutableArray<IStorageEngine> _stores;
+    private readonly ImmutableArray<KeyIndex> _keyIndexes;
     private readonly IStorageEngine _engine;
     private readonly PurgeTable _purges;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -46,11 +47,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="taken">Records which ring the store uses; may be null.</param>
     /// <param name="hints">Adds hints to the batches; null for a store without hints.</param>
     /// <param name="gate">Rejects requests while the disk cannot be trusted; null to accept all.</param>
+    /// <param name="keyIndexes">The key index of each store; the default for stores without one.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null)
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default)
     {
         _stores = stores;
+        _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
         _engine = stores[index];
         _purges = merge.Purges;
         _self = Self;
@@ -59,7 +62,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
         _tellCommitted = failure => _self.Tell(new Committed(failure), _self);
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves)
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, keepsKeys: !_keyIndexes.IsEmpty)
         {
             Hints = hints,
             Gate = gate,
@@ -83,8 +86,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null) =>
-        Akka.Actor.Props.Create(() => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate));
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default) =>
+        Akka.Actor.Props.Create(() => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes));
 
     /// <inheritdoc/>
     protected override void PostStop() => _replica.Close();
@@ -142,10 +145,23 @@ internal sealed class StorageActor : ActorBase, IStorePort
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
         _readers.TryRead(rowKey, ((IActorRef)caller, number, read, purgeNumber));
 
-    /// <summary>Scans and responds on the thread pool, because a scan may spend all its time on disk reads.</summary>
-    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan)
+    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => RunScan((IActorRef)caller, number, () =>
     {
-        var sender = (IActorRef)caller;
+        // Read the purge number before the rows, so that the response never claims a purge that the rows do not reflect.
+        var first = RowKey.TokenAt(scan.From.Span);
+        _purges.Adopt(first, scan.PurgeNumber);
+        var purge = _purges.NumberOf(first);
+        return StoreScan.Page(_stores, scan) with { PurgeNumber = purge };
+    });
+
+    void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) =>
+        RunScan((IActorRef)caller, number, new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan).Read);
+
+    void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
+
+    /// <summary>Scans and responds on the thread pool, because a scan may spend all its time on disk reads.</summary>
+    private void RunScan(IActorRef sender, ulong number, Func<ReplicaReply> scan)
+    {
         if (_scans >= ScanLimit)
         {
             var refusal = new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress");
@@ -159,11 +175,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
             ReplicaReply reply;
             try
             {
-                // Read the purge number before the rows, so that the response never claims a purge that the rows do not reflect.
-                var first = RowKey.TokenAt(scan.From.Span);
-                _purges.Adopt(first, scan.PurgeNumber);
-                var purge = _purges.NumberOf(first);
-                reply = StoreScan.Page(_stores, scan) with { PurgeNumber = purge };
+                reply = scan();
             }
             catch (Exception e)
             {
@@ -174,8 +186,6 @@ internal sealed class StorageActor : ActorBase, IStorePort
             _self.Tell(ScanDone.Instance, _self);
         });
     }
-
-    void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
 
     /// <summary>Called on a reader's thread.</summary>
     private void RespondToReads(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)

@@ -16,6 +16,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     private readonly NodeSettings _settings;
     private readonly DiskSpace _space;
     private readonly UnverifiedProgress? _unverified;
+    private KeyIndexWorker? _keyIndexWorker;
 
     private NodeDisk(
         NodeSettings settings, DataDirectory directory, ImmutableArray<IStorageEngine> stores, IFileSystem files, TimeProvider time)
@@ -42,6 +43,9 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>The leaves of each store's Merkle tree; empty if <c>akkakv.repair.enabled</c> is off.</summary>
     public ImmutableArray<LeafTable> Leaves { get; private init; } = [];
+
+    /// <summary>The key index of each store.</summary>
+    public ImmutableArray<KeyIndex> KeyIndexes { get; private set; } = [];
 
     /// <summary>The hints that this node holds for other nodes.</summary>
     public HintIndex Hints { get; } = new();
@@ -114,6 +118,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             CompactionFilter = expiry,
         };
         var stores = new List<IStorageEngine>();
+        var keyIndexes = new KeyIndex?[directory.Stores];
         try
         {
             for (var index = 0; index < directory.Stores; index++)
@@ -121,18 +126,26 @@ internal sealed class NodeDisk : IAsyncDisposable
                 var storeIndex = index;
                 stores.Add(OpenStore(directory, index, ring, () =>
                 {
-                    // OpenStore may call this a second time for a new, empty store, which needs its own leaf table.
+                    // OpenStore may call this a second time for a new, empty store, which needs its own leaf table and key index.
                     var path = directory.StorePath(storeIndex);
                     if (leaves.Length > 0) leaves[storeIndex] = new LeafTable(files, path, new LeafShape(settings.Repair.LeafBits));
-                    return LsmStore.Open(path, options with { NoteKeeper = leaves.ElementAtOrDefault(storeIndex) }, files, time);
+                    var keyOptions = LsmKeyIndexStore.OptionsFrom(options, path, 4 * 1024 * 1024);
+                    var entries = new LsmKeyIndexStore(files, LsmKeyIndexStore.DirectoryOf(path), keyOptions, time);
+                    keyIndexes[storeIndex]?.Dispose();
+                    var keys = keyIndexes[storeIndex] = new KeyIndex(entries, directory.StoreIds[storeIndex]);
+                    var notes = new StoreNotes(leaves.ElementAtOrDefault(storeIndex), keys);
+                    return LsmStore.Open(path, options with { NoteKeeper = notes }, files, time);
                 }));
             }
 
-            return new NodeDisk(settings, directory, [.. stores], files, time) { Leaves = [.. leaves] };
+            var disk = new NodeDisk(settings, directory, [.. stores], files, time) { Leaves = [.. leaves] };
+            disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
+            return disk;
         }
         catch
         {
             foreach (var store in stores) store.DisposeAsync().AsTask().GetAwaiter().GetResult();
+            foreach (var keys in keyIndexes) keys?.Dispose();
             throw;
         }
     }
@@ -167,6 +180,13 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
+        if (await CloseStoresAsync().ConfigureAwait(false)) Directory.MarkCleanlyStopped();
+        Directory.Dispose();
+    }
+
+    /// <summary>Closes the stores and their key indexes. Returns true if all stores were still writable.</summary>
+    public async Task<bool> CloseStoresAsync()
+    {
         var isClean = true;
         foreach (var store in Stores)
         {
@@ -174,8 +194,17 @@ internal sealed class NodeDisk : IAsyncDisposable
             await store.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (isClean) Directory.MarkCleanlyStopped();
-        Directory.Dispose();
+        _keyIndexWorker?.Dispose();
+        // Older releases cannot read the notes in the commit log, and would otherwise rebuild their Merkle trees after a rollback.
+        foreach (var leaves in isClean ? Leaves : []) leaves.Keep();
+        return isClean;
+    }
+
+    private void StartKeyIndexes(ImmutableArray<KeyIndex> indexes)
+    {
+        KeyIndexes = indexes;
+        foreach (var (index, store) in indexes.Zip(Stores)) index.Start(store.TakeSnapshot);
+        _keyIndexWorker = new KeyIndexWorker(indexes);
     }
 
     /// <summary>

@@ -62,7 +62,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         }
         catch (Exception e) when (e is IOException or StorageException or InvalidDataException or NodeStartException)
         {
-            foreach (var store in disk?.Stores ?? []) store.DisposeAsync().AsTask().GetAwaiter().GetResult();
+            disk?.CloseStoresAsync().GetAwaiter().GetResult();
             directory.Dispose();
             meters.Dispose();
             throw e as NodeStartException
