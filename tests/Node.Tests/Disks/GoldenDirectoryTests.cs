@@ -44,6 +44,20 @@ public sealed class GoldenDirectoryTests
                 await CheckRecoveredRingAsync(kv);
                 break;
         }
+
+        await CheckKeyIndexAsync(kv, node);
+    }
+
+    private static async Task CheckKeyIndexAsync(IAkkaKvClient kv, TestNode node)
+    {
+        await kv.PutAsync("user/new", "name");
+        await Eventually.HoldsAsync(() => Scan("", "") is ReplicaKeys, "the key index is built");
+        var users = Enumerable.Range(0, 100).Select(user => $"user/{user}").Append("user/new").Order(StringComparer.Ordinal);
+        Assert.Equal(users, IndexedStore.TextOf(((ReplicaKeys)Scan("user/", "user0")).Keys));
+        Assert.Empty(((ReplicaKeys)Scan("deleted", "deletee")).Keys);
+
+        ReplicaReply Scan(string from, string until) =>
+            new KeyScan(node.Running.Parts.Disk.KeyIndexes, [], IndexedStore.ScanOf(from, until)).Read();
     }
 
     private static async Task CheckOrdinaryKeysAsync(IAkkaKvClient kv)

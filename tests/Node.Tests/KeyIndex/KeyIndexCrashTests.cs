@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Storage;
+using AkkaKv.Testing;
 using static AkkaKv.Node.Tests.IndexedStore;
 
 namespace AkkaKv.Node.Tests;
