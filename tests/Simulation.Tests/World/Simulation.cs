@@ -31,6 +31,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <item>An acknowledged write is on as many disks in each data center as its level requires, counting hinted copies. A rejected write is
 /// never applied. A conditional write is applied only if its condition holds.</item>
 /// <item>Every request receives one response.</item>
+/// <item>A complete key index lists every record on its disk that has a value (<see cref="SimKeyIndex"/>).</item>
 /// <item>A value is visible exactly until it expires by the coordinator's clock, and no coordinator uses a clock that it could know is
 /// skewed. Under last-write-wins, all readers see the same winner.</item>
 /// <item>After all faults have healed, hinted handoff alone makes the owners equal, unless a coordinator died while replicating an
