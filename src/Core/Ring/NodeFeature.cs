@@ -39,4 +39,10 @@ public enum NodeFeature
 
     /// <summary>A node lists its keys in byte order (<see cref="MessageKind.ReplicaKeyScan"/>). No ring requires this feature.</summary>
     KeyIndex = 10,
+
+    /// <summary>
+    /// A node replies to heartbeats (<see cref="SignOfLife.IsReply"/>), and expects none at regular intervals unless it sends them itself.
+    /// No ring requires this feature.
+    /// </summary>
+    Gossip = 11,
 }

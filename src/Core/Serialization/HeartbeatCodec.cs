@@ -20,6 +20,7 @@ internal static class HeartbeatCodec
             AkkaMembers = (uint)sign.AkkaMembers,
             AkkaLowest = sign.AkkaLowest.Value,
             SharesAkka = sign.SharesAkka,
+            IsReply = sign.IsReply,
         };
         foreach (var suspicion in sign.Suspicions)
         {
@@ -48,5 +49,6 @@ internal static class HeartbeatCodec
         AkkaMembers = (int)wire.AkkaMembers,
         AkkaLowest = new ReplicaId(wire.AkkaLowest),
         SharesAkka = wire.SharesAkka,
+        IsReply = wire.IsReply,
     };
 }

@@ -37,7 +37,7 @@ public readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnati
 
 /// <summary>
 /// A heartbeat between nodes. It shows that the sender is alive, echoes the recipient's latest heartbeat, and lists the members that the
-/// sender suspects. It is sent a few times per second and is never retransmitted or acknowledged separately.
+/// sender suspects. A recipient that does not send regular heartbeats to the sender replies with one (<see cref="IsReply"/>).
 /// </summary>
 /// <param name="ClusterId">The sender's cluster.</param>
 /// <param name="Replica">The sender's replica ID.</param>
@@ -71,4 +71,7 @@ public sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation I
 
     /// <summary>True if the recipient is in the sender's Akka cluster, as the sender sees it.</summary>
     public bool SharesAkka { get; init; }
+
+    /// <summary>True if this heartbeat replies to one from the recipient, and so needs no reply itself.</summary>
+    public bool IsReply { get; init; }
 }

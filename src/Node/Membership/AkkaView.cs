@@ -36,6 +36,7 @@ internal sealed class AkkaView
             ? [.. Members.Where(member => IsLive(member.Status) && !member.IsUnreachable)
                 .Select(member => member.Replica).OfType<ReplicaId>().Append(self).Distinct()]
             : [];
+        Lowest = Connected.IsEmpty ? default : Connected.Min();
         _systems = [.. Members.Where(member => IsLive(member.Status)).Select(member => (member.Replica ?? default, member.Uid))];
     }
 
@@ -55,20 +56,10 @@ internal sealed class AkkaView
     public ImmutableArray<ReplicaId> Connected { get; }
 
     /// <summary>The lowest replica ID in <see cref="Connected"/>; the default if that is empty.</summary>
-    public ReplicaId Lowest => Connected.IsEmpty ? default : Connected.Min();
+    public ReplicaId Lowest { get; }
 
     /// <summary>True if a member's actor system is in this cluster.</summary>
     public bool Holds(ReplicaId replica, int uid) => _systems.Contains((replica, uid));
-
-    /// <summary>Takes a snapshot of Akka's cluster state.</summary>
-    public static AkkaView Of(Cluster cluster, ReplicaId self, Ring ring, MemberAddresses addresses)
-    {
-        var replicas = addresses.Owners(ring);
-        var state = cluster.State;
-        return new AkkaView(self, cluster.SelfAddress, cluster.SelfUniqueAddress.Uid, state.Members.Select(member => new AkkaMember(
-            member.Address, member.UniqueAddress.Uid, member.Status, state.Unreachable.Contains(member),
-            replicas.TryGetValue(new NodeAddress(member.Address.Host ?? "", member.Address.Port ?? 0), out var replica) ? replica : null)));
-    }
 
     private static bool IsLive(MemberStatus status) => status is MemberStatus.Up or MemberStatus.WeaklyUp or MemberStatus.Leaving;
 }

@@ -34,6 +34,9 @@ internal sealed class DowningWatch
     /// <summary>This node's position among the nodes on its side, which rejoin one at a time.</summary>
     public int RejoinPosition => Math.Max(0, _side.Order().ToList().IndexOf(_self));
 
+    /// <summary>True while there are signs that this node was downed. A decision then needs recent heartbeats from all members.</summary>
+    public bool IsInDoubt => _removed is not null || _quarantinedSince.Count > 0 || _apartSince is not null;
+
     /// <summary>Records that a member has quarantined this actor system.</summary>
     public void Quarantined(ReplicaId by, long now) => _quarantinedSince.TryAdd(by, now);
 

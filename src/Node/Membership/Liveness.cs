@@ -18,6 +18,9 @@ namespace AkkaKv.Node;
 /// <para>While messages between this node and a member arrive on time in both directions, this node sends it requests, whatever others
 /// report. If only this node suspects a member, the link between them is cut: the member is not down, but receives no requests from this
 /// node. So no request waits for a verdict or fails because of one.</para>
+/// <para>In a large cluster, a node exchanges regular heartbeats with only a few members (<see cref="HeartbeatSchedule"/>). When it
+/// receives a suspicion of any other member, it probes that member itself. Suspicions therefore spread from node to node, but each node
+/// passes on only what it has verified.</para>
 /// <para>Thread-safe. A pure state machine: callers pass the time in monotonic milliseconds. It stores one entry per member, and at most
 /// one suspicion per pair of members.</para>
 /// </remarks>
@@ -31,8 +34,12 @@ internal sealed class Liveness
     // By observer: the members that it suspects, and when it reported that.
     private readonly Dictionary<ReplicaId, Dictionary<ReplicaId, (Incarnation Incarnation, long ReportedAt)>> _reports = [];
 
-    // The members whose latest heartbeat reports that they cannot reach this node.
-    private readonly HashSet<ReplicaId> _suspectedBy = [];
+    private readonly Dictionary<ReplicaId, PeerStanding> _standings = [];
+    private readonly HeartbeatSchedule _schedule;
+
+    // This node's suspicions and the heartbeat recipients, as of the latest tick.
+    private ImmutableArray<Suspicion> _suspicions = [];
+    private IReadOnlyList<ReplicaId> _recipients = [];
 
     private FrozenSet<ReplicaId> _akkaUnreachable = [];
     private Incarnation _own;
@@ -50,6 +57,7 @@ internal sealed class Liveness
         _self = self;
         _settings = settings;
         _own = new Incarnation(starts, 0);
+        _schedule = new HeartbeatSchedule(self, settings);
     }
 
     // The results that all threads read without a lock. Always replaced as a whole.
@@ -57,6 +65,15 @@ internal sealed class Liveness
 
     /// <summary>The state of the other members at the latest <see cref="Tick"/>.</summary>
     public ImmutableArray<PeerStanding> Standings => _verdicts.Standings;
+
+    /// <summary>The members that must be sent a heartbeat after the latest <see cref="Tick"/>.</summary>
+    public IReadOnlyList<ReplicaId> Recipients
+    {
+        get
+        {
+            lock (_gate) return _recipients;
+        }
+    }
 
     public Incarnation Own
     {
@@ -91,17 +108,43 @@ internal sealed class Liveness
             {
                 _peers.Remove(gone);
                 _reports.Remove(gone);
-                _suspectedBy.Remove(gone);
+                _standings.Remove(gone);
             }
 
             foreach (var member in all) _peers.TryAdd(member, new PeerEvidence(_settings, now));
+            _schedule.Use(_peers);
         }
     }
 
     /// <summary>Records that this node has a new actor system, which invalidates suspicions of the old one.</summary>
     public void Restart()
     {
-        lock (_gate) _own = _own with { Count = _own.Count + 1 };
+        lock (_gate)
+        {
+            _own = _own with { Count = _own.Count + 1 };
+            _schedule.ProbeAll();
+        }
+    }
+
+    /// <summary>Asks every member for a heartbeat at the next tick.</summary>
+    public void ProbeAll()
+    {
+        lock (_gate) _schedule.ProbeAll();
+    }
+
+    /// <summary>True if a member's lane must send heartbeats even while it has nothing in flight; true for unknown replicas.</summary>
+    public bool IsMonitored(ReplicaId peer, long now)
+    {
+        lock (_gate) return !_peers.TryGetValue(peer, out var evidence) || evidence.Monitor.IsMonitored(now);
+    }
+
+    /// <summary>Records that a frame on a member's lane asked for an acknowledgment.</summary>
+    public void AckRequested(ReplicaId peer, long now)
+    {
+        lock (_gate)
+        {
+            if (_peers.TryGetValue(peer, out var evidence)) evidence.Monitor.AckRequested(now);
+        }
     }
 
     /// <summary>Records that a message arrived on a member's lane.</summary>
@@ -124,18 +167,12 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>When a member's latest message arrived; null if the replica is not a member.</summary>
-    public long? HeardAt(ReplicaId peer)
-    {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.HeardAt : null;
-    }
-
-    /// <summary>Records whether the lane to a member is open.</summary>
-    public void Lane(ReplicaId peer, bool isOpen, long now)
+    /// <summary>Records whether the lane to a member is open, and whether the member has <see cref="NodeFeature.Gossip"/>.</summary>
+    public void Lane(ReplicaId peer, bool isOpen, long now, bool supportsGossip = false)
     {
         lock (_gate)
         {
-            if (_peers.TryGetValue(peer, out var evidence)) evidence.Lane(isOpen, now);
+            if (_peers.TryGetValue(peer, out var evidence)) evidence.Lane(isOpen, supportsGossip, now);
         }
     }
 
@@ -153,8 +190,8 @@ internal sealed class Liveness
     }
 
     /// <summary>
-    /// True if heartbeats, and therefore Akka messages, pass to and from a member. A member can be up without this, because lanes have
-    /// their own connections.
+    /// True if heartbeats, and therefore Akka messages, have recently passed to and from a member. A member can be up without this, because
+    /// it gets no regular heartbeats or because lanes have their own connections.
     /// </summary>
     public bool ExchangesHeartbeats(ReplicaId peer, long now)
     {
@@ -170,7 +207,7 @@ internal sealed class Liveness
     /// <summary>True if a member's latest heartbeat reports that it can reach this node.</summary>
     public bool IsTrustedBy(ReplicaId peer)
     {
-        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !_suspectedBy.Contains(peer);
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !evidence.SuspectsThisNode;
     }
 
     /// <summary>True if a member's actor system is proven dead, because a newer system of the same replica has connected.</summary>
@@ -192,7 +229,7 @@ internal sealed class Liveness
 
     /// <summary>Handles a member's heartbeat.</summary>
     /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds. Null if this heartbeat is the first from
-    /// its process, or is ignored.</returns>
+    /// its process, is ignored, or was not expected at a regular interval.</returns>
     public long? OnHeartbeat(SignOfLife heartbeat, long now)
     {
         lock (_gate)
@@ -200,12 +237,27 @@ internal sealed class Liveness
             if (heartbeat.ClusterId != _cluster || !_peers.TryGetValue(heartbeat.Replica, out var evidence)) return null;
             var (before, known) = (evidence.HeartbeatAt, evidence.Known);
             if (!evidence.OnHeartbeat(heartbeat, now)) return null;
-            RecordSuspicions(heartbeat, now);
-            return before is { } last && heartbeat.Incarnation.Starts == known.Starts ? Math.Max(0, now - last - _settings.Interval) : null;
+            RecordSuspicions(heartbeat, evidence, now);
+            var isRegular = before >= evidence.Monitor.WatchedSince && heartbeat.Incarnation.Starts == known.Starts;
+            return isRegular ? Math.Max(0, now - before!.Value - _settings.Interval) : null;
         }
     }
 
-    /// <summary>Evaluates all members. Call it once per interval.</summary>
+    /// <summary>
+    /// Creates the reply to a heartbeat that <see cref="OnHeartbeat"/> has just handled; null if it needs none. The caller adds the Akka
+    /// cluster state.
+    /// </summary>
+    public SignOfLife? ReplyTo(SignOfLife heartbeat, long now)
+    {
+        lock (_gate)
+        {
+            var isDue = !heartbeat.IsReply && _peers.TryGetValue(heartbeat.Replica, out var evidence)
+                && ReferenceEquals(evidence.LatestHeartbeat, heartbeat) && evidence.Monitor.TryReply(now);
+            return isDue ? HeartbeatFor(heartbeat.Replica, now) with { IsReply = true } : null;
+        }
+    }
+
+    /// <summary>Evaluates all members and chooses the <see cref="Recipients"/>. Call it once per interval.</summary>
     /// <returns>The members with a new verdict.</returns>
     public IReadOnlyList<PeerStanding> Tick(long now)
     {
@@ -213,32 +265,41 @@ internal sealed class Liveness
         {
             // This process receives nothing while it is paused or still opening its stores, so that silence does not count.
             var paused = _lastTick is { } last ? now - last - _settings.Interval : now;
-            if (paused > _settings.Interval)
+            _lastTick = now;
+            var responsive = 0;
+            foreach (var evidence in _peers.Values)
             {
-                foreach (var evidence in _peers.Values) evidence.ExtendDeadlines(paused, now);
+                if (paused > _settings.Interval) evidence.ExtendDeadlines(paused, now);
+                evidence.UpdateSuspicion(now);
+                if (!evidence.IsSilent(now)) responsive++;
             }
 
-            _lastTick = now;
-            foreach (var evidence in _peers.Values) evidence.UpdateSuspicion(now);
-            var before = Standings.ToDictionary(standing => standing.Replica);
-            var standings = ImmutableArray.CreateBuilder<PeerStanding>(_peers.Count);
             var changed = new List<PeerStanding>();
             var witnesses = Witnesses(now);
-            var heard = _peers.Values.Count(evidence => evidence.IsHeard(now));
+            var isStale = Standings.Length != _peers.Count;
             foreach (var (peer, evidence) in _peers)
             {
-                var isAlone = heard == (evidence.IsHeard(now) ? 1 : 0);
-                var standing = Evaluate(peer, evidence, witnesses.GetValueOrDefault(peer) ?? [], isAlone, now);
-                if (before.TryGetValue(peer, out var was) && was.Kind == standing.Kind) standing = standing with { Since = was.Since };
-                standings.Add(standing);
-                if (was is null ? standing.Kind != StandingKind.Up : was.Kind != standing.Kind) changed.Add(standing);
+                var was = _standings.GetValueOrDefault(peer);
+                var reporters = witnesses.GetValueOrDefault(peer);
+                // Most members are healthy and were so before. They cost no allocation.
+                var wasHealthy = was is { Kind: StandingKind.Up, Witnesses.IsEmpty: true, IsHint: false, Reason: "" };
+                if (wasHealthy && reporters is null && !_akkaUnreachable.Contains(peer) && evidence.Describe(now).Length == 0) continue;
+                var standing = Evaluate(peer, evidence, reporters ?? [], isAlone: responsive == (evidence.IsSilent(now) ? 0 : 1), now);
+                _standings[peer] = was?.Kind == standing.Kind ? standing with { Since = was.Since } : standing;
+                isStale = true;
+                if (standing.Kind != (was?.Kind ?? StandingKind.Up)) changed.Add(standing);
             }
 
-            _verdicts = new Verdicts(
-                standings.ToImmutable(),
-                standings.Where(standing => standing.Kind != StandingKind.Up).Select(standing => standing.Replica).ToFrozenSet());
+            if (isStale) Publish();
+            _recipients = _schedule.Tick(now);
             return changed;
         }
+    }
+
+    private void Publish()
+    {
+        _suspicions = [.. _peers.Where(peer => peer.Value.IsSuspected).Select(peer => peer.Value.SuspicionOf(peer.Key))];
+        _verdicts = new Verdicts([.. _standings.Values], _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet());
     }
 
     private PeerStanding Evaluate(ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now)
@@ -249,7 +310,8 @@ internal sealed class Liveness
         var kind = !evidence.IsSuspected ? StandingKind.Up
             : isAlone || witnesses.Count >= 2 ? StandingKind.Down
             : StandingKind.Suspected;
-        return new PeerStanding(peer, kind, [.. witnesses.Order()], _akkaUnreachable.Contains(peer), now, evidence.Describe(now));
+        witnesses.Sort();
+        return new PeerStanding(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), now, evidence.Describe(now));
     }
 
     /// <summary>
@@ -265,7 +327,7 @@ internal sealed class Liveness
             foreach (var (subject, report) in reports)
             {
                 if (now - report.ReportedAt > _settings.SuspectAfter || !_peers.TryGetValue(subject, out var evidence)) continue;
-                if (report.Incarnation < evidence.Known && evidence.IsHeard(now)) continue;
+                if (evidence.HasRefuted(report.Incarnation, now)) continue;
                 if (!witnesses.TryGetValue(subject, out var observers)) witnesses.Add(subject, observers = []);
                 observers.Add(observer);
             }
@@ -274,23 +336,31 @@ internal sealed class Liveness
         return witnesses;
     }
 
-    private void RecordSuspicions(SignOfLife heartbeat, long now)
+    private void RecordSuspicions(SignOfLife heartbeat, PeerEvidence sender, long now)
     {
-        if (!_reports.TryGetValue(heartbeat.Replica, out var reports)) _reports.Add(heartbeat.Replica, reports = []);
-        if (!heartbeat.IsPartial)
+        if (!heartbeat.IsPartial) sender.SuspectsThisNode = false;
+        if (heartbeat is { IsPartial: false, Suspicions.IsEmpty: true })
         {
-            reports.Clear();
-            _suspectedBy.Remove(heartbeat.Replica);
+            _reports.Remove(heartbeat.Replica);
+            return;
         }
 
-        foreach (var suspicion in heartbeat.Suspicions)
+        if (!_reports.TryGetValue(heartbeat.Replica, out var reports)) _reports.Add(heartbeat.Replica, reports = []);
+        if (!heartbeat.IsPartial) reports.Clear();
+        foreach (var (subject, incarnation) in heartbeat.Suspicions)
         {
-            if (suspicion.Subject == _self)
+            if (subject == _self)
             {
-                _suspectedBy.Add(heartbeat.Replica);
-                Refute(suspicion.Incarnation);
+                sender.SuspectsThisNode = true;
+                Refute(incarnation);
             }
-            else if (_peers.ContainsKey(suspicion.Subject)) reports[suspicion.Subject] = (suspicion.Incarnation, now);
+            else if (_peers.TryGetValue(subject, out var evidence))
+            {
+                reports[subject] = (incarnation, now);
+                // A node that receives nothing suspects every member. Verifying its reports would make all nodes probe each other.
+                var isCredible = !sender.IsSuspected && !evidence.HasRefuted(incarnation, now);
+                if (isCredible && now - evidence.RespondedAt > _settings.LateAfter) evidence.Monitor.RequestProbe();
+            }
         }
     }
 
@@ -302,12 +372,10 @@ internal sealed class Liveness
 
     private ImmutableArray<Suspicion> OwnSuspicions(out bool isPartial)
     {
-        isPartial = false;
-        var all = _peers.Where(peer => peer.Value.IsSuspected).Select(peer => peer.Value.SuspicionOf(peer.Key)).ToList();
-        if (all.Count == 0) return [];
-        isPartial = all.Count > SignOfLife.SuspicionLimit;
-        if (!isPartial) return [.. all];
-        var from = _suspicionOffset = (_suspicionOffset + SignOfLife.SuspicionLimit) % all.Count;
+        var all = _suspicions;
+        isPartial = all.Length > SignOfLife.SuspicionLimit;
+        if (!isPartial) return all;
+        var from = _suspicionOffset = (_suspicionOffset + SignOfLife.SuspicionLimit) % all.Length;
         return [.. all.Skip(from).Concat(all.Take(from)).Take(SignOfLife.SuspicionLimit)];
     }
 }

@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>Receiving messages from a member is not enough. If only one direction of a link is cut, the member's messages still arrive, but it
 /// receives nothing. So every heartbeat echoes the latest one that its sender received, and a stale echo counts as silence.</para>
+/// <para>Silence counts only while this node expects a response (<see cref="PeerMonitor"/>).</para>
 /// <para>Probation keeps request routing from flapping while a link is unstable. A restarted member is trusted immediately.</para>
 /// </remarks>
 internal sealed class PeerEvidence
@@ -32,6 +33,7 @@ internal sealed class PeerEvidence
     private Incarnation _suspectedAs;
     private bool _isLaneOpen;
     private bool _wasLaneOpen;
+    private bool _supportsGossip;
     private long _closedAt;
     private long? _healthySince;
     private long? _echoChangedAt;
@@ -41,7 +43,10 @@ internal sealed class PeerEvidence
     {
         _settings = settings;
         HeardAt = RespondedAt = _closedAt = now;
+        Monitor = new PeerMonitor(settings, now);
     }
+
+    public PeerMonitor Monitor { get; }
 
     /// <summary>When the member's latest message arrived.</summary>
     public long HeardAt { get; private set; }
@@ -64,17 +69,32 @@ internal sealed class PeerEvidence
     /// <summary>True while this node suspects the member.</summary>
     public bool IsSuspected { get; private set; }
 
+    /// <summary>True if the member's latest heartbeat reports that it cannot reach this node.</summary>
+    public bool SuspectsThisNode { get; set; }
+
+    /// <summary>
+    /// True if the member needs a heartbeat every interval even if it is not a neighbor: its release expects one, or something is wrong
+    /// between the two nodes.
+    /// </summary>
+    public bool NeedsWatching => !_supportsGossip || !_isLaneOpen || IsSuspected || SuspectsThisNode;
+
     /// <summary>The suspicion that this node reports to other members.</summary>
     public Suspicion SuspicionOf(ReplicaId subject) => new(subject, Known);
 
     /// <summary>True if the member's latest message is recent enough for its reports to count.</summary>
     public bool IsHeard(long now) => now - HeardAt <= _settings.SuspectAfter;
 
+    /// <summary>True if this node has expected a message from the member for too long.</summary>
+    public bool IsSilent(long now) => WaitedSince(HeardAt, now) > _settings.SuspectAfter;
+
     /// <summary>True if a recent heartbeat echoed a new heartbeat of this node. Lane traffic does not count.</summary>
     public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter;
 
     /// <summary>True if the member's next message or echo is late. The member may not be suspected yet.</summary>
-    public bool IsLate(long now) => now - Math.Min(HeardAt, RespondedAt) > _settings.LateAfter;
+    public bool IsLate(long now) => WaitedSince(Math.Min(HeardAt, RespondedAt), now) > _settings.LateAfter;
+
+    /// <summary>True if the member has raised its incarnation since a suspicion, and is still alive.</summary>
+    public bool HasRefuted(Incarnation suspected, long now) => suspected < Known && IsHeard(now);
 
     /// <summary>True if a newer actor system of the same replica has connected after this one.</summary>
     public bool IsSuperseded(int akkaUid) => _systems.Count > 1 && _systems[^1] != akkaUid && _systems.Contains(akkaUid);
@@ -103,13 +123,16 @@ internal sealed class PeerEvidence
         (Known, Echo, LatestHeartbeat, HeartbeatAt) = (heartbeat.Incarnation, heartbeat.SentAt, heartbeat, now);
         Heard(now);
         // The echo may be a clock reading from before this machine rebooted, and can then be in the future.
-        if (heartbeat.Echo <= now) Responded(heartbeat.Echo);
+        if (heartbeat.Echo > now) return true;
+        Responded(heartbeat.Echo);
+        Monitor.Echoed(heartbeat.Echo);
         return true;
     }
 
-    /// <summary>Records whether the member's lane is open.</summary>
-    public void Lane(bool isOpen, long now)
+    /// <summary>Records whether the member's lane is open, and whether the member has <see cref="NodeFeature.Gossip"/>.</summary>
+    public void Lane(bool isOpen, bool supportsGossip, long now)
     {
+        _supportsGossip = supportsGossip;
         if (_isLaneOpen && !isOpen) _closedAt = now;
         _isLaneOpen = isOpen;
         _wasLaneOpen |= isOpen;
@@ -121,6 +144,7 @@ internal sealed class PeerEvidence
         HeardAt = Math.Min(now, HeardAt + milliseconds);
         RespondedAt = Math.Min(now, RespondedAt + milliseconds);
         _closedAt = Math.Min(now, _closedAt + milliseconds);
+        Monitor.ExtendDeadlines(milliseconds, now);
     }
 
     /// <summary>Updates the suspicion. Call it once per interval.</summary>
@@ -172,10 +196,14 @@ internal sealed class PeerEvidence
         return _settings.TrustAfter << Math.Clamp(recent - 1, 0, LossLimit - 1);
     }
 
+    /// <summary>The time since an event, counting only the time for which a response has been expected.</summary>
+    private long WaitedSince(long at, long now) => Monitor.ExpectedSince is { } since ? now - Math.Max(at, since) : 0;
+
     private string? WhyOverdue(long now, long limit)
     {
-        if (now - HeardAt > limit) return Text($"it has been silent for {now - HeardAt} ms");
-        if (now - RespondedAt > limit) return Text($"its messages arrive, but it has received nothing for {now - RespondedAt} ms");
+        var (silent, unanswered) = (WaitedSince(HeardAt, now), WaitedSince(RespondedAt, now));
+        if (silent > limit) return Text($"it has been silent for {silent} ms");
+        if (unanswered > limit) return Text($"its messages arrive, but it has received nothing for {unanswered} ms");
         if (_isLaneOpen) return null;
         // Suspect the member sooner if an open connection broke and nothing has arrived since. If the connection merely cannot be opened,
         // the full timeout applies.

@@ -11,6 +11,9 @@ namespace AkkaKv.Node;
 /// </param>
 public sealed record LivenessSettings(long Interval, long SuspectAfter, long TrustAfter)
 {
+    /// <summary>In a cluster of up to this many members, every member gets a heartbeat every interval.</summary>
+    internal int FullMeshLimit { get; init; } = 7;
+
     /// <summary>The delay after which a heartbeat counts as late, although the member is not yet suspected.</summary>
     internal long LateAfter => 4 * Interval;
 
@@ -21,6 +24,9 @@ public sealed record LivenessSettings(long Interval, long SuspectAfter, long Tru
         return new LivenessSettings(
             (long)interval.TotalMilliseconds,
             (long)read.Duration("akkakv.liveness.suspect-after", 4 * interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds,
-            (long)read.Duration("akkakv.liveness.trust-after", interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds);
+            (long)read.Duration("akkakv.liveness.trust-after", interval, TimeSpan.FromMinutes(1), Interval).TotalMilliseconds)
+        {
+            FullMeshLimit = read.Number("akkakv.liveness.full-mesh-limit", 3, 10_000),
+        };
     }
 }

@@ -51,6 +51,10 @@ internal sealed class NodeMeters : IDisposable
     public Histogram<long> HeartbeatLateness => field ??= _meter.CreateHistogram<long>(
         "akkakv.heartbeat.lateness", "ms", "Heartbeat delay beyond the configured interval, including sender, network and receiver");
 
+    /// <summary>Tagged with the channel: <c>akka</c> or <c>lane</c>.</summary>
+    public Counter<long> HeartbeatsSent => field ??= _meter.CreateCounter<long>(
+        "akkakv.heartbeat.sent", "{heartbeat}", "Heartbeats sent to other members, by the failure detector and on lanes");
+
     /// <summary>Tagged with the new verdict.</summary>
     public Counter<long> LivenessChanges => field ??= _meter.CreateCounter<long>(
         "akkakv.liveness.changes", "{verdict}", "Member transitions to up, suspected or down, as seen by this node");

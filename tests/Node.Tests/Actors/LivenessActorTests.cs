@@ -35,6 +35,38 @@ public sealed class LivenessActorTests
     }
 
     [Fact]
+    public async Task Cluster_without_a_full_mesh_should_idle_its_lanes_and_spread_a_failure_to_all_nodes()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            5, "akkakv { cluster.expect = 5, liveness.full-mesh-limit = 3, trials.cut-links = on }");
+        var parts = cluster.Nodes.Select(node => node.Running.ActorSystem.Settings.Setup.Get<NodeSetup>().Value.Node).ToList();
+        await IdleAsync();
+
+        // Peers must learn of new sync progress over idle lanes too.
+        Assert.Equal(System.Net.HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/key?w=all", "value")).Status);
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(parts.All(node => parts.All(peer =>
+                peer == node || node.Peers.Memories.Of(peer.Context.Self)!.Stores.SequenceEqual(peer.Disk.Progress)))),
+            "every node knows the progress of the others");
+
+        await cluster[4].Http.PostAsync("/cluster/links:cut?node=n1,n2,n3,n4", "");
+        foreach (var node in cluster.Nodes.Take(4)) await node.Http.PostAsync("/cluster/links:cut?node=n5", "");
+        foreach (var node in cluster.Nodes.Take(4))
+        {
+            await Eventually.HoldsAsync(
+                async () => (await MemberAsync(node, "n5")).GetProperty("state").GetString() == "down", $"{node.Name} marks n5 as down");
+        }
+
+        foreach (var node in cluster.Nodes) await node.Http.PostAsync("/cluster/links:restore", "");
+        await cluster.ConnectedAsync();
+        await IdleAsync();
+
+        Task IdleAsync() => Eventually.HoldsAsync(
+            () => Task.FromResult(parts.All(node => node.Peers.States.Values.Count(lane => lane is { IsOpen: true, IsAsleep: true }) == 2)),
+            "only the lanes between neighbors are active");
+    }
+
+    [Fact]
     public async Task Heartbeats_should_run_on_threads_that_do_not_serve_requests()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -239,6 +239,49 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
+    public void Idle_lane_should_tolerate_silence_until_it_sends_a_request()
+    {
+        OpenIdle();
+        _node.Time.Advance(TimeSpan.FromSeconds(20));
+        Tick();
+        Assert.True(Peer is { IsOpen: true, IsAsleep: true });
+
+        Work(1);
+        ExpectItems();
+        Tick();
+        Assert.True(Peer is { IsOpen: true, IsAsleep: false });
+        _node.Time.Advance(TimeSpan.FromSeconds(3));
+        LostByAll();
+    }
+
+    [Fact]
+    public void Idle_lane_should_send_a_keep_alive()
+    {
+        OpenIdle();
+        _node.Time.Advance(TimeSpan.FromMilliseconds(LaneActivity.KeepAliveMilliseconds));
+        _lane.Tell(LaneTick.Instance);
+        Assert.Empty(Expect<LaneFrame>().Items);
+    }
+
+    [Fact]
+    public void Second_process_of_an_idle_peer_should_be_rejected_until_the_first_times_out()
+    {
+        OpenIdle();
+        _node.Time.Advance(TimeSpan.FromSeconds(20));
+        using var elsewhere = ActorSystem.Create("elsewhere", "akka.loglevel = OFF");
+        var second = new TestKit(elsewhere).CreateTestProbe();
+        var hello = GossipHello() with { Session = 78, Starts = 2, Process = 2 };
+
+        _lane.Tell(hello, second);
+        Assert.Equal(LaneVerdict.Occupied, second.ExpectMsg<LaneRefused>(Eventually.Limit).Verdict);
+        Assert.Empty(Expect<LaneFrame>().Items);
+        _node.Time.Advance(TimeSpan.FromSeconds(3));
+        LostByAll();
+        _lane.Tell(hello, second);
+        second.ExpectMsg<LaneWelcome>(Eventually.Limit);
+    }
+
+    [Fact]
     public void Restarted_peer_should_fail_requests_in_flight_and_be_welcomed()
     {
         var session = Open();
@@ -309,6 +352,35 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(new LaneWelcome(hello.Session, Hello()));
         AwaitAssert(() => Assert.True(Peer.IsOpen));
         return hello.Session;
+    }
+
+    private LaneHello GossipHello() => Hello() with { Features = NodeFeatures.Own, Process = 1 };
+
+    /// <summary>Opens the lane to a peer that is not a neighbor, and waits until the lane is asleep.</summary>
+    private void OpenIdle()
+    {
+        var (liveness, self) = (_node.Parts.Peers.Liveness, _node.Parts.Context.Self);
+        ulong[] others = [self.Value - 1, self.Value + 1, 1, 2, 3, 4, 5];
+        liveness.Use(_node.Document.ClusterId, [LoneNode.Second, .. others.Select(id => new ReplicaId(id))], Clock);
+        liveness.Lane(LoneNode.Second, isOpen: true, Clock, supportsGossip: true);
+        liveness.Tick(Clock);
+        liveness.OnHeartbeat(new SignOfLife(_node.Document.ClusterId, LoneNode.Second, new Incarnation(1, 0), 1, Clock), Clock);
+
+        _lane.Tell(GossipHello());
+        var session = Expect<LaneHello>().Session;
+        _lane.Tell(new LaneWelcome(session, GossipHello()));
+        _lane.Tell(new LaneAck(session, Expect<LaneFrame>().Sequence));
+        // The first welcome may have crossed a repeated hello.
+        _lane.Tell(new LaneWelcome(session, GossipHello()));
+        AwaitAssert(() => Assert.True(Peer.IsAsleep));
+    }
+
+    /// <summary>Makes the lane handle a tick, and waits until it has.</summary>
+    private void Tick()
+    {
+        _lane.Tell(LaneTick.Instance);
+        _lane.Tell(new Identify(null));
+        Expect<ActorIdentity>();
     }
 
     private void LostByAll()

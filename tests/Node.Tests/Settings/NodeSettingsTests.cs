@@ -71,6 +71,7 @@ public sealed class NodeSettingsTests
     [InlineData("lanes.silence-limit", "300ms", "from 500 to 60000 ms")]
     [InlineData("liveness.interval", "1ms", "from 10 to 10000 ms")]
     [InlineData("liveness.suspect-after", "999ms", "from 1000 to 60000 ms")]
+    [InlineData("liveness.full-mesh-limit", "2", "from 3 to 10000")]
     [InlineData("liveness.trust-after", "100ms", "from 250 to 60000 ms")]
     [InlineData("downing.after", "0s", "from 1000 to")]
     [InlineData("rejoin.stagger", "0s", "from 100 to 600000 ms")]

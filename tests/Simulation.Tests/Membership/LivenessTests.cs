@@ -13,7 +13,7 @@ public sealed class LivenessTests
     private static long Recovery =>
         LivenessWorld.LongestProbation + LivenessWorld.Settings.SuspectAfter + (4 * LivenessWorld.Settings.Interval);
 
-    public static TheoryData<int> Sizes => [2, 3, 5, 7];
+    public static TheoryData<int> Sizes => [2, 3, 5, 7, 9];
 
     [Theory]
     [MemberData(nameof(Sizes))]

@@ -8,6 +8,8 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 internal sealed class LivenessWorld
 {
+    private const long Never = long.MinValue / 2;
+
     public static LivenessSettings Settings { get; } = new(Interval: 250, SuspectAfter: 2000, TrustAfter: 1000);
 
     /// <summary>The longest probation before a node trusts a member again.</summary>
@@ -16,22 +18,24 @@ internal sealed class LivenessWorld
     private static readonly Guid Cluster = new(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]);
 
     private readonly EventQueue _events = new();
-    private readonly HashSet<(int From, int To)> _cut = [];
-
-    /// <summary>When a message was last delivered from one node to another.</summary>
-    private readonly Dictionary<(int From, int To), long> _delivered = [];
-
-    /// <summary>When there was last a fault between two nodes.</summary>
-    private readonly Dictionary<(int, int), long> _lastBad = [];
-
+    private readonly Link[,] _links;
     private readonly List<Host> _hosts;
+    private double _loss;
+    private long _lossEndedAt = Never;
 
-    public LivenessWorld(int seed, int nodes)
+    /// <param name="seed">The seed.</param>
+    /// <param name="nodes">The number of nodes.</param>
+    /// <param name="isReleased">Selects the nodes that behave like a release without gossip.</param>
+    public LivenessWorld(int seed, int nodes, Func<int, bool>? isReleased = null)
     {
         Chance = new Chance(seed);
-        _hosts = [.. Enumerable.Range(0, nodes).Select(place => new Host(place))];
+        _links = new Link[nodes, nodes];
+        _hosts = [.. Enumerable.Range(0, nodes).Select(place => new Host(place, isReleased?.Invoke(place) == true))];
         foreach (var host in _hosts) Start(host);
     }
+
+    /// <summary>False if a lane does not notice a cut, as when it is idle. Only a killed process then closes lanes.</summary>
+    public bool CutsCloseLanes { get; init; } = true;
 
     public Chance Chance { get; }
 
@@ -40,7 +44,14 @@ internal sealed class LivenessWorld
     public long Now => _events.Now / 1000;
 
     /// <summary>The fraction of messages that are lost.</summary>
-    public double Loss { get; set; }
+    public double Loss
+    {
+        get => _loss;
+        set => (_lossEndedAt, _loss) = (_loss > 0 ? Now : _lossEndedAt, value);
+    }
+
+    /// <summary>The number of heartbeats sent, including replies.</summary>
+    public long Heartbeats { get; private set; }
 
     /// <summary>Verdict changes, as (time, observer, subject, verdict).</summary>
     public List<(long At, int By, int On, StandingKind Kind)> Changes { get; } = [];
@@ -51,9 +62,15 @@ internal sealed class LivenessWorld
 
     public StandingKind Verdict(int by, int on) => LivenessOf(by).StandingOf(IdOf(on))!.Kind;
 
-    public void Cut(int from, int to) => _cut.Add((from, to));
+    public void Cut(int from, int to) => _links[from, to].IsCut = true;
 
-    public void Heal(int from, int to) => _cut.Remove((from, to));
+    public void Heal(int from, int to)
+    {
+        if (_links[from, to].IsCut) (_links[from, to].IsCut, _links[from, to].HealedAt) = (false, Now);
+    }
+
+    /// <summary>From now on, one node always has requests in flight to another.</summary>
+    public void KeepBusy(int from, int to) => _links[from, to].IsBusy = true;
 
     public void CutBothWays(int one, int other)
     {
@@ -65,6 +82,7 @@ internal sealed class LivenessWorld
 
     public void Resume(int node)
     {
+        if (_hosts[node].IsPaused) _hosts[node].RecoveredAt = Now;
         _hosts[node].IsPaused = false;
         while (_hosts[node].Waiting.TryDequeue(out var work)) work();
     }
@@ -76,10 +94,10 @@ internal sealed class LivenessWorld
 
     public void HealAll()
     {
-        _cut.Clear();
         Loss = 0;
         foreach (var host in _hosts)
         {
+            foreach (var other in _hosts) Heal(host.Place, other.Place);
             if (!host.IsUp) Start(host);
             if (host.IsPaused) Resume(host.Place);
         }
@@ -97,12 +115,13 @@ internal sealed class LivenessWorld
 
     private void Start(Host host)
     {
-        host.Starts++;
+        if (host.Starts++ > 0) host.RecoveredAt = Now;
         host.IsUp = true;
         host.IsPaused = false;
         host.Waiting.Clear();
-        host.OpenSince.Clear();
-        host.Liveness = new Liveness(IdOf(host.Place), host.Starts, Settings);
+        foreach (var other in _hosts) _links[host.Place, other.Place].Lane = null;
+        var settings = host.IsReleased ? Settings with { FullMeshLimit = int.MaxValue } : Settings;
+        host.Liveness = new Liveness(IdOf(host.Place), host.Starts, settings);
         host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now);
         var process = host.Starts;
         _events.After(Chance.Between(0, (int)Settings.Interval * 1000), () => Tick(host, process));
@@ -112,22 +131,48 @@ internal sealed class LivenessWorld
     {
         if (!host.IsUp || host.Starts != process) return;
         _events.After((Settings.Interval * 1000) + Chance.Between(0, 20_000), () => Tick(host, process));
-        Note();
         if (host.IsPaused) return;
-        foreach (var other in _hosts.Where(other => other != host)) host.Liveness.Lane(IdOf(other.Place), IsLaneOpen(host, other), Now);
-        foreach (var changed in host.Liveness.Tick(Now))
-            Changes.Add((Now, host.Place, (int)changed.Replica.Value - 1, changed.Kind));
+        foreach (var other in _hosts)
+        {
+            if (other == host) continue;
+            host.Liveness.Lane(IdOf(other.Place), IsLaneOpen(host, other), Now, supportsGossip: !other.IsReleased);
+            if (_links[host.Place, other.Place].IsBusy) After(Chance.Between(1, 20), () => SendFrame(host, other));
+        }
+
+        foreach (var changed in host.Liveness.Tick(Now)) Changes.Add((Now, host.Place, PlaceOf(changed.Replica), changed.Kind));
         foreach (var standing in host.Liveness.Standings) Check(host, standing);
-        foreach (var other in _hosts.Where(other => other != host)) Send(host, other);
+        foreach (var peer in host.Liveness.Recipients) SendHeartbeat(host, _hosts[PlaceOf(peer)], host.Liveness.HeartbeatFor(peer, Now));
     }
 
-    private void Send(Host from, Host to)
+    private static int PlaceOf(ReplicaId replica) => (int)replica.Value - 1;
+
+    private void SendHeartbeat(Host from, Host to, SignOfLife heartbeat)
     {
-        var heartbeat = from.Liveness.HeartbeatFor(IdOf(to.Place), Now);
-        if (_cut.Contains((from.Place, to.Place)) || Chance.Of(Loss)) return;
+        Heartbeats++;
+        Send(from, to, () =>
+        {
+            to.Liveness.OnHeartbeat(heartbeat, Now);
+            if (!to.IsReleased && to.Liveness.ReplyTo(heartbeat, Now) is { } reply) SendHeartbeat(to, from, reply);
+        });
+    }
+
+    private void SendFrame(Host from, Host to)
+    {
+        if (!from.IsUp || from.IsPaused) return;
+        from.Liveness.AckRequested(IdOf(to.Place), Now);
+        Send(from, to, () =>
+        {
+            to.Liveness.Heard(IdOf(from.Place), Now);
+            Send(to, from, () => from.Liveness.Responded(IdOf(to.Place), Now));
+        });
+    }
+
+    private void Send(Host from, Host to, Action receive)
+    {
+        if (_links[from.Place, to.Place].IsCut || Chance.Of(Loss)) return;
         _events.After(Chance.Between(200, 20_000), () =>
         {
-            if (!to.IsUp || _cut.Contains((from.Place, to.Place))) return;
+            if (!to.IsUp || _links[from.Place, to.Place].IsCut) return;
             var process = to.Starts;
             if (to.IsPaused) to.Waiting.Enqueue(Deliver);
             else Deliver();
@@ -135,63 +180,76 @@ internal sealed class LivenessWorld
             void Deliver()
             {
                 if (to.Starts != process) return;
-                _delivered[(from.Place, to.Place)] = Now;
-                to.Liveness.OnHeartbeat(heartbeat, Now);
+                _links[from.Place, to.Place].DeliveredAt = Now;
+                receive();
             }
         });
     }
 
+    private bool IsCut(int one, int other) => _links[one, other].IsCut || _links[other, one].IsCut;
+
     /// <summary>A lane opens shortly after both directions work, and closes with the connection or when the peer is silent.</summary>
     private bool IsLaneOpen(Host host, Host other)
     {
-        var works = other.IsUp && !_cut.Contains((host.Place, other.Place)) && !_cut.Contains((other.Place, host.Place));
-        if (!works) host.OpenSince.Remove(other.Place);
-        else if (!host.OpenSince.TryGetValue(other.Place, out var open) || open.Process != other.Starts)
-            host.OpenSince[other.Place] = (Now, other.Starts);
-        return host.OpenSince.TryGetValue(other.Place, out var since) && Now - since.At >= 300;
+        ref var lane = ref _links[host.Place, other.Place].Lane;
+        var isCut = IsCut(host.Place, other.Place);
+        if (!other.IsUp || (isCut && CutsCloseLanes)) lane = null;
+        else if (lane?.Process != other.Starts) lane = isCut ? null : (Now, other.Starts);
+        return Now - lane?.Since >= 300;
     }
 
-    /// <summary>Records the current faults.</summary>
-    private void Note()
+    /// <summary>When there was last a fault between two nodes.</summary>
+    private long LastFault(int one, int other)
     {
-        foreach (var one in _hosts)
-        {
-            foreach (var other in _hosts.Where(other => other != one))
-            {
-                var isBad = Loss > 0 || !other.IsUp || other.IsPaused || !one.IsUp || one.IsPaused
-                    || _cut.Contains((one.Place, other.Place)) || _cut.Contains((other.Place, one.Place));
-                if (isBad) _lastBad[(one.Place, other.Place)] = Now;
-            }
-        }
+        var (first, second) = (_hosts[one], _hosts[other]);
+        if (Loss > 0 || IsCut(one, other) || !first.IsUp || first.IsPaused || !second.IsUp || second.IsPaused) return Now;
+        var healedAt = Math.Max(_links[one, other].HealedAt ?? Never, _links[other, one].HealedAt ?? Never);
+        return Math.Max(Math.Max(first.RecoveredAt, second.RecoveredAt), Math.Max(healedAt, _lossEndedAt));
     }
 
     private void Check(Host host, PeerStanding standing)
     {
         if (standing.Kind != StandingKind.Down) return;
-        var subject = (int)standing.Replica.Value - 1;
+        var subject = PlaceOf(standing.Replica);
+        var slack = Settings.SuspectAfter + LongestProbation + (8 * Settings.Interval);
         if (standing.Witnesses.Length < 2)
         {
-            var heard = _hosts.Where(other => other != host && other.Place != subject)
-                .Where(other => Now - _delivered.GetValueOrDefault((other.Place, host.Place), long.MinValue / 2) <= Settings.SuspectAfter)
-                    .ToList();
-            if (heard.Count > 0)
+            // A node may decide alone only if it hears from no other member, and could not have heard from one by asking.
+            var reachable = Enumerable.Range(0, Nodes).Where(other => other != host.Place && other != subject)
+                .Where(other => Now - _links[other, host.Place].DeliveredAt <= Settings.SuspectAfter
+                    || Now - LastFault(host.Place, other) > slack)
+                .ToList();
+            if (reachable.Count > 0)
                 throw new SimulationFault(
-                    $"{Now} ms: {host.Place} alone says that {subject} is down, " +
-                    $"and hears {string.Join(' ', heard.Select(other => other.Place))}.");
+                    $"{Now} ms: {host.Place} alone says that {subject} is down, but can reach {string.Join(' ', reachable)}.");
         }
 
-        var slack = Settings.SuspectAfter + LongestProbation + (8 * Settings.Interval);
-        foreach (var witness in standing.Witnesses.Select(witness => (int)witness.Value - 1))
+        foreach (var witness in standing.Witnesses)
         {
-            if (Now - _lastBad.GetValueOrDefault((witness, subject), long.MinValue / 2) > slack)
+            if (Now - LastFault(PlaceOf(witness), subject) > slack)
                 throw new SimulationFault(
-                    $"{Now} ms: {host.Place} takes {witness} for a witness against {subject}, and nothing was wrong between the two.");
+                    $"{Now} ms: {host.Place} counts {PlaceOf(witness)} as a witness against {subject}, but their link had no fault.");
         }
     }
 
-    private sealed class Host(int place)
+    /// <summary>One direction of the link between two nodes.</summary>
+    private struct Link
+    {
+        public bool IsCut;
+        public bool IsBusy;
+        public long? HealedAt;
+        public long? DeliveredAt;
+        public (long Since, ulong Process)? Lane;
+    }
+
+    private sealed class Host(int place, bool isReleased)
     {
         public int Place { get; } = place;
+
+        public bool IsReleased { get; } = isReleased;
+
+        /// <summary>When the node last restarted or resumed.</summary>
+        public long RecoveredAt { get; set; } = Never;
 
         public ulong Starts { get; set; }
 
@@ -201,8 +259,6 @@ internal sealed class LivenessWorld
 
         /// <summary>The messages that arrived while the node was paused.</summary>
         public Queue<Action> Waiting { get; } = new();
-
-        public Dictionary<int, (long At, ulong Process)> OpenSince { get; } = [];
 
         public Liveness Liveness { get; set; } = null!;
     }

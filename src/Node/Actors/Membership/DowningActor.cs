@@ -13,6 +13,7 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
     private readonly RingMajorityDowning _downing;
+    private readonly AkkaViewCache _akka;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     public DowningActor(Cluster cluster, NodeContext node, PeerTable peers)
@@ -21,6 +22,7 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         _node = node;
         _peers = peers;
         _downing = new RingMajorityDowning(node.Settings.Membership.DownAfter);
+        _akka = new AkkaViewCache(cluster, node.Self, peers.Addresses);
         Receive<Tick>(_ => OnTick());
     }
 
@@ -38,7 +40,7 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
     private void OnTick()
     {
         if (_node.Ring is not { } ring) return;
-        var akka = AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses);
+        var akka = _akka.Get(ring);
         if (!akka.IsMember) return;
         var now = Monotonic.Milliseconds(_node.Time);
         var downings = _downing.Decide(akka, ring, _peers.Liveness, _peers.IsReachable, now, out var withheld);

@@ -6,13 +6,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/liveness</c>: exchanges heartbeats with all other members and reports the failure detector's verdicts
+/// <c>/user/akkakv/liveness</c>: exchanges heartbeats with other members and reports the failure detector's verdicts
 /// (<see cref="Liveness"/>). It runs on a dedicated thread, so heartbeats stay on time under full load.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Tick          feeds lane and Akka state to Liveness, reports changed verdicts, and sends a heartbeat to each member
-/// SignOfLife    a member's heartbeat -> Liveness
+/// Tick          feeds lane and Akka state to Liveness, reports changed verdicts, and sends the heartbeats that are due
+/// SignOfLife    a member's heartbeat -> Liveness; a reply, unless the member gets regular heartbeats
 /// </code>
 /// </remarks>
 internal sealed class LivenessActor : ReceiveActor, IWithTimers
@@ -24,6 +24,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private readonly NodeLife _life;
     private readonly RequestPath _path;
     private readonly Liveness _liveness;
+    private readonly AkkaViewCache _akka;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -32,6 +33,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     /// </summary>
     private readonly Dictionary<ReplicaId, IActorRef> _others = [];
     private readonly SilentNodes<ReplicaId> _silent = new();
+    private AkkaView? _view;
     private long _ringEpoch;
     private int _addressVersion;
 
@@ -42,6 +44,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         _life = life;
         _path = path;
         _liveness = peers.Liveness;
+        _akka = new AkkaViewCache(_cluster, node.Self, peers.Addresses);
         Receive<Tick>(_ => OnTick());
         Receive<SignOfLife>(OnHeartbeat);
     }
@@ -68,9 +71,16 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     {
         if (_node.Ring is not { } ring) return;
         UpdateAddresses(ring);
-        var (now, akka) = (Now, AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses));
-        foreach (var peer in _others.Keys) _liveness.Lane(peer, _peers.States.TryGetValue(peer, out var state) && state.IsOpen, now);
-        _liveness.Hint(akka.Members.Where(member => member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>());
+        var (now, akka) = (Now, _akka.Get(ring));
+        foreach (var peer in _others.Keys)
+        {
+            var lane = _peers.States.GetValueOrDefault(peer);
+            _liveness.Lane(peer, lane is { IsOpen: true }, now, lane is { SupportsGossip: true });
+        }
+
+        if (akka != _view)
+            _liveness.Hint(akka.Members.Where(member => member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>());
+        _view = akka;
         foreach (var changed in _liveness.Tick(now))
         {
             ReportVerdict(ring, changed);
@@ -80,10 +90,17 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         }
 
         // Lane traffic keeps a member up even if its Akka association is broken, but ring changes need the association.
-        var responding = _liveness.Standings.Select(standing =>
-            (standing.Replica, standing.Kind == StandingKind.Up && _liveness.ExchangesHeartbeats(standing.Replica, now)));
+        var recipients = _liveness.Recipients;
+        var responding = recipients.Select(peer => (peer, _liveness.IsRoutable(peer) && _liveness.ExchangesHeartbeats(peer, now)));
         foreach (var replica in _silent.Due(responding, now)) Reconnect(ring, replica);
-        foreach (var (peer, other) in _others) other.Tell(CreateHeartbeat(peer, akka, now));
+        foreach (var peer in recipients)
+        {
+            Send(peer, _liveness.HeartbeatFor(peer, now), akka);
+            // An idle lane would take seconds to notice that it must send heartbeats too.
+            if (_peers.States.GetValueOrDefault(peer) is { IsAsleep: true } && _liveness.IsMonitored(peer, now))
+                _path.LaneOf(peer)?.Tell(LaneTick.Instance);
+        }
+
         _ = _life.NotReadyReason();
     }
 
@@ -96,17 +113,25 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             _log.Info("{0} is not responding to heartbeats; reopening the Akka connection to it", member.Name);
     }
 
-    private SignOfLife CreateHeartbeat(ReplicaId peer, AkkaView akka, long now) => _liveness.HeartbeatFor(peer, now) with
+    private void Send(ReplicaId peer, SignOfLife heartbeat, AkkaView akka)
     {
-        AkkaUid = akka.SelfUid,
-        AkkaMembers = akka.Connected.Length,
-        AkkaLowest = akka.Lowest,
-        SharesAkka = _liveness.LatestOf(peer) is { } latest && akka.Holds(peer, latest.AkkaUid),
-    };
+        if (!_others.TryGetValue(peer, out var other)) return;
+        _node.Meters.HeartbeatsSent.Add(1, new KeyValuePair<string, object?>("channel", "akka"));
+        other.Tell(heartbeat with
+        {
+            AkkaUid = akka.SelfUid,
+            AkkaMembers = akka.Connected.Length,
+            AkkaLowest = akka.Lowest,
+            SharesAkka = _liveness.LatestOf(peer) is { } latest && akka.Holds(peer, latest.AkkaUid),
+        });
+    }
 
     private void OnHeartbeat(SignOfLife heartbeat)
     {
-        if (_liveness.OnHeartbeat(heartbeat, Now) is not { } late) return;
+        var now = Now;
+        var lateness = _liveness.OnHeartbeat(heartbeat, now);
+        if (_view is not null && _liveness.ReplyTo(heartbeat, now) is { } reply) Send(heartbeat.Replica, reply, _view);
+        if (lateness is not { } late) return;
         _peers.Lateness.Add(late);
         _node.Meters.HeartbeatLateness.Record(late);
     }

@@ -28,6 +28,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly PeerTable _peers;
     private readonly NodeLife _life;
     private readonly DowningWatch _watch;
+    private readonly AkkaViewCache _akka;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -43,6 +44,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         _peers = peers;
         _life = life;
         _watch = new DowningWatch(node.Self);
+        _akka = new AkkaViewCache(_cluster, node.Self, peers.Addresses);
         _lastJoined = Now;
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<ClusterEvent.MemberDowned>(downed => OnRemoved(downed.Member));
@@ -98,7 +100,9 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private void OnTick()
     {
         if (_node.Ring is not { } ring || _life.Phase == NodePhase.Stopping) return;
-        var (now, akka) = (Now, AkkaView.Of(_cluster, _node.Self, ring, _peers.Addresses));
+        var (now, akka) = (Now, _akka.Get(ring));
+        // Joining and rejoining depend on the Akka state in every member's heartbeat, but a large cluster exchanges few heartbeats.
+        if (!akka.IsMember || _watch.IsInDoubt) _peers.Liveness.ProbeAll();
         if (_watch.Check(akka, ring, replica => RecentHeartbeat(replica, now), now) is not { } downed)
         {
             _rejoinsAt = null;
@@ -116,7 +120,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         if (now >= _rejoinsAt) _life.ReportDowned(downed);
     }
 
-    /// <summary>A member's latest heartbeat; null if the next one is overdue.</summary>
+    /// <summary>A member's latest heartbeat; null if it is not recent.</summary>
     private SignOfLife? RecentHeartbeat(ReplicaId replica, long now) =>
         now - _peers.Liveness.HeartbeatAt(replica) <= _node.Settings.Liveness.SuspectAfter ? _peers.Liveness.LatestOf(replica) : null;
 

@@ -36,6 +36,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>For this long after startup, the node polls frequently while any member is unreachable.</summary>
     private const long DiscoveryMilliseconds = 60_000;
 
+    /// <summary>How many reachable members are polled per tick, in turn. Their lanes already report newer rings.</summary>
+    private const int ReachablePolls = 2;
+
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
@@ -59,6 +62,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly SilentNodes<Address> _silent = new();
     private readonly long _startedAt;
     private bool _isCorrecting;
+    private long _ticks;
 
     public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration)
     {
@@ -129,7 +133,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var isDiscovering = reached.Count < peers.Count && now - _startedAt < DiscoveryMilliseconds;
         // Polling is frequent after startup, and each response may contain a large ring. Skip reachable members, which have already
         // reported their ring.
-        foreach (var address in others.Where(address => !isDiscovering || !reached.Contains(address)))
+        var first = (int)(_ticks++ * ReachablePolls % Math.Max(1, reached.Count));
+        var sample = reached.Skip(first).Concat(reached.Take(first)).Take(isDiscovering ? 0 : ReachablePolls).ToHashSet();
+        foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address)))
         {
             var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
             SendFeatures(keeper);

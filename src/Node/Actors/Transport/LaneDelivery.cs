@@ -36,6 +36,7 @@ internal sealed class LaneDelivery(
     {
         var senders = receivers.Path.Senders;
         if (SenderMark.SenderOf(response.Number) is var sender && sender >= senders.Length) return false;
+        peer.Activity.ResponseReceived();
         _toSenders.Add(senders[sender], response);
         return true;
     }

@@ -26,5 +26,11 @@ internal sealed class LanePeer(RingMember member)
     /// <summary>When the peer's latest message arrived, in monotonic milliseconds.</summary>
     public long ReceivedAt { get; set; }
 
+    /// <summary>True if the peer's release has <see cref="NodeFeature.Gossip"/>. Otherwise it expects regular heartbeats.</summary>
+    public bool SupportsGossip { get; set; }
+
+    /// <summary>What this node is waiting for from the peer.</summary>
+    public LaneActivity Activity { get; } = new();
+
     public bool IsRemovedFrom(Ring? ring) => ring is not null && ring.MemberOf(ReplicaId) is null;
 }

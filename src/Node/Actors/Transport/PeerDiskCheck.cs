@@ -50,11 +50,13 @@ internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer 
 
     /// <summary>
     /// True if the hello comes from a second process with the peer's replica ID while the lane to the first is open. Two processes at the
-    /// same address do not count: the first must have exited, even if this node has not noticed yet.
+    /// same address do not count: the first must have exited, even if this node has not noticed yet. An idle lane counts as alive until
+    /// it has sent a heartbeat and timed out.
     /// </summary>
     private bool IsAliveElsewhere(LaneHello hello, IActorRef sender) =>
         hello.Process != peer.Process && peer.Process != 0 && sender.Path.Address != address.Remote
-        && outbox.IsOpen && SilentMilliseconds <= node.Settings.LaneSilence.TotalMilliseconds;
+        && outbox.IsOpen
+        && peer.Activity.SilentFor(peer.ReceivedAt, Monotonic.Milliseconds(node.Time)) <= node.Settings.LaneSilence.TotalMilliseconds;
 
     /// <summary>
     /// True if this node can reach a majority of the ring without the peer. Only then may it take the peer's disk out of service.

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -15,6 +16,8 @@ namespace AkkaKv.Node;
 /// Messages are never resent: when the lane is lost, all request senders receive <see cref="PeerLost"/> and try another replica.</para>
 /// <para>A hello also reports how far the sender's stores are synced, so it is repeated while the lane is open. Each end uses it to check
 /// the other's disk (<see cref="PeerDiskCheck"/>, <see cref="LocalDiskCheck"/>).</para>
+/// <para>If nothing is in flight and the failure detector does not monitor the peer, the lane becomes idle (<see cref="LaneActivity"/>). It
+/// then sends only a rare keep-alive, and repeats the hello only if the progress has changed.</para>
 /// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections, and
 /// <see cref="LaneDelivery"/> passes received messages to the local actors.</para>
 /// <code>
@@ -30,7 +33,7 @@ namespace AkkaKv.Node;
 /// LaneAck             frees capacity for more frames
 /// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
 /// RingChanged         releases the requests that were waiting for this ring
-/// LaneTick            sends a heartbeat while the lane is open, and a hello while it is closed
+/// LaneTick            sends a heartbeat while the lane is open and not idle, and a hello while it is closed
 /// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
 /// </code>
 /// </remarks>
@@ -57,6 +60,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private ulong _outboundSession;
     private long _helloSentAt;
     private long _frameSentAt;
+
+    // The progress in the latest hello, and whether the peer has responded to it.
+    private ImmutableArray<StoreProgress> _reported = [];
+    private bool _isReportConfirmed;
+
+    // True while the timer runs at the slow rate.
+    private bool _isAsleep;
 
     // The inbound direction. The session is 0 until a hello is accepted.
     private ulong _inboundSession;
@@ -87,6 +97,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
+
+    /// <summary>
+    /// True if heartbeats and hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
+    /// readings from idle peers may predate an adjustment of all clocks.
+    /// </summary>
+    private bool MayIdle => _peer.SupportsGossip && !_peers.Liveness.IsMonitored(_peer.ReplicaId, Now)
+        && _disk.Identity is { IsConfirmed: true, IsVerified: true } && _node.Clocks.CanCheckExpiry;
 
     /// <summary>Why this node keeps the lane closed on purpose; null if it does not.</summary>
     private string? DisabledReason => _peer.IsRemovedFrom(_node.Ring) ? "it was removed from the ring"
@@ -184,6 +201,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (Reject(hello) is { } rejection)
         {
             Sender.Tell(rejection);
+            // The hello may be from a new process of the peer, which stays rejected until the old one is known to be gone.
+            if (IsOutboundOpen && _peer.Activity.IsIdle) SendHeartbeat();
             return;
         }
 
@@ -251,6 +270,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (welcome.Session != _outboundSession) return;
         if (welcome.Self.Replica != _peer.ReplicaId || welcome.Self.ClusterId != _node.Ring?.Document.ClusterId) return;
         _localDisk.OnWelcome(welcome);
+        _isReportConfirmed = true;
+        if (IsOutboundOpen && welcome.Self.Process == _peer.Process) RecordHello(welcome.Self);
         if (IsOutboundOpen || _peerDisk.Check(welcome.Self, Sender, out _) != LaneVerdict.None) return;
         if (_peers.Features.RefusalOf(welcome.Self) is { } reason)
         {
@@ -294,6 +315,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         RecordHello(welcome.Self);
         _peer.ReceivedAt = Now;
         _peer.Starts = welcome.Self.Starts;
+        _peer.SupportsGossip = welcome.Self.Features.Contains(NodeFeature.Gossip);
+        _peer.Activity.Open(Now);
+        _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
         _lane.Outbox.Open(welcome.Session, welcome.Self.Features);
         PublishOutbound(true, "");
         _delivery.NotifyOpened();
@@ -313,6 +337,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnWork(LaneWork work)
     {
         if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
+        else _peer.Activity.RequestSent(work.Deadline);
     }
 
     private void OnPump()
@@ -324,6 +349,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _peer.ReceivedAt = Now;
         _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
+        if (ack.Session == _outboundSession) _peer.Activity.Acknowledged(ack.Through);
         _lane.Received(ack);
     }
 
@@ -350,6 +376,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
         _lane.PeerName = _peer.Name;
+        // Even an idle lane reports the new ring, and repeats the hello so that both ends check the ring's features and generation.
+        (_frameSentAt, _isReportConfirmed) = (Now - LaneActivity.KeepAliveMilliseconds, false);
         _lane.UseRing();
         _delivery.Flush();
     }
@@ -376,11 +404,25 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        if (Now - _helloSentAt >= ProgressMilliseconds) SendHello();
-        if (Now - _peer.ReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds)
-            CloseOutbound($"silent for {Now - _peer.ReceivedAt} ms");
-        else if (Now - _frameSentAt >= _node.Settings.LaneHeartbeat.TotalMilliseconds / 2)
-            Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()));
+        var (now, mayIdle, activity) = (Now, MayIdle, _peer.Activity);
+        var hasNews = !mayIdle || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
+        if (hasNews && now - _helloSentAt >= ProgressMilliseconds) SendHello();
+        activity.Tick(mayIdle, now);
+        SetAsleep(activity.IsIdle && !hasNews);
+        var silent = activity.SilentFor(_peer.ReceivedAt, now);
+        var gap = activity.IsIdle ? LaneActivity.KeepAliveMilliseconds : _node.Settings.LaneHeartbeat.TotalMilliseconds / 2;
+        if (silent > _node.Settings.LaneSilence.TotalMilliseconds) CloseOutbound($"silent for {silent} ms");
+        else if (now - _frameSentAt >= gap) SendHeartbeat();
+    }
+
+    /// <summary>Slows the timer down while it has nothing to do but notice new sync progress.</summary>
+    private void SetAsleep(bool isAsleep)
+    {
+        if (_isAsleep == isAsleep) return;
+        _isAsleep = isAsleep;
+        var interval = isAsleep ? TimeSpan.FromMilliseconds(ProgressMilliseconds) : _node.Settings.LaneHeartbeat;
+        Timers.StartPeriodicTimer(nameof(LaneTick), LaneTick.Instance, interval);
+        _peers.States[_peer.ReplicaId] = _peers.States[_peer.ReplicaId] with { IsAsleep = isAsleep };
     }
 
     private void OnConnectionEnded(ConnectionEnded ended)
@@ -402,6 +444,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _connections.CloseOutgoing();
         _lane.Outbox.Close();
         _outboundSession = 0;
+        SetAsleep(false);
         PublishOutbound(false, reason);
         _delivery.NotifyLost();
     }
@@ -411,7 +454,15 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         // Keep the same session until the peer responds, so that a late response still counts.
         if (_outboundSession == 0) _outboundSession = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
         _helloSentAt = Now;
-        _address.Lane.Tell(Hello(_outboundSession));
+        var hello = Hello(_outboundSession);
+        (_reported, _isReportConfirmed) = (hello.Stores, false);
+        _address.Lane.Tell(hello);
+    }
+
+    private void SendHeartbeat()
+    {
+        _node.Meters.HeartbeatsSent.Add(1, new KeyValuePair<string, object?>("channel", "lane"));
+        Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()));
     }
 
     private LaneHello Hello(ulong session) => new(
@@ -436,12 +487,19 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void Send(LaneFrame frame)
     {
         _frameSentAt = Now;
+        SetAsleep(false);
+        if (frame.NeedsAck)
+        {
+            _peer.Activity.AckRequested(frame.Sequence, _frameSentAt);
+            _peers.Liveness.AckRequested(_peer.ReplicaId, _frameSentAt);
+        }
+
         var stamped = frame with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds };
         if (!_connections.TrySend(stamped) && IsOutboundOpen) CloseOutbound("the connection was lost");
     }
 
-    private void PublishOutbound(bool isOpen, string detail) =>
-        _peers.States[_peer.ReplicaId] = new PeerState(isOpen, detail, _isInboundOpen) { RingEpoch = _peerRingEpoch };
+    private void PublishOutbound(bool isOpen, string detail) => _peers.States[_peer.ReplicaId] =
+        new PeerState(isOpen, detail, _isInboundOpen) { RingEpoch = _peerRingEpoch, SupportsGossip = _peer.SupportsGossip };
 
     /// <summary>Publishes whether the inbound direction is open, and which ring the peer uses.</summary>
     /// <param name="isOpen">True once a frame of the session has arrived. Until then, the peer may not have received the welcome.</param>

@@ -11,6 +11,12 @@ internal sealed record PeerState(bool IsOpen, string Detail, bool IsOpenFromTher
 {
     /// <summary>The ring epoch that the member last reported on the lane; 0 if unknown.</summary>
     public long RingEpoch { get; init; }
+
+    /// <summary>True if the member reported <see cref="NodeFeature.Gossip"/> when the lane opened.</summary>
+    public bool SupportsGossip { get; init; }
+
+    /// <summary>True while the lane is idle and its timer runs slowly.</summary>
+    public bool IsAsleep { get; init; }
 }
 
 /// <summary>This node's view of its peers and their reachability. Safe to read from any thread; each property names its writer.</summary>
