@@ -5,6 +5,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
 {
@@ -14,6 +15,7 @@ return args switch
     [DistributedDataServers.Verb, .. var rest] => await DistributedDataNode.RunAsync(DistributedDataNode.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
+    ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["planner", .. var rest] => PlannerSuite.Run(rest),
     _ => Usage(),
 };
@@ -32,6 +34,7 @@ static int Usage()
     Console.Error.WriteLine(ClusterOptions.Usage);
     Console.Error.WriteLine(LargeOptions.Usage);
     Console.Error.WriteLine(SteadyOptions.Usage);
+    Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(PlannerSuite.Usage);
     return 2;
 }
