@@ -38,6 +38,7 @@ internal sealed class Checkpoint(StoreDirectory source, StorageOptions options, 
         var tables = new List<(int Level, TableInfo Table)>();
         foreach (var (level, table) in view.Levels.Entries)
         {
+            table.Check();
             if (table.Damage is { } damage)
                 throw new CorruptionException(damage.File, damage.Offset, damage.What).WithRange(table.Info.SmallestKey, table.Info.EndKey);
 

@@ -57,9 +57,9 @@ public interface IStorageEngine : IAsyncDisposable
     IReadOnlyList<ReadOnlyMemory<byte>?> Get(IReadOnlyList<ReadOnlyMemory<byte>> keys);
 
     /// <summary>
-    /// Looks up a key in the memtables, filters and block cache, without disk I/O. Returns <see cref="MemoryLookup.Found"/> with the value,
-    /// <see cref="MemoryLookup.Absent"/> if the key definitely does not exist, or <see cref="MemoryLookup.OnDisk"/> if
-    /// <see cref="Get(ReadOnlySpan{byte})"/> is required.
+    /// Looks up a key in the memtables, the store's cache and, on Linux, the OS page cache. It never waits for the disk. Returns
+    /// <see cref="MemoryLookup.Found"/> with the value, <see cref="MemoryLookup.Absent"/> if the key definitely does not exist, or
+    /// <see cref="MemoryLookup.OnDisk"/> if <see cref="Get(ReadOnlySpan{byte})"/> is required.
     /// </summary>
     MemoryLookup TryGetFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 
@@ -131,7 +131,8 @@ public interface IStorageEngine : IAsyncDisposable
 
     /// <summary>
     /// Estimates the on-disk size in bytes of the rows in [<paramref name="from"/>, <paramref name="until"/>), without disk I/O. An empty
-    /// <paramref name="until"/> means no upper bound. The estimate has block granularity in each table and excludes unflushed rows.
+    /// <paramref name="until"/> means no upper bound. The estimate excludes unflushed rows. It has block granularity in tables whose
+    /// index is cached, and assumes evenly distributed keys in the others.
     /// </summary>
     long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until);
 

@@ -1,9 +1,9 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The outcome of a lookup that performs no disk I/O.</summary>
+/// <summary>The outcome of a lookup that does not wait for the disk.</summary>
 public enum MemoryLookup
 {
-    /// <summary>An uncached block may contain the key. Call <see cref="IStorageEngine.Get(ReadOnlySpan{byte})"/>.</summary>
+    /// <summary>Finding the key requires disk I/O. Call <see cref="IStorageEngine.Get(ReadOnlySpan{byte})"/>.</summary>
     OnDisk,
 
     /// <summary>The row and its value are in memory.</summary>
@@ -13,7 +13,7 @@ public enum MemoryLookup
     Absent,
 }
 
-/// <summary>The result for one key of a multi-key lookup that performs no disk I/O.</summary>
+/// <summary>The result for one key of a multi-key lookup that does not wait for the disk.</summary>
 /// <param name="Lookup">The outcome.</param>
 /// <param name="Value">The value, if the key was found.</param>
 public readonly record struct MemoryRow(MemoryLookup Lookup, ReadOnlyMemory<byte> Value);

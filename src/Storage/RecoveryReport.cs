@@ -31,6 +31,8 @@ public sealed record RecoveryReport
 
     /// <summary>
     /// Tables that could not be opened. They remain in place, and every read in their key range fails with the error listed here.
+    /// Opening a store checks only the 64 newest tables, and that no table is missing. The others are checked in the background and
+    /// reported by <see cref="IStorageEngine.DamagedRanges"/>.
     /// </summary>
     public IReadOnlyList<CorruptionException> DamagedTables { get; init; } = [];
 

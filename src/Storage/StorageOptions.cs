@@ -138,9 +138,15 @@ public sealed record StorageOptions
 
     /// <summary>
     /// The capacity of the cache of decompressed data blocks, or 0 to disable it. The indexes and filters of open tables use additional
-    /// memory; see <see cref="CacheStatistics.PinnedBytes"/>. Default 64 MiB.
+    /// memory; see <see cref="CacheStatistics.PinnedBytes"/>. Ignored if <see cref="Cache"/> is set. Default 64 MiB.
     /// </summary>
     public long BlockCacheBytes { get; init; } = 64L << 20;
+
+    /// <summary>
+    /// A cache that also bounds the memory for indexes and filters, and that several stores can share. The default, null, gives the store
+    /// its own cache of <see cref="BlockCacheBytes"/>, with at most <see cref="StorageCache.DefaultOpenFileLimit"/> open table files.
+    /// </summary>
+    public StorageCache? Cache { get; init; }
 
     /// <summary>
     /// The store's name in metrics, which distinguishes stores in the same process. The default, null, means the directory's name.

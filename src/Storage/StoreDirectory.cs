@@ -3,11 +3,13 @@ namespace AkkaKv.Storage;
 /// <summary>An open store's directory, whose files are addressed by kind and number. Thread-safe.</summary>
 /// <param name="location">The directory's path.</param>
 /// <param name="files">The file system.</param>
-/// <param name="cache">The block cache for the tables opened here.</param>
+/// <param name="cache">The cache for the tables opened here.</param>
 /// <param name="nextFileNumber">Greater than the number of every file that the directory has ever contained.</param>
+/// <param name="checker">Checks the tables that were not read when the store opened.</param>
 /// <param name="processLock">Excludes other processes until this object is disposed.</param>
 internal sealed class StoreDirectory(
-    string location, IFileSystem files, BlockCache cache, ulong nextFileNumber, IDisposable processLock) : IDisposable
+    string location, IFileSystem files, TableCache cache, ulong nextFileNumber, TableChecker checker, IDisposable processLock)
+    : IDisposable
 {
     /// <summary>Incremented atomically by any thread.</summary>
     private ulong _nextFileNumber = nextFileNumber;
@@ -16,7 +18,7 @@ internal sealed class StoreDirectory(
 
     public IFileSystem Files => files;
 
-    public BlockCache Cache => cache;
+    public TableCache Cache => cache;
 
     /// <summary>Recorded in manifest edits, so that numbers are not reused after a restart.</summary>
     public ulong NextFileNumber => Volatile.Read(ref _nextFileNumber);
@@ -34,5 +36,10 @@ internal sealed class StoreDirectory(
     public void Delete(FileKind kind, params IEnumerable<ulong> numbers) =>
         files.DeleteUnneeded(location, [.. numbers.Select(number => FileNames.Of(kind, number))]);
 
-    public void Dispose() => processLock.Dispose();
+    /// <summary>Call after the store has released its tables.</summary>
+    public void Dispose()
+    {
+        checker.Stop();
+        cache.Close(processLock);
+    }
 }

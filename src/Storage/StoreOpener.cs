@@ -13,15 +13,19 @@ namespace AkkaKv.Storage;
 /// </remarks>
 internal sealed class StoreOpener
 {
+    /// <summary>The number of tables that are checked before the store opens. <see cref="TableChecker"/> checks the others later.</summary>
+    public const int EagerTableLimit = 64;
+
     private readonly string _directory;
     private readonly StorageOptions _options;
     private readonly IFileSystem _files;
     private readonly TimeProvider _time;
-    private readonly BlockCache _cache;
+    private readonly TableCache _cache;
 
     private readonly List<CutTail> _cutTails = [];
     private readonly List<(int Level, Table Table)> _tables = [];
     private readonly List<(int Level, Table Table)> _written = [];
+    private readonly List<Table> _unchecked = [];
     private readonly List<Memtable> _replayed = [];
     private readonly BatchOrder _order = new();
     private ManifestState _state = new();
@@ -51,7 +55,7 @@ internal sealed class StoreOpener
         _options = options;
         _files = files;
         _time = time;
-        _cache = new BlockCache(options.BlockCacheBytes, options.BlockBytes);
+        _cache = new TableCache(StorageCache.For(options));
     }
 
     public Result Open()
@@ -176,10 +180,20 @@ internal sealed class StoreOpener
         _ => new CorruptionException(PathOf(file), offset, what),
     };
 
+    /// <summary>Checks the newest tables, which would reveal a newer format, and any that are missing from the directory.</summary>
     private void OpenTables()
     {
         foreach (var (level, table) in _state.Tables)
-            _tables.Add((level, Table.Open(_files, _directory, table, _cache)));
+            _tables.Add((level, Table.OpenLazily(_files, _directory, table, _cache)));
+
+        var present = NumberedFiles().Where(file => file.Kind == FileKind.Table).Select(file => file.Number).ToHashSet();
+        foreach (var (rank, table) in _tables.Select(entry => entry.Table).OrderByDescending(table => table.Info.Number).Index())
+        {
+            if (rank < EagerTableLimit || !present.Contains(table.Info.Number))
+                table.Check();
+            else
+                _unchecked.Add(table);
+        }
     }
 
     /// <summary>The write phase.</summary>
@@ -212,7 +226,7 @@ internal sealed class StoreOpener
 
         Result BeginWith(LogWriter? log, Manifest? manifest, StorageState state, ReadView view)
         {
-            var directory = new StoreDirectory(_directory, _files, _cache, _nextFileNumber, directoryLock);
+            var directory = new StoreDirectory(_directory, _files, _cache, _nextFileNumber, new TableChecker(_unchecked), directoryLock);
             return new Result(directory, _options, _time, log, manifest, view, state, Report(started));
         }
     }

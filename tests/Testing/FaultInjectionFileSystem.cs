@@ -30,6 +30,9 @@ public sealed class FaultInjectionFileSystem : IFileSystem
     /// <summary>Chooses the fault for each call. Runs on the calling thread outside any lock, so it may block.</summary>
     public Func<IoCall, IoFault>? OnCall { get; set; }
 
+    /// <summary>Decides whether <see cref="IReadableFile.TryReadCached"/> succeeds for a path. By default, it never does.</summary>
+    public Func<string, bool>? IsInPageCache { get; set; }
+
     /// <summary>Calls so far.</summary>
     public int Calls { get; private set; }
 
@@ -281,6 +284,21 @@ public sealed class FaultInjectionFileSystem : IFileSystem
             var read = disk.Call(IoOperation.Read, path, () => file.Read(offset, copy));
             copy.CopyTo(buffer);
             return read;
+        }
+
+        /// <summary>Not counted as a call, because it does not reach the disk.</summary>
+        public bool TryReadCached(long offset, Span<byte> buffer)
+        {
+            if (disk.IsInPageCache?.Invoke(path) != true)
+                return false;
+
+            var copy = new byte[buffer.Length];
+            lock (disk._gate)
+            {
+                var read = file.Read(offset, copy);
+                copy.CopyTo(buffer);
+                return read == buffer.Length;
+            }
         }
 
         public void Dispose()

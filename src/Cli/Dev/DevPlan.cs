@@ -58,6 +58,9 @@ internal sealed record DevPlan
 
     private int Replicas => Math.Min(ReplicasWanted, _founders);
 
+    /// <summary>The nodes divide the quarter of the machine's memory that a single node would use.</summary>
+    private string MemoryShare => string.Create(CultureInfo.InvariantCulture, $"{25.0 / (Scaling?.Maximum ?? Nodes.Count):0.##}%");
+
     private int Quorum => (Replicas / 2) + 1;
 
     /// <param name="folder">The directory for all data, logs and configuration.</param>
@@ -104,6 +107,7 @@ internal sealed record DevPlan
             name = {{Quote(node.Name)}}
             data-directory = {{Quote(node.DataDirectory)}}
           }
+          memory = {{MemoryShare}}
           remote.port = {{node.RemotePort}}
           http.port = {{node.HttpPort}}
           cluster {

@@ -174,6 +174,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     private void LogSettings(ILoggingAdapter log)
     {
         foreach (var warning in _parts.Context.Settings.Warnings) log.Warning("{0}", warning);
+        log.Info("Memory budget: {0}", _parts.Disk.Memory);
+        if (_parts.Disk.Memory.Warning is { } excess) log.Warning("{0}", excess);
         foreach (var listener in _parts.Context.Settings.Security.OpenDoors)
         {
             log.Warning(

@@ -55,9 +55,8 @@ public sealed record NodeSettings
         Membership = MembershipSettings.Read(read);
         Transfers = TransferSettings.Read(read);
         Autoscale = AutoscaleSettings.Read(read, Cluster.Replicas);
-        MemtableBytes = (int)read.Bytes("akkakv.storage.memtable-bytes", 64 * 1024, 1024 * 1024 * 1024);
+        Memory = MemorySettings.Read(read, MemorySettings.AvailableBytes);
         BlockBytes = (int)read.Bytes("akkakv.storage.block-bytes", 1024, 1024 * 1024);
-        BlockCacheBytes = read.Bytes("akkakv.storage.cache-bytes", 0, 1L << 40);
         LastLevelCompression = read.Choice(
             "akkakv.storage.last-level-compression",
             ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
@@ -179,14 +178,25 @@ public sealed record NodeSettings
     /// <summary>Settings for downing nodes and rejoining the Akka cluster.</summary>
     public MembershipSettings Membership { get; }
 
-    /// <summary>The size, in bytes, at which a memtable is flushed to an SSTable.</summary>
-    public int MemtableBytes { get; }
+    /// <summary>The memory budget of the whole node, in bytes.</summary>
+    public long MemoryBytes => Memory.TotalBytes;
+
+    /// <summary>The memory budget and the overrides for its parts.</summary>
+    internal MemorySettings Memory { get; }
+
+    /// <summary>
+    /// The size, in bytes, at which a memtable is flushed to an SSTable. Unless it is configured, a node with several stores may use less.
+    /// </summary>
+    public int MemtableBytes => new MemoryBudget(Memory, Repair, stores: 1).MemtableBytes;
 
     /// <summary>The uncompressed size of an SSTable block, in bytes.</summary>
     public int BlockBytes { get; }
 
-    /// <summary>The size, in bytes, of the decompressed block cache that all of the node's stores share.</summary>
-    public long BlockCacheBytes { get; }
+    /// <summary>
+    /// The size, in bytes, of the decompressed block cache that all of the node's stores share. Unless it is configured, this is an upper
+    /// bound, because indexes, filters and additional stores use part of it.
+    /// </summary>
+    public long BlockCacheBytes => Memory.DataBlockBytes ?? new MemoryBudget(Memory, Repair, stores: 1).CacheBytes;
 
     /// <summary>The compression used for a store's last level.</summary>
     public BlockCompression LastLevelCompression { get; }

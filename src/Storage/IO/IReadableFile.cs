@@ -8,4 +8,10 @@ public interface IReadableFile : IDisposable
 
     /// <summary>Reads at <paramref name="offset"/> and returns the byte count, which is short only at the end of the file.</summary>
     int Read(long offset, Span<byte> buffer);
+
+    /// <summary>
+    /// Fills the buffer if the OS can do so from memory, without waiting for the disk. Returns false if it cannot, for any reason; the
+    /// buffer's content is then undefined, and <see cref="Read"/> is required. The default implementation always returns false.
+    /// </summary>
+    bool TryReadCached(long offset, Span<byte> buffer) => false;
 }

@@ -143,6 +143,9 @@ public sealed class LocalFileSystem : IFileSystem
 
     private sealed class ReadableFile(SafeFileHandle handle) : IReadableFile
     {
+        /// <summary>Tracked per file, because it depends on the file system.</summary>
+        private bool _supportsCachedReads = true;
+
         public long Length { get; } = RandomAccess.GetLength(handle);
 
         public int Read(long offset, Span<byte> buffer)
@@ -157,6 +160,17 @@ public sealed class LocalFileSystem : IFileSystem
             }
 
             return total;
+        }
+
+        public bool TryReadCached(long offset, Span<byte> buffer)
+        {
+            if (!_supportsCachedReads)
+                return false;
+
+            var read = PosixRead.FromPageCache(handle, offset, buffer);
+            if (read == PosixRead.Unsupported)
+                _supportsCachedReads = false;
+            return read == buffer.Length;
         }
 
         public void Dispose() => handle.Dispose();

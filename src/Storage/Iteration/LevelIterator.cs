@@ -51,6 +51,8 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
         SettleBackward();
     }
 
+    public override void Close() => _rows?.Close();
+
     private void Settle()
     {
         while (_rows is { IsValid: false })

@@ -48,6 +48,12 @@ internal sealed class MergingIterator : RowIterator
         ChooseFront();
     }
 
+    public override void Close()
+    {
+        foreach (var source in _sources)
+            source.Close();
+    }
+
     private void Begin(ReadOnlySpan<byte> key, bool backward)
     {
         _heap.Clear();

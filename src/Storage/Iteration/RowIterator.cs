@@ -30,4 +30,11 @@ internal abstract class RowIterator
     public abstract void MoveNext();
 
     public abstract void MovePrevious();
+
+    /// <summary>
+    /// Returns the iterator's buffers to the pool. Optional, and unnecessary once the iterator is exhausted. Only a seek may follow.
+    /// </summary>
+    public virtual void Close()
+    {
+    }
 }

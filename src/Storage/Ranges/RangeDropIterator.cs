@@ -20,4 +20,6 @@ internal sealed class RangeDropIterator(RowIterator rows, RangeDrops drops) : Ro
     public override void MoveNext() => rows.MoveNext();
 
     public override void MovePrevious() => rows.MovePrevious();
+
+    public override void Close() => rows.Close();
 }

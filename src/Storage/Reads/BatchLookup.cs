@@ -20,26 +20,29 @@ internal static class BatchLookup
         }
 
         pending.Sort(static (one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span));
-        foreach (var run in view.Levels.Runs)
-            GetFromRun(view.Levels, run, pending, values);
+        var last = default(Table.LastBlock);
+        try
+        {
+            foreach (var run in view.Levels.Runs)
+                GetFromRun(view.Levels, run, pending, values, ref last);
+        }
+        finally
+        {
+            last.Buffer.Return();
+        }
 
         return values;
     }
 
     /// <summary>Resolves the keys that the run contains, and removes them from <paramref name="pending"/>.</summary>
-    private static void GetFromRun(StoreVersion levels, SortedRun run, List<Lookup> pending, ReadOnlyMemory<byte>?[] values)
+    private static void GetFromRun(
+        StoreVersion levels, SortedRun run, List<Lookup> pending, ReadOnlyMemory<byte>?[] values, ref Table.LastBlock last)
     {
         var kept = 0;
-        Table? lastTable = null;
-        var last = default(Table.LastBlock);
         for (var next = 0; next < pending.Count; next++)
         {
             var lookup = pending[next];
-            var table = run.Find(lookup.Key.Span);
-            if (table != lastTable)
-                (lastTable, last) = (table, default);
-
-            if (table is not null
+            if (run.Find(lookup.Key.Span) is { } table
                 && levels.MayContain(table, lookup.Key.Span, lookup.Hash)
                 && table.TryGet(lookup.Key.Span, ref last, out var row))
             {

@@ -60,7 +60,13 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
 
     public void Reset() => throw new NotSupportedException();
 
-    public void Dispose() => Interlocked.Exchange(ref _snapshot, null)?.Release();
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _snapshot, null) is not { } snapshot)
+            return;
+        _rows?.Close();
+        snapshot.Release();
+    }
 
     private void Begin(Snapshot snapshot)
     {

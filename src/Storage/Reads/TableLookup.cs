@@ -3,7 +3,7 @@ namespace AkkaKv.Storage;
 /// <summary>Finds a key's newest row in a version's tables, searching its sorted runs from newest to oldest.</summary>
 internal static class TableLookup
 {
-    /// <summary>Looks up a key using only filters and cached blocks.</summary>
+    /// <summary>Looks up a key without waiting for the disk.</summary>
     public static MemoryRow GetFromMemory(this StoreVersion version, ReadOnlySpan<byte> key)
     {
         var hash = BloomFilter.Hash(key);
@@ -41,7 +41,7 @@ internal static class TableLookup
         return false;
     }
 
-    /// <summary>Also false if a range drop hides the key up to the table's largest sequence number.</summary>
+    /// <summary>For a key in the table's range. Also false if a range drop hides it up to the table's largest sequence number.</summary>
     public static bool MayContain(this StoreVersion version, Table table, ReadOnlySpan<byte> key, ulong hash) =>
-        table.MayContain(key, hash) && !version.Drops.Hides(key, table.Info.LargestSequence);
+        table.MayContain(hash) && !version.Drops.Hides(key, table.Info.LargestSequence);
 }

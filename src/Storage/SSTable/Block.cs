@@ -2,42 +2,31 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A block's verified content, with its location for error reporting. Immutable.</summary>
-internal sealed class Block
+/// <summary>A block's verified content, with its location for error reporting. Valid until its array is reused.</summary>
+/// <param name="file">The path of the file.</param>
+/// <param name="offset">The block's offset in the file.</param>
+/// <param name="content">The content.</param>
+internal readonly struct Block(string file, long offset, ArraySegment<byte> content)
 {
-    private readonly byte[] _content;
+    public const string NoRestartPoints = "the block has no restart points";
 
-    /// <param name="file">The path of the file.</param>
-    /// <param name="offset">The block's offset in the file.</param>
-    /// <param name="content">The content. The block takes ownership of the array.</param>
-    public Block(string file, long offset, byte[] content)
-    {
-        File = file;
-        Offset = offset;
-        _content = content;
-    }
+    public long Offset => offset;
 
-    public string File { get; }
+    public ReadOnlyMemory<byte> Content => content;
 
-    public long Offset { get; }
-
-    public ReadOnlyMemory<byte> Content => _content;
-
-    public ReadOnlySpan<byte> Span => _content;
-
-    public int Length => _content.Length;
+    public ReadOnlySpan<byte> Span => content;
 
     /// <summary>The number of restart points. The content ends with their offsets and this count.</summary>
     /// <exception cref="CorruptionException">The restart array does not fit in the block.</exception>
-    public int RestartCount
+    public int RestartCount => RestartCountOf(Span) ?? throw Malformed(NoRestartPoints);
+
+    /// <summary>Null if the restart array does not fit in the content.</summary>
+    public static int? RestartCountOf(ReadOnlySpan<byte> content)
     {
-        get
-        {
-            var count = Length < 4 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(Span[^4..]);
-            return count >= 0 && count <= Length / 4 - 1 ? count : throw Malformed("the block has no restart points");
-        }
+        var count = content.Length < 4 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(content[^4..]);
+        return count >= 0 && count <= content.Length / 4 - 1 ? count : null;
     }
 
     /// <summary>Creates the exception for content that has a valid checksum but cannot be parsed.</summary>
-    public CorruptionException Malformed(string error) => new(File, Offset, error);
+    public CorruptionException Malformed(string error) => new(file, offset, error);
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal sealed class BlockCursor
 {
-    private Block _block = null!;
+    private Block _block;
     private int _restartCount;
     private int _entriesEnd;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Hashing;
@@ -47,37 +46,41 @@ internal static class BlockIO
         return length;
     }
 
-    /// <summary>Reads a block, verifies it and decompresses it.</summary>
+    /// <summary>Reads a block into a new array, verifies it and decompresses it.</summary>
     /// <exception cref="CorruptionException">The block is truncated, fails its checksum or cannot be decompressed.</exception>
     public static Block Read(IReadableFile file, string path, BlockHandle handle)
     {
-        if (handle.Offset < 0 || handle.Length < 0 || handle.Length > file.Length - handle.Offset - TrailerBytes)
-            throw new CorruptionException(path, handle.Offset, "the file ends within the block");
-
-        // Most blocks are compressed and then cached, so read into a pooled buffer and allocate the result at its exact size.
-        var scratch = ArrayPool<byte>.Shared.Rent(handle.TotalBytes);
+        var buffer = default(BlockBuffer);
         try
         {
-            var block = scratch.AsSpan(0, handle.TotalBytes);
-            if (file.Read(handle.Offset, block) != block.Length)
-                throw new CorruptionException(path, handle.Offset, "the file ends within the block");
-            if (BinaryPrimitives.ReadUInt64LittleEndian(block[^ChecksumBytes..]) != Checksum(block, handle.Offset))
-                throw new CorruptionException(path, handle.Offset, "the block's checksum does not match");
-
-            var stored = block[..handle.Length];
-            var compression = (BlockCompression)block[^TrailerBytes];
-            var content = compression switch
-            {
-                BlockCompression.None => stored.ToArray(),
-                BlockCompression.Lz4 or BlockCompression.Zstd => Decompress(stored, compression, path, handle.Offset),
-                _ => throw new UnsupportedFormatException(path, $"block compression {block[^TrailerBytes]}"),
-            };
-            return new Block(path, handle.Offset, content);
+            return new Block(path, handle.Offset, buffer.Read(file, path, handle).Span.ToArray());
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(scratch);
+            buffer.Return();
         }
+    }
+
+    /// <summary>Verifies a stored block and returns its content, which is either part of the input or in the given array.</summary>
+    /// <param name="block">The stored content and its trailer.</param>
+    /// <param name="path">The path of the file.</param>
+    /// <param name="offset">The block's offset in the file.</param>
+    /// <param name="decompressed">Receives the content if the block is compressed.</param>
+    /// <exception cref="CorruptionException">The block fails its checksum or cannot be decompressed.</exception>
+    public static Block Decode(ArraySegment<byte> block, string path, long offset, ref PooledArray decompressed)
+    {
+        if (BinaryPrimitives.ReadUInt64LittleEndian(block.AsSpan()[^ChecksumBytes..]) != Checksum(block, offset))
+            throw new CorruptionException(path, offset, "the block's checksum does not match");
+
+        var stored = block[..^TrailerBytes];
+        var compression = (BlockCompression)block[^TrailerBytes];
+        var content = compression switch
+        {
+            BlockCompression.None => stored,
+            BlockCompression.Lz4 or BlockCompression.Zstd => Decompress(stored, compression, path, offset, ref decompressed),
+            _ => throw new UnsupportedFormatException(path, $"block compression {block[^TrailerBytes]}"),
+        };
+        return new Block(path, offset, content);
     }
 
     /// <summary>Returns a block's compression type. The caller must have verified the block with <see cref="Read"/>.</summary>
@@ -104,7 +107,8 @@ internal static class BlockIO
         return length > 0 && content.Length <= (long)length * MaxRatio ? prefixBytes + length : 0;
     }
 
-    private static byte[] Decompress(ReadOnlySpan<byte> stored, BlockCompression compression, string path, long offset)
+    private static ArraySegment<byte> Decompress(
+        ReadOnlySpan<byte> stored, BlockCompression compression, string path, long offset, ref PooledArray target)
     {
         try
         {
@@ -114,11 +118,11 @@ internal static class BlockIO
             if (length > (ulong)compressed.Length * MaxRatio || length > (ulong)Array.MaxLength)
                 throw new InvalidDataException("the compressed block declares an impossible length");
 
-            var content = GC.AllocateUninitializedArray<byte>((int)length);
+            var content = target.Reserve((int)length);
             var written = compression == BlockCompression.Zstd
                 ? ZstdBlocks.Decode(compressed, content)
-                : LZ4Codec.Decode(compressed, content);
-            if (written != content.Length)
+                : LZ4Codec.Decode(compressed, content.AsSpan());
+            if (written != content.Count)
                 throw new InvalidDataException("the block does not decompress to its declared length");
             return content;
         }

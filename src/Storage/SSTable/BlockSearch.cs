@@ -12,21 +12,10 @@ namespace AkkaKv.Storage;
 /// </remarks>
 internal static class BlockSearch
 {
-    /// <exception cref="CorruptionException">The block is malformed.</exception>
-    public static bool TryFind(Block block, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> payload)
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
+    public static bool TryFind(ReadOnlySpan<byte> content, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> payload)
     {
-        try
-        {
-            return Search(block.Span, block.RestartCount, key, out payload);
-        }
-        catch (InvalidDataException error)
-        {
-            throw block.Malformed(error.Message);
-        }
-    }
-
-    private static bool Search(ReadOnlySpan<byte> content, int restartCount, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> payload)
-    {
+        var restartCount = Block.RestartCountOf(content) ?? throw new InvalidDataException(Block.NoRestartPoints);
         var entries = content[..^(4 * (restartCount + 1))];
         var restarts = content[entries.Length..];
 

@@ -1,10 +1,8 @@
-using System.Diagnostics;
-
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// An open SSTable: its file, index and filter. Immutable and shared by every version that lists it. The file is closed when the last of
-/// those versions is released.
+/// An SSTable. Immutable and shared by every version that lists it. Its file, index and filter are loaded on demand and may be evicted
+/// (<see cref="TableParts"/>), so the file must exist until the last reference is released.
 /// </summary>
 /// <remarks>
 /// A table whose index, filter, properties or footer is unreadable remains in place. Reads in its key range throw
@@ -15,85 +13,65 @@ internal sealed class Table : RefCounted
     /// <summary>The number of corrupt blocks reported individually. Beyond this, the whole table is reported.</summary>
     public const int DamagedBlockLimit = 64;
 
-    /// <summary>The corrupt blocks found so far, by block index. Also serves as its own lock.</summary>
-    private readonly SortedDictionary<int, DamagedRange> _damagedBlocks = [];
+    /// <summary><see cref="TryGetCached"/> leaves larger blocks to a blocking read, because verifying them would delay its caller.</summary>
+    public const int CachedReadLimitBytes = 128 << 10;
 
-    private readonly BlockCache _cache;
-    private readonly string _path;
-    private readonly IReadableFile? _file;
-    private readonly TableIndex? _index;
-    private readonly ReadOnlyMemory<byte> _filter;
+    private readonly long _id;
 
-    private Table(
-        TableInfo info,
-        BlockCache cache,
-        string path,
-        IReadableFile? file,
-        TableIndex? index,
-        ReadOnlyMemory<byte> filter,
-        CorruptionException? damage)
+    /// <summary>The corrupt blocks found so far, by block index, or null if there are none. Also serves as its own lock.</summary>
+    private SortedDictionary<int, DamagedRange>? _damagedBlocks;
+
+    private Table(IFileSystem files, string directory, TableInfo info, TableCache cache)
     {
         Info = info;
-        _cache = cache;
-        _path = path;
-        _file = file;
-        _index = index;
-        _filter = filter;
-        Damage = damage;
-        _cache.Pin(PinnedBytes);
+        Cache = cache;
+        Parts = new TableParts(files, Path.Combine(directory, FileNames.Of(FileKind.Table, info.Number)), info, cache);
+        _id = cache.Add(this);
     }
 
     public TableInfo Info { get; }
 
-    /// <summary>The table's properties, or the default value if it is corrupt. May read from disk, so do not hold a lock.</summary>
-    public TableProperties Properties { get; private init; }
+    public TableCache Cache { get; }
+
+    public TableParts Parts { get; }
+
+    /// <summary>The table's properties, or the default value if they are unreadable. May read from disk, so do not hold a lock.</summary>
+    public TableProperties Properties => Parts.ReadProperties();
 
     /// <summary><see cref="Info"/> with <see cref="Properties"/>.</summary>
     public TableInfo DescribedInfo => Info with { Properties = Properties };
 
-    /// <summary>The error that makes the whole table unreadable, or null if the table is healthy.</summary>
-    public CorruptionException? Damage { get; }
+    /// <summary>The error that makes the whole table unreadable, or null if none has been found yet. See <see cref="Check"/>.</summary>
+    public CorruptionException? Damage => Parts.Damage;
 
     /// <summary>Called after the last reference is released. Set once the table is obsolete, to delete its file.</summary>
     public Action<Table>? WhenUnused { get; set; }
 
-    private long PinnedBytes => _filter.Length + (_index?.AllocatedBytes ?? 0);
-
-    /// <summary>Opens a table listed in the manifest. Corruption is stored in <see cref="Damage"/>; I/O errors are thrown.</summary>
-    public static Table Open(IFileSystem files, string directory, TableInfo info, BlockCache cache)
+    /// <summary>Opens and checks a new table, and caches it. Corruption is stored in <see cref="Damage"/>; I/O errors are thrown.</summary>
+    public static Table Open(IFileSystem files, string directory, TableInfo info, TableCache cache)
     {
-        var path = Path.Combine(directory, FileNames.Of(FileKind.Table, info.Number));
-        IReadableFile? file = null;
+        var table = OpenLazily(files, directory, info, cache);
         try
         {
-            file = files.OpenRead(path);
-            if (file.Length != info.FileBytes)
-                throw new CorruptionException(path, 0, $"the file has {file.Length} bytes instead of {info.FileBytes}");
-
-            var footer = TableFooter.Read(file, path);
-            var properties = TableProperties.Parse(BlockIO.Read(file, path, footer.Properties));
-            var filter = footer.Filter.Length == 0 ? default : BlockIO.Read(file, path, footer.Filter).Content;
-            var index = TableIndex.Parse(BlockIO.Read(file, path, footer.Index));
-            return new Table(info, cache, path, file, index, filter, damage: null) { Properties = properties };
-        }
-        catch (FileNotFoundException)
-        {
-            return Damaged(new CorruptionException(path, 0, "the table is missing"));
-        }
-        catch (CorruptionException damage)
-        {
-            file?.Dispose();
-            return Damaged(damage);
+            table.Parts.Check(mayEvict: true);
+            return table;
         }
         catch
         {
-            file?.Dispose();
+            table.Release();
             throw;
         }
-
-        Table Damaged(CorruptionException damage) =>
-            new(info, cache, path, file: null, index: null, filter: default, damage.WithRange(info.SmallestKey, info.EndKey));
     }
+
+    /// <summary>Creates the table for a manifest entry, without disk I/O.</summary>
+    public static Table OpenLazily(IFileSystem files, string directory, TableInfo info, TableCache cache) =>
+        new(files, directory, info, cache);
+
+    /// <summary>
+    /// Verifies everything except the data blocks, unless that has already been done. It fills only free cache space. Corruption is stored
+    /// in <see cref="Damage"/>; I/O errors are thrown.
+    /// </summary>
+    public void Check() => Parts.Check(mayEvict: false);
 
     /// <summary>
     /// The key ranges known to be unreadable, in key order. Returns at most <see cref="DamagedBlockLimit"/> ranges.
@@ -102,345 +80,230 @@ internal sealed class Table : RefCounted
     {
         if (Damage is not null)
             return [Damage.Range!];
+        if (Volatile.Read(ref _damagedBlocks) is not { } blocks)
+            return [];
 
-        lock (_damagedBlocks)
+        lock (blocks)
         {
-            if (_damagedBlocks.Count <= DamagedBlockLimit)
-                return [.. _damagedBlocks.Values];
+            if (blocks.Count <= DamagedBlockLimit)
+                return [.. blocks.Values];
 
-            var first = _damagedBlocks.Values.First();
+            var first = blocks.Values.First();
             return [first with { What = "many blocks are corrupt", From = Info.SmallestKey, Until = Info.EndKey }];
         }
     }
 
     /// <summary>False only if the table has no row for the key. Performs no disk I/O.</summary>
-    public bool MayContain(ReadOnlySpan<byte> key, ulong hash) =>
-        Info.Covers(key) && (_filter.IsEmpty || BloomFilter.MayContain(_filter.Span, hash));
+    public bool MayContain(ulong hash)
+    {
+        using var filter = Parts.TryUseFilter();
+        return filter is null || filter.MayContain(hash);
+    }
 
     /// <summary>Reads the table's row for a key.</summary>
     /// <exception cref="CorruptionException">The table, or the block that would contain the key, is corrupt.</exception>
     public bool TryGet(ReadOnlySpan<byte> key, out FoundRow row)
     {
         var last = default(LastBlock);
-        return TryGet(key, ref last, out row);
+        try
+        {
+            return TryGet(key, ref last, out row);
+        }
+        finally
+        {
+            last.Buffer.Return();
+        }
     }
 
     /// <summary>Reads a row as part of a series of lookups, reusing the block in <paramref name="last"/> if possible.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, ref LastBlock last, out FoundRow row)
     {
-        row = default;
-        ThrowIfDamaged();
-        var index = _index!.Find(key);
+        Parts.LoadFilterIfWorthwhile();
+        using var index = Parts.UseIndex();
+        var block = index.Find(key);
+        var handle = index[block];
         try
         {
-            if (last.Block is not { } block || last.Index != index)
-                last = new LastBlock(index, block = ReadBlock(index));
-            return TryGet(block, key, out row);
+            if (last.Key != KeyOf(block))
+            {
+                if (TrySearchCache(block, handle, key, out row) is { } isFound)
+                    return isFound;
+
+                last.Key = default;
+                using var file = Parts.UseFile();
+                var started = StorageMeter.BeginRead();
+                last.Block = last.Buffer.Read(file.File, Parts.Path, handle);
+                last.Key = KeyOf(block);
+                NoteMiss(block, last.Block, started);
+            }
+
+            return Search(last.Block.Span, handle, key, out row);
         }
         catch (CorruptionException damage)
         {
-            RecordCorruption(damage, index);
+            RecordCorruption(damage, block);
             throw;
         }
     }
 
-    /// <summary>Looks up a key without disk I/O. Returns null if its block is uncached or corrupt.</summary>
+    /// <summary>
+    /// Looks up a key in the block cache or the OS page cache. Returns null if <see cref="TryGet(ReadOnlySpan{byte}, out FoundRow)"/> is
+    /// required, either to read from disk or to report an error.
+    /// </summary>
     public bool? TryGetCached(ReadOnlySpan<byte> key, out FoundRow row)
     {
         row = default;
-        if (Damage is not null || _cache.TryFind(Info.Number, _index![_index.Find(key)].Offset) is not { } block)
+        using var index = Parts.TryUseIndex();
+        if (index is null || Damage is not null || Parts.IsFilterWorthLoading)
             return null;
 
+        var block = index.Find(key);
+        var handle = index[block];
+        var buffer = default(BlockBuffer);
         try
         {
-            return TryGet(block, key, out row);
+            if (TrySearchCache(block, handle, key, out row) is { } isFound)
+                return isFound;
+
+            using var file = Parts.TryUseFile();
+            var started = StorageMeter.BeginRead();
+            if (file is null || handle.Length > CachedReadLimitBytes || !buffer.TryFillCached(file.File, handle.Offset, handle.TotalBytes))
+                return null;
+
+            var content = buffer.Decode(Parts.Path, handle);
+            NoteMiss(block, content, started);
+            return Search(content.Span, handle, key, out row);
         }
-        catch (CorruptionException)
+        catch (StorageException)
         {
-            // The caller's fallback read records the corruption.
             return null;
+        }
+        finally
+        {
+            buffer.Return();
         }
     }
 
     /// <param name="drops">Fully hidden blocks are skipped unread, because they may have been dropped for being corrupt.</param>
-    /// <param name="keepBlocks">Whether to fill the block cache. False for compactions, which read everything once.</param>
+    /// <param name="keepBlocks">Whether to use the block cache. False for compactions, which read everything once.</param>
     /// <param name="skipCorrupt">Whether to skip corrupt blocks instead of throwing.</param>
     public RowIterator Iterate(RangeDrops? drops = null, bool keepBlocks = true, bool skipCorrupt = false) =>
         new TableIterator(this, drops, keepBlocks, skipCorrupt);
 
-    /// <summary>Estimates the file bytes that hold [from, until), with block granularity. Performs no disk I/O.</summary>
+    /// <summary>
+    /// Estimates the file bytes that hold [from, until), with block granularity if the index is cached. Performs no disk I/O.
+    /// </summary>
     public long ApproximateBytes(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
-        if (_index is null || !Info.Overlaps(from, until))
+        if (Damage is not null || !Info.Overlaps(from, until))
             return 0;
-        var start = from.SequenceCompareTo(Info.SmallestKey.Span) <= 0 ? 0 : _index[_index.Find(from)].Offset;
-        var end = until.IsEmpty || until.SequenceCompareTo(Info.LargestKey.Span) > 0 ? Info.FileBytes : EndOf(_index[_index.Find(until)]);
-        return Math.Max(0, end - start);
 
-        static long EndOf(BlockHandle block) => block.Offset + block.TotalBytes;
+        var (start, end) = (0L, Info.FileBytes);
+        if (from.SequenceCompareTo(Info.SmallestKey.Span) > 0)
+            start = Locate(from).Start;
+        if (!until.IsEmpty && until.SequenceCompareTo(Info.LargestKey.Span) <= 0)
+            end = Locate(until).End;
+        return Math.Max(0, end - start);
+    }
+
+    public BlockKey KeyOf(int block) => new(_id, block, Cache.StoreId);
+
+    /// <summary>The inclusive lower bound and exclusive upper bound of a block's keys.</summary>
+    public (ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) RangeOf(TableIndex index, int block) =>
+        (block == 0 ? Info.SmallestKey : index.Start(block), block + 1 < index.Count ? index.Start(block + 1) : Info.EndKey);
+
+    /// <summary>Attaches a corrupt block's key range to the exception and records it.</summary>
+    public void RecordCorruption(CorruptionException damage, int block)
+    {
+        try
+        {
+            using var index = Parts.UseIndex();
+            var (from, until) = RangeOf(index, block);
+            damage.WithRange(from, until);
+        }
+        catch (CorruptionException)
+        {
+            // The whole table is reported instead.
+            damage.WithRange(Info.SmallestKey, Info.EndKey);
+            return;
+        }
+
+        var blocks = LazyInitializer.EnsureInitialized(ref _damagedBlocks, () => []);
+        lock (blocks)
+        {
+            if (blocks.Count <= DamagedBlockLimit)
+                blocks.TryAdd(block, damage.Range!);
+        }
     }
 
     protected override void OnUnused()
     {
-        _cache.Pin(-PinnedBytes);
-        _file?.Dispose();
+        Parts.Evict();
+        Cache.Remove(this);
         WhenUnused?.Invoke(this);
     }
 
-    private bool TryGet(Block block, ReadOnlySpan<byte> key, out FoundRow row)
+    /// <summary>Returns null if the block is not cached.</summary>
+    private bool? TrySearchCache(int block, BlockHandle handle, ReadOnlySpan<byte> key, out FoundRow row)
     {
         row = default;
-        if (!BlockSearch.TryFind(block, key, out var payload))
-            return false;
+        if (!Cache.Shared.Blocks.TryFind(KeyOf(block), out var cached))
+            return null;
 
-        var (sequence, kind) = ReadTag(block, payload, out var valueStart);
-        row = new FoundRow(sequence, kind, payload[valueStart..].ToArray());
-        return true;
-    }
-
-    /// <summary>Reads a data block through the cache.</summary>
-    private Block ReadBlock(int block, bool keep = true)
-    {
-        var handle = _index![block];
-        if (_cache.Find(Info.Number, handle.Offset) is { } found)
-            return found;
-
-        var started = StorageMeter.MeasuresReads ? Stopwatch.GetTimestamp() : 0;
-        var read = BlockIO.Read(_file!, _path, handle);
-        if (started != 0)
-            StorageMeter.BlockRead(Stopwatch.GetElapsedTime(started));
-        if (keep)
-            _cache.Add(Info.Number, read);
-        return read;
-    }
-
-    private void ThrowIfDamaged()
-    {
-        if (Damage is not null)
-            throw new CorruptionException(Damage.File, Damage.Offset, Damage.What).WithRange(Info.SmallestKey, Info.EndKey);
-    }
-
-    /// <summary>Attaches a corrupt block's key range to the exception and records it.</summary>
-    private void RecordCorruption(CorruptionException damage, int block)
-    {
-        damage.WithRange(StartOf(block), EndOf(block));
-        lock (_damagedBlocks)
+        using (cached)
         {
-            if (_damagedBlocks.Count <= DamagedBlockLimit)
-                _damagedBlocks.TryAdd(block, damage.Range!);
+            Cache.CountHit();
+            return Search(cached.Content, handle, key, out row);
         }
     }
 
-    private ReadOnlyMemory<byte> StartOf(int block) => block == 0 ? Info.SmallestKey : _index!.Start(block).ToArray();
-
-    private ReadOnlyMemory<byte> EndOf(int block) => block + 1 < _index!.Count ? _index.Start(block + 1).ToArray() : Info.EndKey;
-
-    private (ulong Sequence, RowKind Kind) ReadTag(Block block, ReadOnlySpan<byte> payload, out int valueStart)
+    private void NoteMiss(int block, Block content, long started)
     {
+        StorageMeter.EndRead(started);
+        Cache.CountMiss();
+        Cache.Shared.Blocks.Offer(KeyOf(block), content.Span);
+    }
+
+    private bool Search(ReadOnlySpan<byte> content, BlockHandle handle, ReadOnlySpan<byte> key, out FoundRow row)
+    {
+        row = default;
         try
         {
-            return TableRow.ReadTag(payload, Info.SmallestSequence, out valueStart);
+            if (!BlockSearch.TryFind(content, key, out var payload))
+            {
+                Parts.NoteFruitlessRead();
+                return false;
+            }
+
+            var (sequence, kind) = TableRow.ReadTag(payload, Info.SmallestSequence, out var valueStart);
+            row = new FoundRow(sequence, kind, payload[valueStart..].ToArray());
+            return true;
         }
         catch (InvalidDataException error)
         {
-            throw block.Malformed(error.Message);
+            throw new CorruptionException(Parts.Path, handle.Offset, error.Message);
         }
     }
 
-    /// <summary>The block that a series of lookups used last. Initially empty.</summary>
-    internal readonly record struct LastBlock(int Index, Block? Block);
-
-    /// <summary>Reads blocks lazily as it reaches them.</summary>
-    private sealed class TableIterator(Table table, RangeDrops? drops, bool keepBlocks, bool skipCorrupt) : RowIterator
+    /// <summary>The part of the file that holds a key in the table's range. Without the index, keys are assumed to be uniform.</summary>
+    private (long Start, long End) Locate(ReadOnlySpan<byte> key)
     {
-        private readonly BlockCursor _cursor = new();
-        private int _block;
-        private bool _isExhausted = true;
-        private int _valueStart;
-        private ulong _sequence;
-        private RowKind _kind;
+        using var index = Parts.TryUseIndex();
+        if (index?[index.Find(key)] is { } block)
+            return (block.Offset, block.Offset + block.TotalBytes);
 
-        public override bool IsValid => !_isExhausted && _cursor.IsValid;
+        var common = Info.SmallestKey.Span.CommonPrefixLength(Info.LargestKey.Span);
+        var first = KeyOrder.PrefixOf(Info.SmallestKey.Span[common..]);
+        var width = KeyOrder.PrefixOf(Info.LargestKey.Span[common..]) - first + 1.0;
+        var offset = (long)((KeyOrder.PrefixOf(key[common..]) - first) / width * Info.FileBytes);
+        return (offset, offset);
+    }
 
-        public override ReadOnlySpan<byte> Key => _cursor.Key;
-
-        public override ulong Sequence => _sequence;
-
-        public override RowKind Kind => _kind;
-
-        public override ReadOnlySpan<byte> Value => _cursor.Payload[_valueStart..];
-
-        public override void Seek(ReadOnlySpan<byte> key)
-        {
-            _isExhausted = true;
-            if (IsSkipped())
-                return;
-            var first = _block = table._index!.Find(key);
-            Enter(forward: true);
-            if (!_isExhausted && _block == first)
-                SeekInBlock(key);
-            Settle();
-        }
-
-        public override void SeekBefore(ReadOnlySpan<byte> key)
-        {
-            _isExhausted = true;
-            if (IsSkipped())
-                return;
-            var first = _block = key.IsEmpty ? table._index!.Count - 1 : table._index!.Find(key);
-            Enter(forward: false);
-            if (!_isExhausted)
-                SeekBeforeInBlock(_block == first ? key : []);
-            SettleBackward();
-        }
-
-        public override void MoveNext()
-        {
-            try
-            {
-                _cursor.MoveNext();
-            }
-            catch (CorruptionException damage)
-            {
-                SkipOrThrow(damage, forward: true);
-            }
-
-            Settle();
-        }
-
-        public override void MovePrevious()
-        {
-            try
-            {
-                _cursor.MovePrevious();
-            }
-            catch (CorruptionException damage)
-            {
-                SkipOrThrow(damage, forward: false);
-            }
-
-            SettleBackward();
-        }
-
-        /// <summary>Advances to the next block if the current one is exhausted.</summary>
-        private void Settle()
-        {
-            while (!_isExhausted)
-            {
-                if (!_cursor.IsValid)
-                {
-                    _block++;
-                    Enter(forward: true);
-                }
-                else if (TryDecodeTag(forward: true))
-                {
-                    return;
-                }
-            }
-        }
-
-        private void SettleBackward()
-        {
-            while (!_isExhausted)
-            {
-                if (!_cursor.IsValid)
-                {
-                    _block--;
-                    Enter(forward: false);
-                    if (!_isExhausted)
-                        SeekBeforeInBlock([]);
-                }
-                else if (TryDecodeTag(forward: false))
-                {
-                    return;
-                }
-            }
-        }
-
-        /// <summary>Loads the current block, or the next one that is not skipped, and moves to its first row.</summary>
-        private void Enter(bool forward)
-        {
-            for (; _block >= 0 && _block < table._index!.Count; _block += forward ? 1 : -1)
-            {
-                if (IsDropped())
-                    continue;
-                try
-                {
-                    _cursor.Load(table.ReadBlock(_block, keepBlocks));
-                    _isExhausted = false;
-                    return;
-                }
-                catch (CorruptionException damage)
-                {
-                    table.RecordCorruption(damage, _block);
-                    if (!skipCorrupt)
-                        throw;
-                }
-            }
-
-            _isExhausted = true;
-        }
-
-        private void SeekInBlock(ReadOnlySpan<byte> key)
-        {
-            try
-            {
-                _cursor.Seek(key);
-            }
-            catch (CorruptionException damage)
-            {
-                SkipOrThrow(damage, forward: true);
-            }
-        }
-
-        private void SeekBeforeInBlock(ReadOnlySpan<byte> key)
-        {
-            try
-            {
-                _cursor.SeekBefore(key);
-            }
-            catch (CorruptionException damage)
-            {
-                SkipOrThrow(damage, forward: false);
-            }
-        }
-
-        private bool TryDecodeTag(bool forward)
-        {
-            try
-            {
-                (_sequence, _kind) = table.ReadTag(_cursor.Block, _cursor.Payload, out _valueStart);
-                return true;
-            }
-            catch (CorruptionException damage)
-            {
-                SkipOrThrow(damage, forward);
-                return false;
-            }
-        }
-
-        /// <summary>Handles corruption found while decoding rows: skips the block or throws.</summary>
-        private void SkipOrThrow(CorruptionException damage, bool forward)
-        {
-            table.RecordCorruption(damage, _block);
-            if (!skipCorrupt)
-                throw damage;
-            _block += forward ? 1 : -1;
-            Enter(forward);
-            if (!forward && !_isExhausted)
-                SeekBeforeInBlock([]);
-        }
-
-        private bool IsSkipped()
-        {
-            if (table.Damage is not null && skipCorrupt)
-                return true;
-            table.ThrowIfDamaged();
-            return false;
-        }
-
-        private bool IsDropped() =>
-            drops is { All.IsEmpty: false }
-            && drops.HidesAll(table.Info.LargestSequence, table.StartOf(_block).Span, table.EndOf(_block).Span);
+    /// <summary>The block that a series of lookups read last. Initially empty. The owner must return the buffer.</summary>
+    internal struct LastBlock
+    {
+        public BlockBuffer Buffer;
+        public BlockKey Key;
+        public Block Block;
     }
 }

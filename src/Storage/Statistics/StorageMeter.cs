@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 
@@ -57,20 +58,27 @@ internal static class StorageMeter
         PerLevel("table.count", "{table}", "Live SSTables per level.", (stats, level) => stats.Tables.CountPerLevel[level]);
         PerLevel("table.size", "By", "Size of the live SSTables per level.", (stats, level) => stats.Tables.BytesPerLevel[level]);
         Size("block_cache.size", "By", "Size of the data blocks in the block cache.", stats => stats.Cache.UsedBytes);
-        Size("block_cache.pinned", "By", "Size of the indexes and filters of open SSTables.", stats => stats.Cache.PinnedBytes);
+        Size("block_cache.pinned", "By", "Size of the indexes and filters in memory.", stats => stats.Cache.PinnedBytes);
         Count("block_cache.hits", "{block}", "Block cache hits.", stats => stats.Cache.Hits);
         Count("block_cache.misses", "{block}", "Block cache misses.", stats => stats.Cache.Misses);
+        Count("block_cache.metadata_loads", "{block}", "Indexes and filters read from SSTables.", stats => stats.Cache.MetadataLoads);
+        Size("file.count", "{file}", "Open SSTable files.", stats => stats.Cache.OpenFiles);
+        Count("file.opens", "{file}", "Times that an SSTable file was opened.", stats => stats.Cache.FileOpens);
         Meter.CreateObservableGauge(
             FullName("read_only"), () => Observe(store => store.State.AcceptsCommits ? 0 : 1), "1", "1 if the store is read-only, else 0.");
     }
 
-    /// <summary>Whether read durations are being collected. If not, reads skip the clock.</summary>
-    public static bool MeasuresReads => ReadDurations.Enabled;
+    /// <summary>Returns the timestamp for <see cref="EndRead"/>. Reads skip the clock unless their durations are being collected.</summary>
+    public static long BeginRead() => ReadDurations.Enabled ? Stopwatch.GetTimestamp() : 0;
+
+    public static void EndRead(long started)
+    {
+        if (started != 0)
+            ReadDurations.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
+    }
 
     public static void Synced(string store, TimeSpan duration) =>
         SyncDurations.Record(duration.TotalSeconds, new KeyValuePair<string, object?>(StoreTag, store));
-
-    public static void BlockRead(TimeSpan duration) => ReadDurations.Record(duration.TotalSeconds);
 
     /// <summary>Observes the store until it is removed or garbage collected.</summary>
     public static void Add(LsmStore store) => Stores.Add(store, [new(StoreTag, store.Label)]);

@@ -123,13 +123,13 @@ public sealed record TableStatistics
     public int PendingRangeDrops { get; init; }
 }
 
-/// <summary>The block cache's memory use and hit counts.</summary>
+/// <summary>The store's use of its cache.</summary>
 public sealed record CacheStatistics
 {
-    /// <summary>Bytes of data blocks in the block cache, at most <see cref="StorageOptions.BlockCacheBytes"/>.</summary>
+    /// <summary>Bytes of the store's cached data blocks.</summary>
     public long UsedBytes { get; init; }
 
-    /// <summary>Bytes of indexes and filters, which stay in memory while their table is open and are not part of the cache.</summary>
+    /// <summary>Bytes of the store's indexes and filters in memory. Not included in <see cref="UsedBytes"/>.</summary>
     public long PinnedBytes { get; init; }
 
     /// <summary>Block lookups served from the cache.</summary>
@@ -137,4 +137,13 @@ public sealed record CacheStatistics
 
     /// <summary>Block lookups that required a file read.</summary>
     public long Misses { get; init; }
+
+    /// <summary>Indexes and filters read from tables. If this grows steadily with reads, the cache is too small to hold them.</summary>
+    public long MetadataLoads { get; init; }
+
+    /// <summary>The number of table files that are currently open.</summary>
+    public int OpenFiles { get; init; }
+
+    /// <summary>The number of times that a table file was opened, including after an eviction.</summary>
+    public long FileOpens { get; init; }
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Benchmarks;
 /// <param name="ResidentBytes">The resident memory of the whole process.</param>
 /// <param name="HeapBytes">Managed heap after its last collection.</param>
 /// <param name="MemtableBytes">The native memory of active and immutable memtables.</param>
-/// <param name="CacheBytes">Block cache, indexes and filters; part of the managed heap.</param>
+/// <param name="CacheBytes">The native memory of cached blocks, indexes and filters.</param>
 /// <param name="Files">The number of files in the directory.</param>
 /// <param name="DiskBytes">Sizes of the files in the directory.</param>
 /// <param name="OpenFiles">The number of open file descriptors.</param>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
@@ -21,6 +22,7 @@ public sealed class DevPlanTests : IDisposable
         var last = plan.Nodes[^1];
 
         var config = ConfigurationFactory.ParseString(plan.ConfigOf(last)).GetConfig("akkakv");
+        Assert.Equal(25.0 / nodes, double.Parse(config.GetString("memory").TrimEnd('%'), CultureInfo.InvariantCulture), tolerance: 0.01);
 
         Assert.Equal($"n{nodes}", config.GetString("node.name"));
         Assert.Equal(Path.Combine(_folder["a \"b\\ü"], $"n{nodes}", "data"), config.GetString("node.data-directory"));

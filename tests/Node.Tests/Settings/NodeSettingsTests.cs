@@ -78,6 +78,10 @@ public sealed class NodeSettingsTests
     [InlineData("rejoin.back-off-limit", "2h", "from 1000 to 3600000 ms")]
     [InlineData("storage.memtable-bytes", "1024", "from 65536")]
     [InlineData("storage.memtable-bytes", "64 megs", "a size such as 64KiB")]
+    [InlineData("memory", "100MiB", "a size from 256MiB")]
+    [InlineData("memory", "150%", "a percentage of the memory")]
+    [InlineData("memory", "0%", "a percentage of the memory")]
+    [InlineData("storage.open-files", "0", "auto or a number from 1")]
     [InlineData("storage.block-bytes", "512", "from 1024 to 1048576")]
     [InlineData("storage.cache-bytes", "-1", "from 0 to 1099511627776")]
     [InlineData("storage.last-level-compression", "gzip", "none, lz4 or zstd")]
@@ -161,7 +165,8 @@ public sealed class NodeSettingsTests
         Assert.Empty(settings.Cluster.ConflictRules);
         Assert.Equal(SiblingLimits.Default, settings.SiblingLimits);
         Assert.Equal((1024 * 1024, 10_000), (settings.ValueBytesLimit, settings.RequestsInFlight));
-        Assert.Equal((4096, 64L << 20), (settings.BlockBytes, settings.BlockCacheBytes));
+        Assert.Equal(4096, settings.BlockBytes);
+        Assert.Equal(new MemorySettings(MemorySettings.AutomaticBytes(MemorySettings.AvailableBytes)), settings.Memory);
         Assert.Equal((5000.0, 50.0), (settings.RequestTimeout.TotalMilliseconds, settings.HedgeAfter.TotalMilliseconds));
     }
 

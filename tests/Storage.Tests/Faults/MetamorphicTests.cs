@@ -46,6 +46,8 @@ public sealed class MetamorphicTests
         yield return tiny with { RestartInterval = 1_000, BlockBytes = 64 << 10 };
         yield return tiny with { BloomBitsPerKey = 0 };
         yield return tiny with { Sharding = new ShardingOptions(), LevelZeroTables = 2, TableTargetBytes = 1 << 10 };
+        yield return tiny with { Cache = new StorageCache(capacityBytes: 0, openFileLimit: 1) };
+        yield return tiny with { Cache = new StorageCache(capacityBytes: 3_000, openFileLimit: 3) };
         yield return tiny with { LevelZeroTables = 1, LevelBaseBytes = 1 << 10, LevelMultiplier = 2, TableTargetBytes = 1 << 10 };
         yield return tiny with
         {

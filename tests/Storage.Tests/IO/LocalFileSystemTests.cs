@@ -11,6 +11,31 @@ public sealed class LocalFileSystemTests : IDisposable
             Directory.Delete(_directory, recursive: true);
     }
 
+    /// <summary>Whether a cached read succeeds depends on the OS and the file system, so only its result can be checked.</summary>
+    [Fact]
+    public void Cached_read_should_fill_the_whole_buffer_or_fail()
+    {
+        _files.CreateDirectory(_directory);
+        var path = Path.Combine(_directory, "file");
+        File.WriteAllBytes(path, "hello, world"u8);
+        using var reader = _files.OpenRead(path);
+        var buffer = new byte[5];
+
+        if (reader.TryReadCached(7, buffer))
+            Assert.Equal("world", Rows.Text(buffer));
+        Assert.False(reader.TryReadCached(8, buffer));
+        Assert.False(reader.TryReadCached(100, buffer));
+    }
+
+    [Theory]
+    [InlineData(1, PosixRead.Unsupported)] // EPERM
+    [InlineData(38, PosixRead.Unsupported)] // ENOSYS
+    [InlineData(95, PosixRead.Unsupported)] // EOPNOTSUPP
+    [InlineData(11, 0)] // EAGAIN
+    [InlineData(4, 0)] // EINTR
+    [InlineData(5, 0)] // EIO
+    public void Only_permanent_errors_should_disable_cached_reads(int error, int result) => Assert.Equal(result, PosixRead.ResultOf(error));
+
     [Fact]
     public void File_should_be_read_back_as_appended()
     {

@@ -7,12 +7,12 @@ namespace AkkaKv.Storage.Tests;
 public sealed class IndexMemoryTests(ITestOutputHelper output)
 {
     [Theory]
-    [InlineData(16, 100, 4096, 0.0065)]
-    [InlineData(24, 100, 4096, 0.0065)]
-    [InlineData(16, 1024, 4096, 0.0065)]
-    [InlineData(24, 1024, 4096, 0.0065)]
-    [InlineData(24, 100, 16_384, 0.0017)]
-    [InlineData(24, 1024, 16_384, 0.0017)]
+    [InlineData(16, 100, 4096, 0.0032)]
+    [InlineData(24, 100, 4096, 0.0032)]
+    [InlineData(16, 1024, 4096, 0.0032)]
+    [InlineData(24, 1024, 4096, 0.0032)]
+    [InlineData(24, 100, 16_384, 0.0008)]
+    [InlineData(24, 1024, 16_384, 0.0008)]
     public async Task Index_should_cost_a_small_part_of_the_data(int keyBytes, int valueBytes, int blockBytes, double limit)
     {
         const int dataBytes = 4 << 20;

@@ -36,7 +36,7 @@ public sealed class TableTests
         foreach (var (key, value) in rows)
         {
             var name = Rows.Bytes(key);
-            Assert.True(table.MayContain(name, BloomFilter.Hash(name)));
+            Assert.True(table.Info.Covers(name) && table.MayContain(BloomFilter.Hash(name)));
             Assert.True(table.TryGet(name, out var row));
             Assert.Equal((value, Kind(value), Sequence(value)), (Rows.Text(row.Value), row.Kind, row.Sequence));
         }
@@ -91,6 +91,7 @@ public sealed class TableTests
                 found.Add((Rows.Text(merged.Key.ToArray()), merged.Sequence));
 
             Assert.Equal(expected.Reverse(), found);
+            tables.ForEach(table => table.Release());
         });
 
     private static Table Write(SortedDictionary<string, string> rows, StorageOptions options)
@@ -100,7 +101,7 @@ public sealed class TableTests
         using var writer = new TableWriter(files, Rows.Directory, number: 1, smallestSequence: 5, options);
         foreach (var (key, value) in rows)
             writer.Add(Rows.Bytes(key), Sequence(value), Kind(value), Rows.Bytes(value));
-        var table = Table.Open(files, Rows.Directory, writer.Finish(), new BlockCache(1 << 20, options.BlockBytes));
+        var table = TestTables.Open(files, writer.Finish(), options with { BlockCacheBytes = 1 << 20 });
         Assert.Null(table.Damage);
         return table;
     }

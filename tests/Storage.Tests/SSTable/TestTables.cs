@@ -2,5 +2,6 @@ namespace AkkaKv.Storage.Tests;
 
 internal static class TestTables
 {
-    public static Table Open(IFileSystem files, TableInfo info) => Table.Open(files, Rows.Directory, info, new BlockCache(0, 1));
+    public static Table Open(IFileSystem files, TableInfo info, StorageOptions? options = null) =>
+        Table.Open(files, Rows.Directory, info, new TableCache(StorageCache.For(options ?? new StorageOptions { BlockCacheBytes = 0 })));
 }

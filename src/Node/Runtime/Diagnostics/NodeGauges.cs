@@ -17,6 +17,7 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
+        ShowMemory(meter, parts.Disk);
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)
@@ -90,6 +91,17 @@ internal static class NodeGauges
     private static void ShowRepair(Meter meter, NodeParts parts) => meter.CreateObservableGauge(
         "akkakv.repair.oldest_exchange", () => parts.Administration.Repairs.OldestSeconds,
         "s", "Time since the least recently repaired partition completed an exchange");
+
+    private static void ShowMemory(Meter meter, NodeDisk disk)
+    {
+        meter.CreateObservableGauge("akkakv.memory.limit", () => disk.Memory.TotalBytes, "By", "The node's memory budget");
+        meter.CreateObservableGauge(
+            "akkakv.memory.budget",
+            () => disk.Memory.Parts.Select(part => new Measurement<long>(part.Bytes, new KeyValuePair<string, object?>("part", part.Name))),
+            "By", "The memory budget by consumer");
+        meter.CreateObservableGauge(
+            "akkakv.memory.cache_used", () => disk.Cache.UsedBytes, "By", "Size of the cached data blocks, indexes and filters");
+    }
 
     private static KeyValuePair<string, object?> Of(NodeParts parts, string tag, ReplicaId replica) =>
         new(tag, parts.Context.NameOf(replica));

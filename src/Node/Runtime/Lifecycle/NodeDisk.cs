@@ -47,6 +47,12 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The key index of each store.</summary>
     public ImmutableArray<KeyIndex> KeyIndexes { get; private set; } = [];
 
+    /// <summary>How the node's memory is divided.</summary>
+    public required MemoryBudget Memory { get; init; }
+
+    /// <summary>The cache that all stores share.</summary>
+    public required StorageCache Cache { get; init; }
+
     /// <summary>The hints that this node holds for other nodes.</summary>
     public HintIndex Hints { get; } = new();
 
@@ -84,7 +90,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// The free space required to resume writes after the disk was full: twice the total memtable size. With less, the disk would soon fill
     /// up again.
     /// </summary>
-    public long NeededBytes => 2L * _settings.MemtableBytes * Stores.Length;
+    public long NeededBytes => 2L * Memory.MemtableBytes * Stores.Length;
 
     /// <summary>Why this node is read-only and how to fix it, as a clause; null if all stores accept writes.</summary>
     public string? WhyReadOnly => Stores.FirstOrDefault(store => !store.State.AcceptsCommits) is { } store
@@ -103,11 +109,13 @@ internal sealed class NodeDisk : IAsyncDisposable
         NodeSettings settings, DataDirectory directory, RingDocument? ring, ICompactionFilter expiry, IFileSystem files, TimeProvider time)
     {
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
+        var budget = new MemoryBudget(settings.Memory, settings.Repair, directory.Stores);
+        var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
         var options = new StorageOptions
         {
-            MemtableLimitBytes = settings.MemtableBytes,
+            MemtableLimitBytes = budget.MemtableBytes,
             BlockBytes = settings.BlockBytes,
-            BlockCacheBytes = settings.BlockCacheBytes / directory.Stores,
+            Cache = cache,
             LastLevelCompression = settings.LastLevelCompression,
             ZstdLevel = settings.ZstdLevel,
             Sharding = new ShardingOptions { Partitions = ring?.Partitions.Length ?? settings.Cluster.Partitions },
@@ -129,7 +137,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                     // OpenStore may call this a second time for a new, empty store, which needs its own leaf table and key index.
                     var path = directory.StorePath(storeIndex);
                     if (leaves.Length > 0) leaves[storeIndex] = new LeafTable(files, path, new LeafShape(settings.Repair.LeafBits));
-                    var keyOptions = LsmKeyIndexStore.OptionsFrom(options, path, 4 * 1024 * 1024);
+                    var keyOptions = LsmKeyIndexStore.OptionsFrom(options, path, budget.KeyIndexMemtableBytes);
                     var entries = new LsmKeyIndexStore(files, LsmKeyIndexStore.DirectoryOf(path), keyOptions, time);
                     keyIndexes[storeIndex]?.Dispose();
                     var keys = keyIndexes[storeIndex] = new KeyIndex(entries, directory.StoreIds[storeIndex]);
@@ -138,7 +146,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                 }));
             }
 
-            var disk = new NodeDisk(settings, directory, [.. stores], files, time) { Leaves = [.. leaves] };
+            var disk = new NodeDisk(settings, directory, [.. stores], files, time) { Memory = budget, Cache = cache, Leaves = [.. leaves] };
             disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
             return disk;
         }

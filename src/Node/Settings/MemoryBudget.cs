@@ -1,0 +1,80 @@
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>Divides a node's memory among its consumers. None of the parts depends on the amount of data.</summary>
+/// <remarks>
+/// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
+/// memtables increase write amplification, while the OS page cache makes up for a smaller cache. The cache gets what remains.
+/// </remarks>
+internal sealed record MemoryBudget
+{
+    /// <summary>The code, the JIT compiler's data and the thread stacks of a node under load.</summary>
+    public const long RuntimeBytes = 112 * MiB;
+
+    private const long MiB = 1 << 20;
+    private const long MinimumCacheBytes = 8 * MiB;
+    private const int OpenFileLimit = 16_384;
+
+    /// <summary>The active memtable and those that may be waiting to be flushed.</summary>
+    private static readonly int MemtablesPerStore = 1 + new StorageOptions().ImmutableMemtableLimit;
+
+    /// <param name="settings">The total and the overrides.</param>
+    /// <param name="repair">Determines the size of the Merkle trees.</param>
+    /// <param name="stores">The number of stores.</param>
+    public MemoryBudget(MemorySettings settings, RepairSettings repair, int stores)
+    {
+        Settings = settings;
+        HeapBytes = Math.Clamp(TotalBytes / 8, 48 * MiB, 2048 * MiB);
+
+        // Each store copies its leaves to save them.
+        LeafBytes = repair.IsEnabled ? (2L * sizeof(ulong) * stores) << repair.LeafBits : 0;
+        var storage = TotalBytes - RuntimeBytes - HeapBytes - LeafBytes;
+        var memtables = MemtablesPerStore * stores;
+        MemtableBytes = settings.MemtableBytes ?? (int)Math.Clamp((storage * 2 / 3 / memtables) & -MiB, 4 * MiB, 64 * MiB);
+        KeyIndexMemtableBytes = (int)Math.Min(Math.Clamp(TotalBytes / 128 / stores, MiB, 16 * MiB), MemtableBytes / 4);
+        AllMemtableBytes = (long)memtables * (MemtableBytes + KeyIndexMemtableBytes);
+
+        var rest = Math.Max(storage - AllMemtableBytes, MinimumCacheBytes);
+        CacheBytes = settings.DataBlockBytes is { } blocks ? Math.Max(rest, blocks + Math.Max(rest / 8, MinimumCacheBytes)) : rest;
+    }
+
+    public MemorySettings Settings { get; }
+
+    public long TotalBytes => Settings.TotalBytes;
+
+    /// <summary>The managed heap, apart from the leaves. Not enforced: the limits on requests and queues bound the heap.</summary>
+    public long HeapBytes { get; }
+
+    public long LeafBytes { get; }
+
+    /// <summary>The size at which a store's memtable is flushed.</summary>
+    public int MemtableBytes { get; }
+
+    /// <summary>The size at which the memtable of a store's key index is flushed.</summary>
+    public int KeyIndexMemtableBytes { get; }
+
+    /// <summary>The size of all memtables when flushes are as far behind as they may be.</summary>
+    public long AllMemtableBytes { get; }
+
+    /// <summary>The capacity for data blocks, indexes and filters.</summary>
+    public long CacheBytes { get; }
+
+    /// <summary>The parts of the budget, named as in metrics.</summary>
+    public IReadOnlyList<(string Name, long Bytes)> Parts =>
+        [("runtime", RuntimeBytes), ("heap", HeapBytes), ("leaves", LeafBytes), ("memtables", AllMemtableBytes), ("cache", CacheBytes)];
+
+    /// <summary>A log-ready warning if overrides or the number of stores make the parts exceed the total; otherwise null.</summary>
+    public string? Warning => Parts.Sum(part => part.Bytes) is var needed && needed > TotalBytes
+        ? $"The node may use {needed / MiB} MiB of memory, but {MemorySettings.Key} is {TotalBytes / MiB} MiB. Raise it, or lower "
+            + "akkakv.storage.cache-bytes, akkakv.storage.memtable-bytes or akkakv.repair.leaves"
+        : null;
+
+    /// <summary>Creates the cache that all of the node's stores share.</summary>
+    /// <param name="descriptorLimit">The process's open file limit. By default, tables use at most a quarter of it.</param>
+    public StorageCache CreateCache(int descriptorLimit) =>
+        new(CacheBytes, Settings.OpenFiles ?? Math.Clamp(descriptorLimit / 4, 1, OpenFileLimit), Settings.DataBlockBytes);
+
+    public override string ToString() =>
+        $"{TotalBytes / MiB} MiB ({string.Join(", ", Parts.Select(part => $"{part.Name} {part.Bytes / MiB}"))})";
+}

@@ -1,0 +1,98 @@
+namespace AkkaKv.Storage;
+
+/// <summary>
+/// Bounds the memory and the file descriptors that stores use for reading. It holds data blocks, indexes, filters and open table files.
+/// Any number of stores can share one through <see cref="StorageOptions.Cache"/>. Thread-safe.
+/// </summary>
+/// <remarks>
+/// <para>The memory is outside the managed heap. It is allocated as the cache fills, and freed when the last store and its snapshots are
+/// closed.</para>
+/// <para>Indexes and filters take priority over data blocks, because reloading one costs as much as reading many blocks. They may use up to
+/// seven eighths of the capacity. Beyond that, filters are evicted before indexes that are in use. A read can briefly exceed either limit
+/// by the index, filter and file that it is using.</para>
+/// </remarks>
+public sealed class StorageCache
+{
+    /// <summary>The default for <see cref="OpenFileLimit"/>.</summary>
+    public const int DefaultOpenFileLimit = 4096;
+
+    /// <summary>Guards the table count.</summary>
+    private readonly Lock _gate = new();
+
+    private int _tables;
+    private long _lastTable;
+    private int _lastStore;
+
+    /// <summary>Creates an empty cache.</summary>
+    /// <param name="capacityBytes">The limit for data blocks, indexes and filters together.</param>
+    /// <param name="openFileLimit">The number of table files that stay open, at least 1.</param>
+    /// <param name="dataBlockBytes">
+    /// A fixed part of the capacity for data blocks, which leaves the rest to indexes and filters. By default, data blocks use all the
+    /// space that indexes and filters do not need.
+    /// </param>
+    public StorageCache(long capacityBytes, int openFileLimit = DefaultOpenFileLimit, long? dataBlockBytes = null)
+        : this(capacityBytes, openFileLimit, dataBlockBytes, blockSize: 4 << 10)
+    {
+    }
+
+    private StorageCache(long capacityBytes, int openFileLimit, long? dataBlockBytes, int blockSize)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(capacityBytes);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(openFileLimit);
+        if (dataBlockBytes < 0 || dataBlockBytes > capacityBytes)
+            throw new ArgumentOutOfRangeException(nameof(dataBlockBytes), dataBlockBytes, "The size must be from 0 to the capacity.");
+
+        CapacityBytes = capacityBytes;
+        Blocks = new BlockCache(dataBlockBytes ?? capacityBytes, blockSize);
+        Metadata = new ClockCache(capacityBytes - (dataBlockBytes ?? capacityBytes / 8));
+        Files = new ClockCache(openFileLimit);
+    }
+
+    /// <summary>The limit for data blocks, indexes and filters together, in bytes.</summary>
+    public long CapacityBytes { get; }
+
+    /// <summary>The size of the cached data blocks, indexes and filters, in bytes.</summary>
+    public long UsedBytes => Blocks.UsedBytes + Metadata.Used;
+
+    /// <summary>The number of table files that stay open. Other tables are reopened when they are read.</summary>
+    public int OpenFileLimit => (int)Files.Limit;
+
+    /// <summary>The number of table files that the cache holds open.</summary>
+    public int OpenFiles => (int)Files.Used;
+
+    internal BlockCache Blocks { get; }
+
+    /// <summary>The indexes and filters. Call <see cref="Rebalance"/> after changing it.</summary>
+    internal ClockCache Metadata { get; }
+
+    internal ClockCache Files { get; }
+
+    /// <summary>Returns the configured cache, or else a new one that does not limit indexes and filters.</summary>
+    internal static StorageCache For(StorageOptions options) =>
+        options.Cache ?? new StorageCache(long.MaxValue, DefaultOpenFileLimit, options.BlockCacheBytes, options.BlockBytes);
+
+    internal int NewStoreId() => Interlocked.Increment(ref _lastStore);
+
+    /// <summary>Returns the new table's ID.</summary>
+    internal long AddTable()
+    {
+        lock (_gate)
+        {
+            _tables++;
+            return ++_lastTable;
+        }
+    }
+
+    /// <summary>Every user of the block cache holds a table, so without tables its memory can be freed.</summary>
+    internal void RemoveTable()
+    {
+        lock (_gate)
+        {
+            if (--_tables == 0)
+                Blocks.Clear();
+        }
+    }
+
+    /// <summary>Gives data blocks the space that indexes and filters do not use.</summary>
+    internal void Rebalance() => Blocks.Resize(CapacityBytes - Math.Min(Metadata.Used, Metadata.Limit));
+}

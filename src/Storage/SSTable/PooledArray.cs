@@ -1,0 +1,29 @@
+using System.Buffers;
+
+namespace AkkaKv.Storage;
+
+/// <summary>A growable scratch array from the shared pool. Mutable, so it must not be copied. The default value is empty.</summary>
+internal struct PooledArray
+{
+    private byte[]? _array;
+
+    /// <summary>Returns uninitialized bytes, and invalidates those returned earlier.</summary>
+    public ArraySegment<byte> Reserve(int bytes)
+    {
+        if (_array is null || _array.Length < bytes)
+        {
+            Return();
+            _array = ArrayPool<byte>.Shared.Rent(bytes);
+        }
+
+        return new ArraySegment<byte>(_array, 0, bytes);
+    }
+
+    public void Return()
+    {
+        if (_array is not { } array)
+            return;
+        _array = null;
+        ArrayPool<byte>.Shared.Return(array);
+    }
+}

@@ -1,0 +1,71 @@
+namespace AkkaKv.Node.Tests;
+
+public sealed class MemoryBudgetTests
+{
+    private const long MiB = 1 << 20;
+
+    [Theory]
+    [InlineData(128, 256)]
+    [InlineData(512, 384)]
+    [InlineData(2_048, 1_024)]
+    [InlineData(65_536, 16_384)]
+    public void Default_budget_should_follow_the_available_memory(long available, long expected) =>
+        Assert.Equal(expected * MiB, MemorySettings.AutomaticBytes(available * MiB));
+
+    [Theory]
+    [InlineData("256MiB", 1)]
+    [InlineData("512MB", 1)]
+    [InlineData("512MiB", 8)]
+    [InlineData("4GiB", 16)]
+    [InlineData("1TiB", 8)]
+    public void Parts_should_add_up_to_the_budget(string total, int stores)
+    {
+        var budget = Budget($"memory = {total}", stores);
+
+        Assert.Equal(budget.TotalBytes, budget.Parts.Sum(part => part.Bytes));
+        Assert.Null(budget.Warning);
+    }
+
+    [Theory]
+    [InlineData("512MB", 1)]
+    [InlineData("4GiB", 8)]
+    public void Memtables_should_have_their_full_size_where_the_budget_allows(string total, int stores) =>
+        Assert.Equal(64 * MiB, Budget($"memory = {total}", stores).MemtableBytes);
+
+    [Fact]
+    public void Percentage_should_be_of_the_available_memory()
+    {
+        Assert.Equal(Math.Max(256 * MiB, MemorySettings.AvailableBytes / 2), Settings("memory = 50%").MemoryBytes);
+        Assert.Equal(256 * MiB, Settings("memory = 0.001%").MemoryBytes);
+    }
+
+    [Fact]
+    public void Storage_settings_should_override_the_budget()
+    {
+        const string Overrides = "memory = 512MiB, storage { memtable-bytes = 128MiB, cache-bytes = 1GiB, open-files = 7 }";
+        var (settings, budget) = (Settings(Overrides), Budget(Overrides, stores: 2));
+
+        Assert.Equal((128 * MiB, 128 * MiB, 1_024 * MiB), (budget.MemtableBytes, settings.MemtableBytes, settings.BlockCacheBytes));
+        Assert.True(budget.CacheBytes > settings.BlockCacheBytes, "indexes and filters need space too");
+        Assert.Equal(7, budget.CreateCache(descriptorLimit: 1_024).OpenFileLimit);
+        Assert.Contains("akkakv.memory is 512 MiB", budget.Warning);
+    }
+
+    [Theory]
+    [InlineData(1_024, 256)]
+    [InlineData(int.MaxValue, 16_384)]
+    public void Tables_should_leave_most_file_descriptors_to_connections(int limit, int expected) =>
+        Assert.Equal(expected, Budget("", stores: 1).CreateCache(limit).OpenFileLimit);
+
+    [Fact]
+    public void Budget_above_the_available_memory_should_cause_a_warning() =>
+        Assert.Contains(Settings("memory = 16TiB").Warnings, warning => warning.Contains("akkakv.memory is 16777216 MiB"));
+
+    private static NodeSettings Settings(string text) => NodeSettings.FromHocon($"akkakv.node.name = n1\nakkakv {{ {text} }}");
+
+    private static MemoryBudget Budget(string text, int stores)
+    {
+        var settings = Settings(text);
+        return new MemoryBudget(settings.Memory, settings.Repair, stores);
+    }
+}
