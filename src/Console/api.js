@@ -84,13 +84,21 @@ const hex = byte => byte.toString(16).padStart(2, '0');
 
 export const explain = async key => (await send('GET', 'cluster/explain', { query: { key: encoded(key) } })).json();
 
-/** Returns a page of keys with their version counts, and the next page's cursor (null after the last page). */
-export async function list(prefix, cursor, signal) {
-  const response = await send('GET', 'kv', { query: { prefix: prefix ? text(prefix) : null, values: false, cursor, limit: 1000 }, signal });
+/**
+ * Returns a page of keys with their version counts, and the next page's cursor (null after the last page).
+ * @param position In key order, the previous page's cursor or the key to start from. In token order, only the cursor.
+ */
+export async function list(prefix, order, { cursor, from }, signal) {
+  // Older nodes reject the order parameter, and token order is the default.
+  const query = texts({ order: order === 'key' ? order : null, prefix: prefix || null, from, values: false, cursor, limit: 1000 });
+  const response = await send('GET', 'kv', { query, signal });
   const lines = (await response.text()).split('\n').filter(line => line !== '');
   const rows = lines.map(line => JSON.parse(line)).map(row => ({ key: keyOf(row), versions: row.siblings?.length ?? 1 }));
   return { rows, cursor: response.headers.get('X-AkkaKv-Cursor') };
 }
+
+/** True if a listing failed only because key order is unavailable: the indexes are being built, or a node runs an older release. */
+export const isOrderUnavailable = error => error.error === 'IndexNotReady' || error.message.includes("parameter 'order'");
 
 /** Returns a key's versions and the context that supersedes exactly those. Unlike GET, this route includes content types. */
 export async function read(key) {

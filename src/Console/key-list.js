@@ -1,4 +1,4 @@
-// Lists keys by prefix. Keys are not indexed, so a listing scans the cluster: it is debounced and loads a bounded number of keys.
+// Lists keys by prefix, a bounded number at a time. It reads them in key order, or scans the cluster if the key indexes are unavailable.
 
 import * as api from './api.js';
 import { h, patch } from './dom.js';
@@ -7,6 +7,10 @@ import { linkTo } from './routes.js';
 
 const PAUSE = 300;
 const KEYS_AT_ONCE = 2000;
+const PAGES_AT_ONCE = 10;
+
+/** In key order, the rest of a folder with this many keys is skipped, so that it cannot hide the entries after it. */
+const FOLDER_KEYS = 1000;
 const ROWS = 500;
 const SEPARATOR = /[/:]/;
 
@@ -17,8 +21,12 @@ export class KeyList {
   /** The loaded keys, each with its version count. */
   #rows = [];
 
-  /** The cursor of the next page; null after the last page. */
-  #cursor = null;
+  /** Where the next page starts; null after the last page. */
+  #next = null;
+  #order = 'key';
+
+  /** The folders whose remaining keys were skipped. */
+  #skipped = new Set();
   #isReading = false;
   #error = '';
   #reading = new AbortController();
@@ -56,7 +64,7 @@ export class KeyList {
       this.#rows = this.#rows.filter(({ key }) => key.text?.startsWith(prefix));
       this.#draw();
     } else {
-      [this.#rows, this.#cursor] = [[], null];
+      this.#restart('key');
       this.#read();
     }
   }
@@ -73,21 +81,32 @@ export class KeyList {
     this.#timer = setTimeout(() => location.replace(linkTo('keys', { prefix: this.#input.value })), PAUSE);
   }
 
+  #restart(order) {
+    [this.#rows, this.#next, this.#order, this.#skipped] = [[], {}, order, new Set()];
+  }
+
   async #read() {
     this.#reading.abort();
     const { signal } = this.#reading = new AbortController();
     [this.#isReading, this.#error] = [true, ''];
-    const limit = this.#rows.length + KEYS_AT_ONCE;
+    const limit = this.#unskipped + KEYS_AT_ONCE;
     try {
-      do {
+      // A scan can return many empty pages before it finds a key.
+      const isEnough = pages => this.#unskipped >= limit || (this.#order === 'key' && pages >= PAGES_AT_ONCE);
+      for (let pages = 0; this.#next !== null && !isEnough(pages); pages++) {
         this.#draw();
-        const page = await api.list(this.#prefix, this.#cursor, signal);
+        const page = await api.list(this.#prefix, this.#order, this.#next, signal);
         if (signal.aborted) return;
         this.#rows.push(...page.rows);
-        this.#cursor = page.cursor;
-      } while (this.#cursor !== null && this.#rows.length < limit);
+        this.#next = page.cursor === null ? null : this.#skipFolder(page.rows.at(-1)) ?? { cursor: page.cursor };
+      }
     } catch (error) {
       if (signal.aborted) return;
+      if (this.#order === 'key' && api.isOrderUnavailable(error)) {
+        this.#restart('token');
+        return this.#read();
+      }
+
       this.#error = error.message;
     }
 
@@ -95,36 +114,56 @@ export class KeyList {
     this.#draw();
   }
 
+  /** If a page ends inside a large folder, returns the position after that folder; otherwise null. */
+  #skipFolder(last) {
+    const name = this.#order === 'key' && last ? this.#folderOf(last.key) : null;
+    if (name === null || this.#rows.filter(({ key }) => key.text?.startsWith(name)).length < FOLDER_KEYS) return null;
+    this.#skipped.add(name);
+    return { from: name.slice(0, -1) + String.fromCharCode(name.charCodeAt(name.length - 1) + 1) };
+  }
+
+  /** The number of loaded keys outside the skipped folders. */
+  get #unskipped() {
+    return this.#rows.filter(({ key }) => !this.#skipped.has(this.#folderOf(key))).length;
+  }
+
   #draw() {
     const [folders, keys] = this.#sorted();
-    // Keys arrive in token order, so any folder may have more of them until the listing is complete.
-    const tally = amount => `${number(amount)}${this.#isComplete ? '' : '+'}`;
+    const tally = (amount, isExact) => `${number(amount)}${isExact ? '' : '+'}`;
+    // In key order, only a skipped folder and the last one can have more keys. In token order, any folder can.
+    const open = this.#isAtEnd || this.#rows.length === 0 ? null : this.#folderOf(this.#rows.at(-1).key);
+    const isWhole = name => !this.#skipped.has(name) && (this.#order === 'key' ? name !== open : this.#isAtEnd);
     patch(this.#crumb,
       this.#prefix === '' ? h('span', {}, 'All keys') : h('a', { href: linkTo('keys') }, 'All keys'),
       h('span', {}, this.#howMany()));
     patch(this.#list,
-      folders.map(([name, { total, toMerge }]) =>
-        entry(linkTo('keys', { prefix: name }), name, false, toMerge > 0 && `${tally(toMerge)} to merge`, tally(total))),
+      folders.map(([name, { total, toMerge }]) => entry(linkTo('keys', { prefix: name }), name, false,
+        toMerge > 0 && `${tally(toMerge, isWhole(name))} to merge`, tally(total, isWhole(name)))),
       keys.slice(0, ROWS).map(({ key, versions }) => {
         const address = linkTo('keys', { prefix: this.#prefix, key: key.text, base64: key.base64 });
         return entry(address, api.nameOf(key), api.idOf(key) === this.#chosen, versions > 1 && `${versions} versions`);
       }),
       this.#isEmpty && h('li', { class: 'dim' }, this.#prefix === '' ? 'No keys yet.' : 'No keys match this prefix.'),
-      keys.length > ROWS && h('li', { class: 'dim' }, `${tally(keys.length - ROWS)} more. Type a longer prefix to narrow the list.`));
-    this.#more.hidden = this.#cursor === null || this.#isReading;
+      keys.length > ROWS
+        && h('li', { class: 'dim' }, `${tally(keys.length - ROWS, this.#isAtEnd)} more. Type a longer prefix to narrow the list.`));
+    this.#more.hidden = this.#next === null || this.#isReading;
+  }
+
+  get #isAtEnd() {
+    return this.#next === null && !this.#isReading && this.#error === '';
   }
 
   get #isComplete() {
-    return this.#cursor === null && !this.#isReading && this.#error === '';
+    return this.#isAtEnd && this.#skipped.size === 0;
   }
 
   get #isEmpty() {
-    return this.#rows.length === 0 && !this.#isReading && this.#error === '';
+    return this.#rows.length === 0 && this.#isAtEnd;
   }
 
   #howMany() {
     const keys = count(this.#rows.length, 'key');
-    return this.#error || (this.#isReading ? `${keys} so far` : this.#cursor === null ? keys : `first ${keys} only`);
+    return this.#error || (this.#isReading ? `${keys} so far` : this.#isComplete ? keys : `${keys} loaded`);
   }
 
   /** Groups keys into folders by their prefix up to the next separator. */
@@ -137,7 +176,7 @@ export class KeyList {
       folders.set(name, { total: folder.total + 1, toMerge: folder.toMerge + (versions > 1 ? 1 : 0) });
     }
 
-    for (const [name, { total }] of folders) if (total === 1 && this.#cursor === null) folders.delete(name);
+    for (const [name, { total }] of folders) if (total === 1 && this.#next === null) folders.delete(name);
     const keys = this.#rows.filter(({ key }) => !folders.has(this.#folderOf(key)));
     return [
       [...folders].sort(([one], [other]) => byName(one, other)),

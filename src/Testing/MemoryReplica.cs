@@ -83,6 +83,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         Acquire acquire => Acquire(acquire),
         Release release => Release(release),
         WriteRequest write => Write(write),
+        ListKeys list => Page(list),
         Scan scan => Page(scan),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
@@ -206,6 +207,23 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         }
 
         return new ScanPage(rows.ToImmutable(), default);
+    }
+
+    private KeyPage Page(ListKeys list)
+    {
+        var (range, now) = (KeyBounds.Of(list), cluster.Time.GetUtcNow());
+        var rows = _rows.Where(row => range.Contains(row.Key) && !row.Record!.IsDeletedAt(now))
+            .OrderBy(row => row.Key, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare))
+            .Take(list.Limit + 1)
+            .ToList();
+        return new KeyPage([.. rows.Take(list.Limit).Select(Listed)], rows.Count > list.Limit ? rows[^1].Key : default);
+
+        ScanRow Listed(MemoryRow row)
+        {
+            var found = Found(row);
+            if (list.OmitsValues) found = found with { Versions = [.. found.Versions.Select(version => version with { Value = default })] };
+            return new ScanRow(row.Key, found);
+        }
     }
 
     private Found Found(MemoryRow row)

@@ -143,20 +143,24 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
-    public async Task Folder_count_should_be_a_lower_bound_until_all_keys_are_loaded()
+    public async Task Large_folder_should_show_a_lower_bound_and_not_hide_the_folders_after_it()
     {
-        foreach (var batch in Enumerable.Range(0, 3100).Chunk(100))
+        foreach (var batch in Enumerable.Range(0, 3100).Select(number => $"user/{number}").Concat(["users/1", "users/2"]).Chunk(100))
         {
-            var writes = batch.Select(number => new { key = $"user/{number}", value = "x" });
+            var writes = batch.Select(key => new { key, value = "x" });
             await Http.PostAsync("/kv:put?w=all", System.Text.Json.JsonSerializer.Serialize(new { writes }));
         }
 
         await using var page = await browser.OpenAsync(Cluster[0], "keys?prefix=user");
-        var folder = page.Tab.Locator(".key-list li a");
-        await page.Button("Load more keys").WaitForAsync();
-        await ConsolePage.SeesAsync(folder, "+");
+        var folders = page.Tab.Locator(".key-list li a");
+        await Assertions.Expect(folders).ToHaveCountAsync(2);
+        await ConsolePage.SeesAsync(folders.First, "+");
+        await Assertions.Expect(folders.Last).ToHaveTextAsync("users/2");
+
+        await folders.First.ClickAsync();
         await page.Button("Load more keys").ClickAsync();
-        await Assertions.Expect(folder).ToHaveTextAsync("user/3,100");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".key-list .crumb"), "3,100 keys");
+        await Assertions.Expect(page.Button("Load more keys")).ToBeHiddenAsync();
     }
 
     [BrowserFact]

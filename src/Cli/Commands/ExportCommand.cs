@@ -20,7 +20,7 @@ internal static class ExportCommand
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
         var prefix = new Option<string>("--prefix") { Description = "Export only keys with this prefix", HelpName = "TEXT" };
-        var sort = new Option<bool>("--sort") { Description = "Sort by key in byte order (loads all records into memory)" };
+        var sort = new Option<bool>("--sort") { Description = "Sort by key in byte order" };
         var siblings = new Option<string>("--siblings")
         {
             Description = "Export all siblings (JSON only) or only the first",
@@ -43,14 +43,16 @@ internal static class ExportCommand
             var path = parsed.GetValue(file);
             var recordFormat = RecordFormatOptions.Read(parsed, format, separator) ?? NamedFormat.Of(path);
             using var connection = client.Connect(parsed, terminal);
+            var query = new KeyQuery { Prefix = parsed.GetValue(prefix) ?? "" };
             var exporter = new Exporter(connection, parsed.GetValue(page), client.TimeoutOf(parsed))
             {
-                Prefix = parsed.GetValue(prefix) ?? "",
+                Query = query,
+                Order = parsed.GetValue(sort) ? ListingOrder.KeyOrSorted
+                    : query.Prefix.Length > 0 ? ListingOrder.KeyOrToken
+                    : ListingOrder.Token,
                 SkipsLeases = true,
             };
             var rows = exporter.ReadAllAsync(cancellationToken);
-            if (parsed.GetValue(sort))
-                rows = SortAsync(rows);
 
             // CSV and TSV can reject a row, so buffer them to avoid partial output.
             await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);
@@ -78,20 +80,10 @@ internal static class ExportCommand
     {
         if (exporter.SkippedLeases is > 0 and var leases)
             yield return $"Skipped {leases:N0} {(leases == 1 ? "lock" : "locks")}. Locks are not exported.";
-        else if (writer.Rows == 0 && exporter.Prefix.Length > 0)
+        else if (writer.Rows == 0 && exporter.Query.Prefix.Length > 0)
             yield return "No keys match the prefix. Prefixes are case-sensitive and do not support wildcards.";
         foreach (var warning in writer.Warnings)
             yield return warning;
-    }
-
-    private static async IAsyncEnumerable<KvRow> SortAsync(IAsyncEnumerable<KvRow> rows)
-    {
-        var all = new List<KvRow>();
-        await foreach (var row in rows)
-            all.Add(row);
-        all.Sort((left, right) => left.Key.AsSpan().SequenceCompareTo(right.Key));
-        foreach (var row in all)
-            yield return row;
     }
 
     private static async Task<RowWriter> WriteAllAsync(IAsyncEnumerable<KvRow> rows, Stream stream, RecordFormat format, bool takeFirst)

@@ -15,13 +15,13 @@ internal sealed class KeyArgument
     private readonly Option<bool> _isBase64 = new("--key64") { Description = "KEY is base64, for keys that are not text" };
 
     /// <param name="command">The command.</param>
-    /// <param name="takesSeveral">Whether more than one key may be given.</param>
+    /// <param name="takesSeveral">Whether any number of keys may be given. The command must then check for none.</param>
     public KeyArgument(Command command, bool takesSeveral = false)
     {
         _keys = new Argument<string[]>("KEY")
         {
             Description = "1 to 1,024 bytes of UTF-8" + (takesSeveral ? "; several keys are processed in order" : ""),
-            Arity = takesSeveral ? ArgumentArity.OneOrMore : ArgumentArity.ExactlyOne,
+            Arity = takesSeveral ? ArgumentArity.ZeroOrMore : ArgumentArity.ExactlyOne,
             // The default parser cannot bind an argument of arity one to an array.
             CustomParser = result => [.. result.Tokens.Select(token => token.Value)],
         };
@@ -29,12 +29,14 @@ internal sealed class KeyArgument
         command.Add(_isBase64);
     }
 
+    public bool IsBase64(ParseResult parsed) => parsed.GetValue(_isBase64);
+
     /// <exception cref="CliException">The argument is not a valid key.</exception>
     public byte[] Read(ParseResult parsed) => ReadAll(parsed)[0];
 
     /// <exception cref="CliException">An argument is not a valid key.</exception>
     public IReadOnlyList<byte[]> ReadAll(ParseResult parsed) =>
-        [.. parsed.GetRequiredValue(_keys).Select(text => Read(text, parsed.GetValue(_isBase64)))];
+        [.. (parsed.GetValue(_keys) ?? []).Select(text => Read(text, IsBase64(parsed)))];
 
     /// <summary>Returns the arguments that specify this key on a command line.</summary>
     public static IEnumerable<string> WordsFor(byte[] key) =>

@@ -9,13 +9,16 @@ internal static class ListCommand
     private const int PageRows = 1000;
 
     private const string Description =
-        "List keys, optionally by prefix. Prints one key per line, unsorted. Every partition is scanned, so the time depends on the size "
-        + "of the cluster, not on the number of matches.";
+        "List keys in byte order, optionally by prefix and range. Prints one key per line. While the nodes' key indexes are unavailable, "
+        + "it prints a warning and lists the keys unsorted.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("list", Description);
         var prefix = new Argument<string?>("PREFIX") { Description = "Key prefix [default: all keys]", Arity = ArgumentArity.ZeroOrOne };
+        var from = new Option<string?>("--from") { Description = "Start at this key (inclusive)", HelpName = "KEY" };
+        var until = new Option<string?>("--until") { Description = "Stop before this key (exclusive)", HelpName = "KEY" };
+        var quorum = QuorumOption.Create("--r", "-r", "Replicas that must respond for each key");
         var values = new Option<bool>("--values") { Description = "Also print each value, after a tab" };
         var limit = new Option<long?>("--limit")
         {
@@ -30,8 +33,11 @@ internal static class ListCommand
             },
         };
         command.Add(prefix);
+        command.Add(from);
+        command.Add(until);
         command.Add(values);
         command.Add(limit);
+        command.Add(quorum);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each page, including retries");
 
         command.SetAction(async (parsed, cancellationToken) =>
@@ -40,15 +46,23 @@ internal static class ListCommand
             using var connection = client.Connect(parsed, terminal);
             var keys = new Exporter(connection, (int)Math.Min(left, PageRows), client.TimeoutOf(parsed))
             {
-                Prefix = wanted,
-                OmitsValues = !parsed.GetValue(values),
+                Query = new KeyQuery
+                {
+                    Prefix = wanted,
+                    From = parsed.GetValue(from),
+                    Until = parsed.GetValue(until),
+                    Quorum = parsed.GetValue(quorum),
+                    OmitsValues = !parsed.GetValue(values),
+                },
+                Order = ListingOrder.KeyOrToken,
+                OnScan = reason => terminal.Warn("The keys that follow are unsorted, and listing them scans the whole cluster.", reason),
             };
             var listed = 0L;
             await foreach (var row in keys.ReadAllAsync(cancellationToken))
             {
                 if (client.IsJson(parsed))
                     terminal.WriteJsonLine(row.WriteTo);
-                else if (keys.OmitsValues)
+                else if (keys.Query.OmitsValues)
                     terminal.WriteLine(Text(row.Key));
                 else
                     WriteValues(row, terminal);
@@ -57,16 +71,17 @@ internal static class ListCommand
             }
 
             if (listed == 0 && !client.IsJson(parsed))
-                await terminal.Error.WriteLineAsync(Nothing(wanted));
+                await terminal.Error.WriteLineAsync(Nothing(keys.Query));
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    private static string Nothing(string prefix) =>
-        prefix.Length == 0 ? "There are no keys."
-        : $"No key begins with {KvJson.Display(Encoding.UTF8.GetBytes(prefix))}."
-            + (prefix.EndsWith('*') ? " Prefixes do not support wildcards; omit the *." : "");
+    private static string Nothing(KeyQuery query) =>
+        (query.From ?? query.Until) is not null ? "No keys are in this range. --from and --until are whole keys, including the prefix."
+        : query.Prefix.Length == 0 ? "There are no keys."
+        : $"No key begins with {KvJson.Display(Encoding.UTF8.GetBytes(query.Prefix))}."
+            + (query.Prefix.EndsWith('*') ? " Prefixes do not support wildcards; omit the *." : "");
 
     /// <summary>Writes one line per value. A key has several values if it has unmerged siblings.</summary>
     private static void WriteValues(KvRow row, Terminal terminal)

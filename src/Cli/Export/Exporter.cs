@@ -8,6 +8,10 @@ namespace AkkaKv.Cli;
 /// Reads the cluster's keys page by page. Rows are returned only after their entire page has arrived. A failed page is retried on the next
 /// server.
 /// </summary>
+/// <remarks>
+/// The key indexes can become unavailable in the middle of a listing, for example during a rolling upgrade. The listing then continues as a
+/// scan that skips the keys up to the last one returned, so every key still appears once.
+/// </remarks>
 internal sealed class Exporter
 {
     private readonly KvClient _client;
@@ -21,11 +25,12 @@ internal sealed class Exporter
         _timeout = timeout;
     }
 
-    /// <summary>Only keys that begin with this text are read; empty for all.</summary>
-    public string Prefix { get; init; } = "";
+    public KeyQuery Query { get; init; } = new();
 
-    /// <summary>True to read keys without their values.</summary>
-    public bool OmitsValues { get; init; }
+    public ListingOrder Order { get; init; }
+
+    /// <summary>Called with the reason before a listing in key order continues as a scan.</summary>
+    public Action<string>? OnScan { get; init; }
 
     /// <summary>True to skip held leases. An imported lease would become a permanent value that blocks its lock.</summary>
     public bool SkipsLeases { get; init; }
@@ -35,30 +40,80 @@ internal sealed class Exporter
     /// <exception cref="CliException">The prefix is too long, or a page could not be read.</exception>
     public async IAsyncEnumerable<KvRow> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var prefix = Encoding.UTF8.GetBytes(Prefix);
+        var prefix = Encoding.UTF8.GetBytes(Query.Prefix);
         if (prefix.Length > KeyArgument.LimitBytes)
             throw CliException.Usage($"The prefix exceeds the maximum key length of {KeyArgument.LimitBytes:N0} bytes.");
+        await foreach (var row in ReadRowsAsync(cancellationToken))
+        {
+            // Nodes of earlier releases include reserved keys and may ignore the prefix.
+            if (ReservedKeys.Contains(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
+                continue;
+            if (SkipsLeases && row.Versions is [{ ContentType: Acquire.ListedContentType }])
+                SkippedLeases++;
+            else
+                yield return row;
+        }
+    }
+
+    private async IAsyncEnumerable<KvRow> ReadRowsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        byte[] last = [];
+        for (string? cursor = null; Order != ListingOrder.Token;)
+        {
+            var response = await ReadIndexedPageAsync(cursor, cancellationToken);
+            if (response.WhyUnordered() is { } reason)
+            {
+                if (Order == ListingOrder.Key || Query.NeedsIndex)
+                    throw new CliException(ExitCode.Unavailable, reason, error: nameof(IndexNotReady));
+                OnScan?.Invoke(reason);
+                break;
+            }
+
+            foreach (var row in RowsOf(response))
+            {
+                last = row.Key;
+                yield return row;
+            }
+
+            cursor = response.Cursor;
+            if (cursor is null)
+                yield break;
+        }
+
+        var rest = ScanAsync(cancellationToken).Where(row => row.Key.AsSpan().SequenceCompareTo(last) > 0);
+        if (Order == ListingOrder.KeyOrSorted)
+            rest = rest.OrderBy(row => row.Key, Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right)));
+        await foreach (var row in rest.WithCancellation(cancellationToken))
+            yield return row;
+    }
+
+    /// <summary>Requests a page in key order. During a rolling upgrade, only some of the servers can provide one.</summary>
+    private async Task<KvResponse> ReadIndexedPageAsync(string? cursor, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Query, inKeyOrder: true), _timeout, cancellationToken);
+            if (attempt >= _client.ServerCount || response.WhyUnordered() is null)
+                return response;
+        }
+    }
+
+    private async IAsyncEnumerable<KvRow> ScanAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         string? cursor = null;
         do
         {
-            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Prefix, OmitsValues), _timeout, cancellationToken);
-            if (!response.IsSuccess)
-                throw response.ToException();
-            foreach (var row in SplitLines(response.Body).Select(line => Parse(line, response, OmitsValues)))
-            {
-                // Nodes of earlier releases include reserved keys and may ignore the prefix.
-                if (ReservedKeys.Contains(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
-                    continue;
-                if (SkipsLeases && row.Versions is [{ ContentType: Acquire.ListedContentType }])
-                    SkippedLeases++;
-                else
-                    yield return row;
-            }
-
+            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Query), _timeout, cancellationToken);
+            foreach (var row in RowsOf(response))
+                yield return row;
             cursor = response.Cursor;
         }
         while (cursor is not null);
     }
+
+    private IEnumerable<KvRow> RowsOf(KvResponse response) => response.IsSuccess
+        ? SplitLines(response.Body).Select(line => Parse(line, response, Query.OmitsValues))
+        : throw response.ToException();
 
     private static IEnumerable<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> body)
     {

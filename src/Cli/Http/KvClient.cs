@@ -49,6 +49,8 @@ internal sealed class KvClient : IDisposable
         };
     }
 
+    public int ServerCount => _servers.Count;
+
     /// <summary>
     /// Tries each server once, in order, until one succeeds. If none does, returns the first response. Use this for requests whose response
     /// differs between nodes.

@@ -80,15 +80,19 @@ internal sealed record KvRequest
         Headers = context is null ? [] : [(HeaderNames.Context, context)],
     };
 
-    /// <summary>Requests a page of keys. Older nodes reject the last two parameters, so they are sent only when needed.</summary>
-    public static KvRequest Page(int limit, string? cursor, string prefix = "", bool omitsValues = false) => new()
+    /// <summary>Requests a page of keys. Older nodes reject unknown parameters, so each is sent only when needed.</summary>
+    public static KvRequest Page(int limit, string? cursor, KeyQuery? query = null, bool inKeyOrder = false) => new()
     {
         Method = HttpMethod.Get,
         AttemptLimit = TimeSpan.FromSeconds(30),
-        Target = string.Create(CultureInfo.InvariantCulture, $"/kv?limit={limit}")
-            + (prefix.Length == 0 ? "" : "&prefix=" + PercentEncode(Encoding.UTF8.GetBytes(prefix)))
-            + (omitsValues ? "&values=false" : "")
-            + (cursor is null ? "" : "&cursor=" + PercentEncode(Encoding.UTF8.GetBytes(cursor))),
+        Target = string.Create(CultureInfo.InvariantCulture, $"/kv?limit={limit}") + QueryOf(
+            ("order", inKeyOrder ? "key" : null),
+            ("prefix", query is { Prefix.Length: > 0 } ? query.Prefix : null),
+            ("from", query?.From),
+            ("until", query?.Until),
+            ("r", query?.Quorum),
+            ("values", query is { OmitsValues: true } ? "false" : null),
+            ("cursor", cursor)),
     };
 
     /// <param name="withStatistics">Whether to include each member's statistics.</param>
@@ -129,17 +133,21 @@ internal sealed record KvRequest
     private static string TargetOf(ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters) =>
         TargetOf("/kv", key, parameters);
 
-    private static string TargetOf(string path, ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters)
+    /// <summary>The key is in the query, because a path cannot carry every key (NUL, and the keys "." and "..").</summary>
+    private static string TargetOf(string path, ReadOnlySpan<byte> key, params ReadOnlySpan<(string Name, string? Value)> parameters) =>
+        $"{path}?key={PercentEncode(key)}{QueryOf(parameters)}";
+
+    /// <summary>Formats the parameters that have a value, each with a leading ampersand.</summary>
+    private static string QueryOf(params ReadOnlySpan<(string Name, string? Value)> parameters)
     {
-        // The key is in the query, because a path cannot carry every key (NUL, and the keys "." and "..").
-        var target = new StringBuilder(path).Append("?key=").Append(PercentEncode(key));
+        var query = new StringBuilder();
         foreach (var (name, value) in parameters)
         {
             if (value is not null)
-                target.Append('&').Append(name).Append('=').Append(PercentEncode(Encoding.UTF8.GetBytes(value)));
+                query.Append('&').Append(name).Append('=').Append(PercentEncode(Encoding.UTF8.GetBytes(value)));
         }
 
-        return target.ToString();
+        return query.ToString();
     }
 
     private static string PercentEncode(ReadOnlySpan<byte> bytes)

@@ -39,8 +39,9 @@ internal sealed class KvResponse
 
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
-    /// <summary>True if a retry on this or another server might succeed.</summary>
-    public bool IsWorthRetrying => (int)Status >= 500 || Status == HttpStatusCode.TooManyRequests;
+    /// <summary>True if a retry on this or another server might succeed soon. Building an index takes too long to wait for.</summary>
+    public bool IsWorthRetrying =>
+        ((int)Status >= 500 && ReadError()?.Error != nameof(Protocol.IndexNotReady)) || Status == HttpStatusCode.TooManyRequests;
 
     /// <summary>The error in the body, or a description of the response if it did not come from an AkkaKv node.</summary>
     public (string Error, string Message) Error =>
@@ -61,6 +62,16 @@ internal sealed class KvResponse
     public ulong? StampToExceed() => ReadError() is not { Error: "StaleWrite" } error ? null
         : ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp) ? stamp
         : 0;
+
+    /// <summary>Why the node cannot list keys in key order; null if this response has another meaning.</summary>
+    public string? WhyUnordered() => IsSuccess ? null : ReadError() switch
+    {
+        { Error: nameof(Protocol.IndexNotReady) } error => error.Message,
+        // Older releases reject the first parameter that they do not know.
+        { Error: nameof(Protocol.BadRequest) } error when error.Message.Contains("parameter 'order'", StringComparison.Ordinal) =>
+            new Protocol.IndexNotReady($"{Server.Authority} runs an older release").Message,
+        _ => null,
+    };
 
     /// <summary>Writes the values that a program needs for a conditional write.</summary>
     public void WriteTokens(Utf8JsonWriter writer)

@@ -14,6 +14,9 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
 {
     public bool HasSiblings => Versions.Count > 1;
 
+    /// <summary>The ETag, without quotes. Only listings in key order have one.</summary>
+    public string? ETag { get; init; }
+
     /// <exception cref="FormatException">The text is not a row in the format of the HTTP API.</exception>
     /// <param name="json">One row.</param>
     /// <param name="omitsValues">True if only keys were requested, so values may be missing.</param>
@@ -38,7 +41,8 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
         var versions = row.TryGetProperty("siblings", out var siblings)
             ? siblings.EnumerateArray().Select(version => ReadVersion(version, omitsValues)).ToList()
             : [ReadVersion(row, omitsValues)];
-        return versions.Count > 0 ? new KvRow(key, versions) : throw new FormatException("\"siblings\" is empty");
+        var etag = row.TryGetProperty("etag", out var text) ? text.GetString() : null;
+        return versions.Count > 0 ? new KvRow(key, versions) { ETag = etag } : throw new FormatException("\"siblings\" is empty");
     }
 
     public void WriteTo(Utf8JsonWriter writer)

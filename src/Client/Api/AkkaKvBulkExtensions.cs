@@ -48,8 +48,8 @@ public static class AkkaKvBulkExtensions
             new BulkPut(client).RunAsync(values, options, cancellationToken);
 
         /// <summary>
-        /// Returns each key with the prefix once, in no particular order. This scans the whole cluster, so use it in background jobs, not
-        /// to serve requests.
+        /// Returns each key with the prefix once, in no particular order. Unless few keys match, this scans the whole cluster. To serve
+        /// requests, use <c>ListAsync</c>.
         /// </summary>
         /// <exception cref="AkkaKvException">The scan failed, or a value is not a valid <typeparamref name="T"/>.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(string prefix, CancellationToken cancellationToken = default) =>

@@ -23,6 +23,7 @@ internal sealed class RequestSender(ClientLoop loop)
     {
         ClientRequest one => BeginAsync<ClientReply>(one, throws: false, cancellationToken, span)!,
         MultiRequest several => SendAllAsync(several, cancellationToken),
+        ListKeys list => ListAsync(list, span, cancellationToken),
         Scan scan => loop.SendAsync<ClientReply>(
             MessageKind.Scan, ProtocolCodec.Encode(scan), StartTokenOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
         null => throw new ArgumentNullException(nameof(request)),
@@ -65,6 +66,19 @@ internal sealed class RequestSender(ClientLoop loop)
     /// <summary>The token at which the page starts. A cursor is a row key, which begins with a token.</summary>
     private static Token StartTokenOf(Scan scan) =>
         BinaryPrimitives.TryReadUInt64BigEndian(scan.Cursor.Span, out var token) ? new Token(token) : default;
+
+    /// <summary>Any node can coordinate a listing, so a random token spreads the load.</summary>
+    private async Task<ClientReply> ListAsync(ListKeys list, Activity? span, CancellationToken cancellationToken)
+    {
+        var token = new Token((ulong)Random.Shared.NextInt64() << 1);
+        var reply = await loop.SendAsync<ClientReply>(
+            MessageKind.ListKeys, ProtocolCodec.Encode(list), token, list.Timeout, throws: false, cancellationToken, span)
+            .ConfigureAwait(false);
+        // Older releases have no error code for an unknown message. They name its kind by number.
+        return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.ListKeys}", StringComparison.Ordinal)
+            ? new IndexNotReady("the node that received the request runs an older release")
+            : reply!;
+    }
 
     private async Task<ClientReply> SendAllAsync(MultiRequest several, CancellationToken cancellationToken)
     {

@@ -32,6 +32,7 @@ internal static class ClientTelemetry
             Add => ("add", 1),
             Acquire => ("acquire", 1),
             Release => ("release", 1),
+            ListKeys => ("list", 1),
             Scan => ("scan", 1),
             _ => ("put", 1),
         };

@@ -98,6 +98,32 @@ internal static class ClientCodec
         OmitsValues = wire.OmitsValues,
     };
 
+    public static Wire.ListKeys ToWire(ListKeys list)
+    {
+        var wire = new Wire.ListKeys
+        {
+            Prefix = Wrap(list.Prefix),
+            From = Wrap(list.From),
+            Until = Wrap(list.Until),
+            Limit = (uint)Math.Max(0, list.Limit),
+            OmitsValues = list.OmitsValues,
+            R = list.R.Code,
+        };
+        if (list.Timeout is { } timeout) wire.TimeoutMilliseconds = LaneCodec.Milliseconds(timeout);
+        return wire;
+    }
+
+    public static ListKeys FromWire(Wire.ListKeys wire) => new()
+    {
+        Prefix = wire.Prefix.Memory,
+        From = wire.From.Memory,
+        Until = wire.Until.Memory,
+        Limit = checked((int)wire.Limit),
+        OmitsValues = wire.OmitsValues,
+        R = new Consistency(wire.R),
+        Timeout = wire.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(wire.TimeoutMilliseconds) : null,
+    };
+
     public static Wire.WriteDone ToWire(WriteDone done)
     {
         var wire = new Wire.WriteDone
@@ -163,15 +189,17 @@ internal static class ClientCodec
 
     public static NotFound FromWire(Wire.NotFound wire) => new(wire.Context.Memory) { Replicas = [.. wire.Replicas] };
 
-    public static Wire.ScanPage ToWire(ScanPage page)
-    {
-        var wire = new Wire.ScanPage { Cursor = Wrap(page.Cursor) };
-        wire.Rows.AddRange(page.Rows.Select(row => new Wire.ScanRow { Key = Wrap(row.Key), Row = ToWire(row.Row) }));
-        return wire;
-    }
+    public static Wire.ScanPage ToWire(ScanPage page) => new() { Rows = { page.Rows.Select(ToWire) }, Cursor = Wrap(page.Cursor) };
 
-    public static ScanPage FromWire(Wire.ScanPage wire) =>
-        new([.. wire.Rows.Select(row => new ScanRow(row.Key.Memory, FromWire(Given(row.Row))))], wire.Cursor.Memory);
+    public static ScanPage FromWire(Wire.ScanPage wire) => new([.. wire.Rows.Select(FromWire)], wire.Cursor.Memory);
+
+    public static Wire.KeyPage ToWire(KeyPage page) => new() { Rows = { page.Rows.Select(ToWire) }, Next = Wrap(page.Next) };
+
+    public static KeyPage FromWire(Wire.KeyPage wire) => new([.. wire.Rows.Select(FromWire)], wire.Next.Memory);
+
+    private static Wire.ScanRow ToWire(ScanRow row) => new() { Key = Wrap(row.Key), Row = ToWire(row.Row) };
+
+    private static ScanRow FromWire(Wire.ScanRow wire) => new(wire.Key.Memory, FromWire(Given(wire.Row)));
 
     private static Wire.VersionedValue ToWire(VersionedValue version)
     {

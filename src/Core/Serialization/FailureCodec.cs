@@ -33,6 +33,7 @@ internal static class FailureCodec
         AnswerTooLarge f => new() { Kind = Kind.AnswerTooLarge, First = f.Bytes, Second = f.Limit },
         UnfitValue f => new() { Kind = Kind.UnfitValue, First = (long)f.Reason },
         StaleWrite f => new() { Kind = Kind.StaleWrite, First = (long)f.Stamp },
+        IndexNotReady f => new() { Kind = Kind.IndexNotReady, Text = f.Reason },
         LeaseHeld f => new()
         {
             Kind = Kind.LeaseHeld,
@@ -73,6 +74,7 @@ internal static class FailureCodec
         Kind.AnswerTooLarge => new AnswerTooLarge(wire.First, wire.Second),
         Kind.UnfitValue => new UnfitValue((UnfitValueReason)wire.First),
         Kind.StaleWrite => new StaleWrite((ulong)wire.First),
+        Kind.IndexNotReady => new IndexNotReady(wire.Text),
         Kind.LeaseHeld => new LeaseHeld(wire.Text, TimeSpan.FromMilliseconds(wire.First))
         {
             WaitersAhead = (int)wire.Second,

@@ -190,4 +190,10 @@ public enum MessageKind
     /// An <see cref="Protocol.Add"/> with a time to live. Older nodes reject an unknown kind, but would ignore a new field.
     /// </summary>
     AddWithExpiry = 100,
+
+    /// <summary><see cref="Protocol.ListKeys"/>.</summary>
+    ListKeys = 110,
+
+    /// <summary><see cref="Protocol.KeyPage"/>.</summary>
+    KeyPage = 111,
 }

@@ -31,6 +31,7 @@ internal sealed class Coordinator : IRegisterPort
 
     private readonly RecentLatencies _readLatencies = new();
     private RegisterCoordinator? _registers;
+    private IndexQuorums? _indexQuorums;
     private Ring? _ring;
     private ulong _lastNumber;
 
@@ -99,7 +100,7 @@ internal sealed class Coordinator : IRegisterPort
 
     /// <summary>Starts a client request.</summary>
     /// <param name="ticket">Returned with the response; unique among the requests in flight.</param>
-    /// <param name="request">A <see cref="ClientRequest"/> or a <see cref="Scan"/>.</param>
+    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
     /// <param name="deadline">Monotonic milliseconds.</param>
     public void Start(ulong ticket, IProtocolMessage request, long deadline)
     {
@@ -138,6 +139,8 @@ internal sealed class Coordinator : IRegisterPort
                 new RetryLookupOperation(this, ticket, Ring, deadline, retry),
             WriteRequest write => new WriteOperation(this, ticket, Ring, deadline, write),
             Get get => new ReadOperation(this, ticket, Ring, deadline, get),
+            ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),
+            Scan scan when IndexedScanOperation.IsWorthTrying(scan) => new IndexedScanOperation(this, ticket, Ring, deadline, scan),
             Scan scan => new ScanOperation(this, ticket, Ring, deadline, scan),
             _ => throw new ArgumentException($"{request.GetType()} is not a client request.", nameof(request)),
         };
@@ -242,6 +245,12 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Requests for strong keys have odd numbers, and all others even numbers.</summary>
     void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
         _port.Send(replica, number * 2 + 1, request, deadline, ringEpoch);
+
+    /// <summary>The quorums of a listing. The latest are cached, because computing them visits every partition.</summary>
+    internal IndexQuorums IndexQuorumsOf(Ring ring, Consistency level) =>
+        _indexQuorums is { } cached && ReferenceEquals(cached.Ring, ring) && cached.Level == level
+            ? cached
+            : _indexQuorums = new IndexQuorums(ring, level, Environment.Self);
 
     internal void RecordReadLatency(long milliseconds) => _readLatencies.Add(milliseconds);
 

@@ -35,6 +35,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>Whether this node still holds hints for a replica. Reads prefer other replicas until it has caught up.</summary>
     public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
 
+    /// <summary>Whether a node is known to support <see cref="NodeFeature.KeyIndex"/>.</summary>
+    public Func<ReplicaId, bool> HasKeyIndex { get; init; } = _ => false;
+
     /// <summary>The latest tombstone purge of a token's partition that this node knows of.</summary>
     public Func<Token, PurgeState> PurgeOf { get; init; } = _ => PurgeState.None;
 

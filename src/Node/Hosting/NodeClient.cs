@@ -42,6 +42,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         ClientRequest one => one with { Timeout = left },
         MultiRequest several => several with { Timeout = left },
+        ListKeys list => list with { Timeout = left },
         Scan scan => scan with { Timeout = left },
         _ => request,
     };

@@ -102,7 +102,7 @@ public static class HttpDoor
     {
         if (request.Key is null)
         {
-            await ScanAsync(http, request).ConfigureAwait(false);
+            await ListingEndpoint.HandleAsync(http, request).ConfigureAwait(false);
             return;
         }
 
@@ -121,29 +121,6 @@ public static class HttpDoor
                 await FailAsync(http, failure).ConfigureAwait(false);
                 break;
         }
-    }
-
-    private static async Task ScanAsync(HttpContext http, KvRequest request)
-    {
-        var scan = request.ReadScan();
-        var reply = await ListingPage.ReadAsync(http, scan).ConfigureAwait(false);
-        if (reply is not ScanPage page)
-        {
-            await FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
-            return;
-        }
-
-        if (!page.Cursor.IsEmpty) http.Response.Headers["X-AkkaKv-Cursor"] = Base64Url.EncodeToString(page.Cursor.Span);
-        http.Response.ContentType = "application/x-ndjson";
-        PageGate.SandboxValue(http.Response);
-        using var lines = new MemoryStream();
-        foreach (var row in page.Rows)
-        {
-            lines.Write(RowJson.Object(json => RowJson.Row(json, row.Key, row.Row, withContentType: true, withValues: !scan.OmitsValues)));
-            lines.WriteByte((byte)'\n');
-        }
-
-        await ResponseBody.SendAsync(http, lines.GetBuffer().AsMemory(0, (int)lines.Length)).ConfigureAwait(false);
     }
 
     /// <summary>Sends a request to the node's router, and returns the reply.</summary>

@@ -106,6 +106,8 @@ internal sealed class FakeStore
             rows = [.. _rows.Values.Where(row => row.Key.AsSpan().StartsWith(wanted)).Select(row => Json(row, isWithValues)), .. ExtraRows];
         }
 
+        if (request.Parameter("order") == "key")
+            rows = [.. rows.OrderBy(row => Convert.ToHexString(KvRow.Parse(Encoding.UTF8.GetBytes(row), omitsValues: true).Key), StringComparer.Ordinal)];
         if (from + limit < rows.Count)
             response.Headers["X-AkkaKv-Cursor"] = $"c{from + limit}";
         response.ContentType = "application/x-ndjson";

@@ -10,7 +10,7 @@ public sealed class ListCommandTests
         var run = await RunAsync(server, "user:ü");
 
         Assert.Equal((ExitCode.Success, "user:ü 1\nuser:ü 2\n", ""), (run.ExitCode, run.Text, run.Error));
-        Assert.Equal(["?limit=1000&prefix=user%3A%C3%BC&values=false"], server.Seen.Select(seen => seen.Query));
+        Assert.Equal(["?limit=1000&order=key&prefix=user%3A%C3%BC&values=false"], server.Seen.Select(seen => seen.Query));
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ListCommandTests
         var run = await RunAsync(server, "--limit", "1");
 
         Assert.Equal("user:ü 1\n", run.Text);
-        Assert.Equal(["?limit=1&values=false"], server.Seen.Select(seen => seen.Query));
+        Assert.Equal(["?limit=1&order=key&values=false"], server.Seen.Select(seen => seen.Query));
     }
 
     [Fact]

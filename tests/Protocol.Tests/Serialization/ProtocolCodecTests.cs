@@ -45,6 +45,7 @@ public class ProtocolCodecTests
         PurgeRaise=80 PurgeList=81 PurgeRemove=82 PurgeClose=83 PurgeNumbersQuery=84 PurgeRaised=85 PurgeRemoved=86 PurgeNumbers=87
         PurgePrune=89
         TransferQuery=90 AddWithExpiry=100
+        ListKeys=110 KeyPage=111
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 

@@ -50,6 +50,17 @@ internal static class Samples
         ["get-v1"] = new Get("name") { R = Consistency.One, IsStrict = true, Timeout = TimeSpan.FromSeconds(60) },
         ["scan-v1"] = new Scan { Cursor = Bytes("cursor"), Limit = 100, Timeout = TimeSpan.FromSeconds(5) },
         ["scan-prefix-v1"] = new Scan { Cursor = Bytes("cursor"), Limit = 100, Prefix = Bytes("user:"), OmitsValues = true },
+        ["list-keys-v1"] = new ListKeys("user:")
+        {
+            From = Bytes("user:1"),
+            Until = Bytes("user:9"),
+            Limit = 100,
+            OmitsValues = true,
+            R = Consistency.Quorum,
+            Timeout = TimeSpan.FromSeconds(5),
+        },
+        ["key-page-v1"] = new KeyPage([new ScanRow(Bytes("name"), Found())], Bytes("next")),
+        ["failure-index-not-ready-v1"] = new IndexNotReady("n2 runs an older release"),
         ["multi-get-v1"] = new MultiGet([new Get("name"), new Get("other") { R = Consistency.One, Context = Bytes("context") }])
         {
             Timeout = TimeSpan.FromSeconds(5),

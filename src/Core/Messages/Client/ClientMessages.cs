@@ -160,7 +160,7 @@ public sealed record Get : ClientRequest
 
 /// <summary>
 /// Reads all rows in the cluster in token order, one page at a time. The response is a <see cref="ScanPage"/> or a
-/// <see cref="RequestFailure"/>.
+/// <see cref="RequestFailure"/>. To list a prefix or a range in key order, use <see cref="ListKeys"/>.
 /// </summary>
 public sealed record Scan : IClientRequest
 {
@@ -278,7 +278,7 @@ public sealed record NotFound(ReadOnlyMemory<byte> Context) : ClientReply
     public ImmutableArray<string> Replicas { get; init; } = [];
 }
 
-/// <summary>One key of a <see cref="ScanPage"/>.</summary>
+/// <summary>One key of a <see cref="ScanPage"/> or <see cref="KeyPage"/>.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Row">The result of reading the key.</param>
 public sealed record ScanRow(ReadOnlyMemory<byte> Key, Found Row);

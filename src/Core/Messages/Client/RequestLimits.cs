@@ -40,6 +40,10 @@ internal static class RequestLimits
             new BadRequest($"The lease holder's name is longer than {ContentTypeLimits.MaximumLength} characters."),
         Scan { Prefix.Length: > KeyLimits.MaximumBytes } scan => new KeyTooLarge(scan.Prefix.Length, KeyLimits.MaximumBytes),
         Scan { Limit: < 1 or > 1000 } => new BadRequest("The scan limit must be from 1 to 1,000."),
+        ListKeys { Prefix.Length: > KeyLimits.MaximumBytes } list => new KeyTooLarge(list.Prefix.Length, KeyLimits.MaximumBytes),
+        ListKeys list when Math.Max(list.From.Length, list.Until.Length) is > KeyBounds.MaximumBoundBytes and var bytes =>
+            new KeyTooLarge(bytes, KeyLimits.MaximumBytes),
+        ListKeys { Limit: < 1 or > ListKeys.MaximumLimit } => new BadRequest("The page limit must be from 1 to 1,000."),
         _ => null,
     };
 

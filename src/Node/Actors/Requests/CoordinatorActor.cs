@@ -71,6 +71,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 Meters = node.Meters,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
                 IsBehind = disk.Hints.HoldsFor,
+                HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
                 AdoptPurge = AdoptPurge,
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),

@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// an <see cref="WorkResponse"/>.
 /// </summary>
 /// <param name="Number">The number that the sender gave this request.</param>
-/// <param name="Request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
+/// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
 /// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
 internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining) : INoSerializationVerificationNeeded;
 
@@ -20,6 +20,7 @@ internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, Tim
 /// <remarks>
 /// <code>
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
+/// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
 /// RouterRequest            from HTTP or a lane   -> WorkResponse(ClientReply) to its sender
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
@@ -71,6 +72,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
+        Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
         Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
         Receive<WorkResponse>(OnResponse);
         Receive<Batch<WorkResponse>>(batch =>

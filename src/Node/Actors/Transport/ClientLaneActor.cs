@@ -218,7 +218,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             {
                 switch (ProtocolCodec.Decode(item.Kind, item.Body))
                 {
-                    case var request and (ClientRequest or Scan or MultiRequest):
+                    case var request and (ClientRequest or ListKeys or Scan or MultiRequest):
                         Take(item, request);
                         break;
                     case ClientRingQuery:
@@ -342,7 +342,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             CountUnread();
             SchedulePump();
         }
-        else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage)
+        else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage or MessageKind.KeyPage)
         {
             // A burst of large reads has filled the queue. The client retries a rejection much sooner than a missing response.
             SendResponse(number, MessageKind.Failure, Refusal);

@@ -145,7 +145,7 @@ internal sealed class QuorumRead
     /// Orders the owners: the local replica, the local data center, other data centers, slow replicas, unreachable replicas. Within a data
     /// center, replicas that are catching up come last.
     /// </summary>
-    private static ImmutableArray<ReplicaId> OrderOwners(
+    public static ImmutableArray<ReplicaId> OrderOwners(
         Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds)
     {
         var owners = ring.OwnersOf(partition);

@@ -82,7 +82,7 @@ internal sealed class ScanOperation : Operation
             }
         }
 
-        if (_pages.Count >= Required) RespondAndEnd(Page(Coordinator.Environment.Time.GetUtcNow()));
+        if (_pages.Count >= Required) RespondAndEnd(Page());
         else SendNext();
     }
 
@@ -119,7 +119,7 @@ internal sealed class ScanOperation : Operation
         if (_pages.Count + _waiting < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting));
     }
 
-    private ClientReply Page(DateTimeOffset now)
+    private ClientReply Page()
     {
         var rows = ImmutableArray.CreateBuilder<ScanRow>();
         var copies = Copies();
@@ -130,7 +130,7 @@ internal sealed class ScanOperation : Operation
             taken++;
             var key = RowKey.KeyOf(rowKey);
             if (ReservedKeys.Contains(key.Span)) continue;
-            var visible = Ring.Conflicts.IsStrong(key.Span) ? Newest(rowKey, records, now) : Merged(rowKey, records, now);
+            var visible = ListedRow.Of(Coordinator, Ring, key, records, _purgeNumber, _request.OmitsValues);
             if (visible is RequestFailure failure) return failure;
             if (visible is Found found) rows.Add(new ScanRow(key, found));
         }
@@ -158,32 +158,5 @@ internal sealed class ScanOperation : Operation
         }
 
         return copies;
-    }
-
-    /// <summary>The result for an ordinary key; null if it is deleted.</summary>
-    private ClientReply? Merged(byte[] rowKey, List<ReadOnlyMemory<byte>> records, DateTimeOffset now)
-    {
-        var all = records.Select(bytes => RecordCodec.Decode(bytes)).Aggregate(Record.Merge);
-        if (_request.OmitsValues) all = all.WithoutValues();
-        var record = all.Resolve(Ring.Conflicts.Of(RowKey.KeyOf(rowKey).Span));
-        if (CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, record) is { } failure) return failure;
-        return record.IsDeletedAt(now)
-            ? null
-            : Presenter.Found(Coordinator.Ring!, RowKey.TokenOf(rowKey), record, _purgeNumber, isSloppy: false, now);
-    }
-
-    /// <summary>
-    /// The newest value of a strong key among the responses; null if there is none. A scan runs no consensus round, so it may show a write
-    /// in flight that is never committed.
-    /// </summary>
-    private Found? Newest(byte[] rowKey, List<ReadOnlyMemory<byte>> records, DateTimeOffset now)
-    {
-        var register = RegisterInheritance.NewestOf([.. records.Select(RegisterCodec.Decode)]).Register;
-        if (_request.OmitsValues) register = register with { Value = default, Before = register.Before?.WithoutValues() };
-        if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
-        var time = now.ToUnixTimeMilliseconds();
-        var get = new Get(RowKey.KeyOf(rowKey));
-        var call = new RegisterCall(get, _ => { }, held => StrongOperation.ContextOf(Ring, RowKey.TokenOf(rowKey), held));
-        return call.Shown(register.At(time), time) as Found;
     }
 }

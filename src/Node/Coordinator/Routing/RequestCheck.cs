@@ -18,6 +18,7 @@ internal static class RequestCheck
     {
         WriteRequest write => ValidateQuorum("w", write.W, ring, localDataCenter),
         Get get => ValidateQuorum("r", get.R, ring, localDataCenter),
+        ListKeys list => ValidateQuorum("r", list.R, ring, localDataCenter),
         _ => null,
     };
 

@@ -117,7 +117,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Accepts a client request.</summary>
-    /// <param name="request">A <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
+    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
     /// <param name="client">Identifies the client to respond to.</param>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
@@ -282,6 +282,8 @@ internal sealed class RequestRouter<TClient>
 
     private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
     {
+        // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
+        if (routed.Request is ListKeys) return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         _routing = routed;
         return Routing.SelectCoordinator(
             _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
@@ -344,6 +346,7 @@ internal sealed class RequestRouter<TClient>
         {
             WriteRequest write => (write.W, _ring!.Document.WriteQuorum),
             Get get => (get.R, _ring!.Document.ReadQuorum),
+            ListKeys list => (list.R, _ring!.Document.ReadQuorum),
             _ => (Consistency.Default, _ring!.Document.ReadQuorum),
         };
         return _ring.RequirementOf(_ring.PartitionOf(routed.Token), level, byDefault, LocalDataCenter);

@@ -54,10 +54,14 @@ internal static class Routing
         return null;
     }
 
-    /// <summary>The token that determines a request's owners; null for a scan with an invalid cursor.</summary>
+    /// <summary>
+    /// The token that determines a request's owners; null for a scan with an invalid cursor. For a listing in key order, it only selects
+    /// the event loop.
+    /// </summary>
     public static Token? TokenOf(IProtocolMessage request) => request switch
     {
         ClientRequest client => Token.Of(client.Key.Span),
+        ListKeys list => Token.Of(list.Prefix.Span),
         Scan scan => ScanOperation.TokenOf(scan.Cursor),
         _ => null,
     };

@@ -36,6 +36,9 @@ internal sealed record KeyResponse
 
     [Description("Concurrent versions. Resolve them with a write that carries the context of this read.")]
     public IReadOnlyList<SiblingResponse>? Siblings { get; set; }
+
+    [Description("The ETag, without quotes. Present only in listings in key order.")]
+    public string? Etag { get; set; }
 }
 
 [Description("One of several concurrent versions of a key.")]

@@ -28,7 +28,7 @@ internal static class BatchEndpoint
         using var reads = new SemaphoreSlim((int)Math.Max(1, ReadAheadBytes / (1 + node.Traffic.Router.ExpectedReadBytes)));
         await Task.WhenAll(items.Select(async item =>
         {
-            var isRead = item.Kind is MessageKind.Get or MessageKind.Scan or MessageKind.ClientRingQuery;
+            var isRead = item.Kind is MessageKind.Get or MessageKind.ListKeys or MessageKind.Scan or MessageKind.ClientRingQuery;
             if (isRead) await reads.WaitAsync(http.RequestAborted).ConfigureAwait(false);
             try
             {
@@ -76,6 +76,7 @@ internal static class BatchEndpoint
         return message switch
         {
             ClientRequest request => await node.Traffic.Router.AskAsync(request with { Timeout = timeout }, timeout).ConfigureAwait(false),
+            ListKeys list => await node.Traffic.Router.AskAsync(list with { Timeout = timeout }, timeout).ConfigureAwait(false),
             Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),
             ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
             _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),

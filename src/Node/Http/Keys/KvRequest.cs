@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
@@ -20,7 +21,7 @@ internal sealed class KvRequest
     private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
     private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
-    private static readonly string[] ScanParameters = ["prefix", "values", "limit", "cursor", "timeout"];
+    private static readonly string[] ListParameters = ["prefix", "order", "from", "until", "values", "limit", "cursor", "r", "timeout"];
 
     private const int MaximumWaitSeconds = 600;
 
@@ -44,7 +45,7 @@ internal sealed class KvRequest
                 _ => ReleaseParameters,
             }
             : HttpMethods.IsDelete(http.Method) ? DeleteParameters
-            : Key is null ? ScanParameters
+            : Key is null ? ListParameters
             : GetParameters;
         if (_target.Parameters.FirstOrDefault(name => !known.Contains(name)) is { } unknown)
             throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
@@ -71,7 +72,7 @@ internal sealed class KvRequest
             if (HeaderOf(ContextHeader) is not { Length: > 0 } text) return ReadOnlyMemory<byte>.Empty;
             try
             {
-                return System.Buffers.Text.Base64Url.DecodeFromChars(text);
+                return Base64Url.DecodeFromChars(text);
             }
             catch (FormatException)
             {
@@ -178,7 +179,8 @@ internal sealed class KvRequest
         WantsReplicas = Flag("replicas"),
     };
 
-    public Scan ReadScan()
+    /// <summary>Reads a listing: <see cref="ListKeys"/> for key order, or <see cref="Scan"/> for token order.</summary>
+    public IClientRequest ReadListing()
     {
         var limit = 1000;
         if (_target.TextOf("limit") is { } text
@@ -187,27 +189,45 @@ internal sealed class KvRequest
             throw new BadHttpInput($"limit is '{text}'; it must be from 1 to 1000.");
         }
 
-        var cursor = ReadOnlyMemory<byte>.Empty;
-        if (_target.TextOf("cursor") is { Length: > 0 } cursorText)
+        var prefix = _target.BytesOf("prefix") ?? [];
+        var omitsValues = _target.TextOf("values") is not null && !Flag("values");
+        if (!IsInKeyOrder())
+            return new Scan { Cursor = Cursor(""), Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = omitsValues };
+        var range = new KeyBounds(_target.BytesOf("from"), _target.BytesOf("until"))
+            .Intersect(new KeyBounds(Cursor(ListingEndpoint.KeyCursorPrefix), default));
+        return new ListKeys
         {
-            try
-            {
-                cursor = System.Buffers.Text.Base64Url.DecodeFromChars(cursorText);
-            }
-            catch (FormatException)
-            {
-                throw new BadHttpInput("cursor is malformed; it must be the X-AkkaKv-Cursor header of the previous page.");
-            }
-        }
-
-        return new Scan
-        {
-            Cursor = cursor,
+            Prefix = prefix,
+            From = range.From,
+            Until = range.Until,
             Limit = limit,
+            OmitsValues = omitsValues,
+            R = Level("r"),
             Timeout = Timeout,
-            Prefix = _target.BytesOf("prefix") ?? [],
-            OmitsValues = _target.TextOf("values") is not null && !Flag("values"),
         };
+    }
+
+    /// <summary>Token order is the default, unless the request has a parameter that only key order supports.</summary>
+    private bool IsInKeyOrder()
+    {
+        var needsKeyOrder = _target.TextOf("cursor")?.StartsWith(ListingEndpoint.KeyCursorPrefix, StringComparison.Ordinal) == true
+            ? "This cursor"
+            : _target.Parameters.FirstOrDefault(name => name is "from" or "until" or "r");
+        return _target.TextOf("order") switch
+        {
+            null => needsKeyOrder is not null,
+            "key" => true,
+            "token" => needsKeyOrder is null ? false : throw new BadHttpInput($"{needsKeyOrder} requires order=key."),
+            var text => throw new BadHttpInput($"order is '{text}'; it must be key or token."),
+        };
+    }
+
+    private byte[] Cursor(string prefix)
+    {
+        if (_target.TextOf("cursor") is not { Length: > 0 } text) return [];
+        return text.StartsWith(prefix, StringComparison.Ordinal) && Base64Url.IsValid(text.AsSpan(prefix.Length))
+            ? Base64Url.DecodeFromChars(text.AsSpan(prefix.Length))
+            : throw new BadHttpInput("cursor is malformed; it must be the X-AkkaKv-Cursor header of the previous page, in the same order.");
     }
 
     /// <summary>Form data in the body would otherwise be silently ignored, and the defaults used instead.</summary>

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Fills one page of <c>GET /kv</c>. A <see cref="Scan"/> stops at the end of its partition, and most partitions may have no matching keys,
-/// so this class continues through the following partitions until the page is full or its time is up.
+/// Fills one page of <c>GET /kv</c> in token order. Unless the key indexes can serve it, a <see cref="Scan"/> stops at the end of its
+/// partition, so this class continues through the following partitions until the page is full or its time is up.
 /// </summary>
 /// <remarks>
 /// It scans several partitions concurrently: as many as should fit in the page, judging by those already read. Only cursors determine where
@@ -87,7 +87,14 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
         {
             // A coordinator that runs an older release does not filter by prefix.
             if (!row.Key.Span.StartsWith(scan.Prefix.Span)) continue;
-            if (IsFull(scan)) return RowKey.After(RowKey.Of(_rows[^1].Key.Span));
+            if (IsFull(scan))
+            {
+                // Keep the form of the coordinator's cursor, which determines whether the next page tries the indexes.
+                return IndexedScanOperation.IsWorthTrying(scan with { Cursor = page.Cursor })
+                    ? RowKey.Of(row.Key.Span)
+                    : RowKey.After(RowKey.Of(_rows[^1].Key.Span));
+            }
+
             _rows.Add(row);
             _bytes += row.Key.Length + (scan.OmitsValues ? 0 : row.Row.Versions.Sum(version => (long)version.Value.Length));
         }

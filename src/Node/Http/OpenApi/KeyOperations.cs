@@ -34,6 +34,9 @@ internal static class KeyOperations
     private static readonly ApiParameter[] ListParameters =
     [
         new("prefix", "List only keys that start with these bytes."),
+        new("order", "key lists in ascending byte order. token lists in hash order, and is the default without from, until and r."),
+        new("from", "List only keys that are greater than or equal to these bytes."),
+        new("until", "List only keys that are less than these bytes."),
         new("values", "Set to false to list keys without their values.", JsonSchemaType.Boolean),
         new("limit", "The maximum number of keys per page, from 1 to 1,000 (the default).", JsonSchemaType.Integer),
         new("cursor", "The X-AkkaKv-Cursor header of the previous page."),
@@ -108,8 +111,8 @@ internal static class KeyOperations
                 .. OtherReadResults,
             ])
         {
-            Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys in token order and accepts only prefix, "
-                + "values, limit, cursor and timeout. A listing scans every partition. A short or empty page is not necessarily the last.",
+            Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys and accepts only prefix, order, from, until, "
+                + "values, limit, cursor, r and timeout. A short or empty page is not necessarily the last.",
         },
         Put("PUT /kv", "putByQuery", Key.AsRequired()),
         Delete("DELETE /kv", "deleteByQuery", Key.AsRequired()),

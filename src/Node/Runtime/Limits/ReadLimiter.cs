@@ -93,6 +93,9 @@ internal sealed class ReadLimiter
             case ScanPage page:
                 foreach (var row in page.Rows) bytes += BytesOf(row.Row);
                 break;
+            case KeyPage page:
+                foreach (var row in page.Rows) bytes += BytesOf(row.Row);
+                break;
             case MultiReply several:
                 foreach (var one in several.Replies) bytes += BytesOf(one);
                 break;

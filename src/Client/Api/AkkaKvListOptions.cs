@@ -1,0 +1,25 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv;
+
+/// <summary>Options for ordered listings. Keys and bounds are compared as UTF-8 bytes. Immutable.</summary>
+public sealed class AkkaKvListOptions
+{
+    /// <summary>Starts at this key (inclusive); null for no lower bound. It is a whole key, including the prefix.</summary>
+    public string? From { get; init; }
+
+    /// <summary>Starts after this key (exclusive). To continue an earlier listing, pass its last key.</summary>
+    public string? After { get; init; }
+
+    /// <summary>Stops before this key (exclusive); null for no upper bound.</summary>
+    public string? Until { get; init; }
+
+    /// <summary>The maximum number of keys to return, at least 1; null for all.</summary>
+    public int? Limit { get; init; }
+
+    /// <summary>R: the number of owners of each key that must respond. Defaults to the cluster's read quorum.</summary>
+    public Consistency Consistency { get; init; }
+
+    /// <summary>How long each page may take, at most 60 s; null for <see cref="AkkaKvOptions.Timeout"/>.</summary>
+    public TimeSpan? Timeout { get; init; }
+}

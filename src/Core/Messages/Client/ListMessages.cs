@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>
+/// Lists keys in ascending byte order, one page at a time. The response is a <see cref="KeyPage"/> or a <see cref="RequestFailure"/>.
+/// </summary>
+/// <remarks>
+/// The cost depends on the number of keys returned, not on the size of the cluster's data. A listing is not a snapshot: a key that exists
+/// throughout appears exactly once, and a key that is written or deleted meanwhile may or may not appear.
+/// </remarks>
+public sealed record ListKeys : IClientRequest
+{
+    /// <summary>The maximum and default of <see cref="Limit"/>.</summary>
+    public const int MaximumLimit = 1000;
+
+    /// <summary>Creates a request for all keys.</summary>
+    public ListKeys()
+    {
+    }
+
+    /// <summary>Creates a request for the keys with a prefix, which is encoded as UTF-8.</summary>
+    public ListKeys(string prefix) => Prefix = UnicodeText.ToUtf8(prefix, nameof(prefix));
+
+    /// <summary>Lists only keys with this prefix; empty for all keys.</summary>
+    public ReadOnlyMemory<byte> Prefix { get; init; }
+
+    /// <summary>The inclusive lower bound; empty for none. For the next page, set it to <see cref="KeyPage.Next"/>.</summary>
+    public ReadOnlyMemory<byte> From { get; init; }
+
+    /// <summary>The exclusive upper bound; empty for none.</summary>
+    public ReadOnlyMemory<byte> Until { get; init; }
+
+    /// <summary>The maximum number of keys in the page, from 1 to 1,000.</summary>
+    public int Limit { get; init; } = MaximumLimit;
+
+    /// <summary>True to return rows without their values.</summary>
+    public bool OmitsValues { get; init; }
+
+    /// <summary>R: the number of owners of each key that must respond. Fallback nodes do not count.</summary>
+    public Consistency R { get; init; }
+
+    /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
+    public TimeSpan? Timeout { get; init; }
+}
+
+/// <summary>A page of keys in ascending byte order.</summary>
+/// <param name="Rows">The keys. Pages are also limited by size and time, so a short or empty page is not necessarily the last.</param>
+/// <param name="Next">The <see cref="ListKeys.From"/> of the next page; empty if this is the last page.</param>
+public sealed record KeyPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> Next) : ClientReply;
+
+/// <summary>
+/// Too few nodes have a complete key index to list keys in order, because they run an older release or are still building it. A
+/// <see cref="Scan"/> works regardless. Clients do not retry this failure, because it can last for hours.
+/// </summary>
+/// <param name="Reason">The cause, as a clause.</param>
+public sealed record IndexNotReady(string Reason) : RequestFailure
+{
+    /// <inheritdoc/>
+    public override string Message =>
+        $"Keys cannot be listed in order yet: {Reason}. "
+        + "Try again when all nodes are upgraded and have built their key indexes, or use an unordered listing.";
+}

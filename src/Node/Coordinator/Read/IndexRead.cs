@@ -1,0 +1,165 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Reads the first keys of a range from the key indexes of enough nodes to form a read quorum in every partition.</summary>
+/// <remarks>
+/// <para>A quorum in every partition takes most of the nodes, so all of them are asked at once. The read is complete as soon as the
+/// responses suffice, which makes hedging unnecessary: a node that is slow, down or still building its index is not waited for.</para>
+/// <para>Each page ends at a different key. Beyond the earliest end, some partition may lack its quorum, so the read covers the range only
+/// up to that key.</para>
+/// </remarks>
+internal sealed class IndexRead
+{
+    /// <summary>The approximate size limit of the distinct keys in all pages.</summary>
+    private const int TotalBytes = 2 * 1024 * 1024;
+
+    private const int MinimumPageBytes = 8 * 1024;
+
+    private readonly Coordinator _coordinator;
+    private readonly Operation _operation;
+    private readonly IndexQuorums _quorums;
+    private readonly List<(ReplicaId Node, ReplicaKeys Page)> _pages = [];
+
+    /// <summary>For each group of <see cref="_quorums"/>, the owners that have responded, and those that cannot count.</summary>
+    private readonly int[] _counted;
+    private readonly int[] _excluded;
+
+    /// <summary>The nodes that are running but have no usable index, each with the reason as a clause.</summary>
+    private readonly Dictionary<ReplicaId, string> _withoutIndex = [];
+
+    private int _groupsWithoutQuorum;
+
+    /// <summary>The last key that all pages cover; null if they all reach the end of the range.</summary>
+    private ReadOnlyMemory<byte>? _completeTo;
+
+    public IndexRead(Coordinator coordinator, Operation operation, IndexQuorums quorums)
+    {
+        (_coordinator, _operation, _quorums) = (coordinator, operation, quorums);
+        _counted = new int[quorums.Groups.Length];
+        _excluded = new int[quorums.Groups.Length];
+        _groupsWithoutQuorum = quorums.Groups.Length;
+    }
+
+    public bool IsComplete => _groupsWithoutQuorum == 0;
+
+    /// <summary>Set once some partition can no longer reach its quorum.</summary>
+    public RequestFailure? Failure { get; private set; }
+
+    /// <summary>The start of the part of the range that this read does not cover; empty if it covers the whole range.</summary>
+    public ReadOnlyMemory<byte> Next => _completeTo is { } last ? KeyBounds.After(last.Span) : default;
+
+    private Ring Ring => _quorums.Ring;
+
+    /// <summary>Requests pages that together are very likely to cover the first <paramref name="wantedKeys"/> keys of the range.</summary>
+    public void Begin(KeyBounds range, int wantedKeys)
+    {
+        var environment = _coordinator.Environment;
+        for (var group = 0; group < _excluded.Length; group++) CheckFeasible(group);
+        foreach (var node in _quorums.Nodes.Where(node => !environment.HasKeyIndex(node)))
+        {
+            // A node that has never connected has reported no features, which says nothing about its release.
+            if (environment.IsReachable(node)) _withoutIndex.Add(node, $"{Ring.NameOf(node)} runs an older release");
+            Exclude(node);
+        }
+
+        if (Failure is not null) return;
+        foreach (var node in _quorums.Nodes.Where(environment.HasKeyIndex))
+            _coordinator.Send(_operation, node, RequestFor(node, range, wantedKeys));
+    }
+
+    public void OnResponse(ReplicaId from, ReplicaReply reply)
+    {
+        if (reply is not ReplicaKeys page || page is { IsEnd: false, Keys.IsEmpty: true })
+        {
+            if (reply is ReplicaRefusal { Reason: RefusalReason.IndexNotReady } refusal)
+                _withoutIndex.Add(from, $"{Ring.NameOf(from)} reports that {refusal.Detail}");
+            Exclude(from);
+            return;
+        }
+
+        _pages.Add((from, page));
+        if (!page.IsEnd && (_completeTo is not { } least || KeyBounds.Compare(page.Keys[^1], least) < 0)) _completeTo = page.Keys[^1];
+        foreach (var group in _quorums.GroupsOf(from))
+        {
+            if (IsLost(page, _quorums.Groups[group].Partition)) Exclude(group);
+            else if (++_counted[group] == _quorums.Groups[group].Group.Required) _groupsWithoutQuorum--;
+        }
+    }
+
+    /// <summary>The distinct keys before <see cref="Next"/>, in byte order. Some may be deleted or expired.</summary>
+    public List<ReadOnlyMemory<byte>> Candidates()
+    {
+        Invariant.Assert(IsComplete);
+        var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(
+            Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare));
+        for (var page = 0; page < _pages.Count; page++) Enqueue(page, 0);
+        var keys = new List<ReadOnlyMemory<byte>>();
+        while (heads.TryDequeue(out var head, out var key) && (_completeTo is not { } last || KeyBounds.Compare(key, last) <= 0))
+        {
+            Enqueue(head.Page, head.Position + 1);
+            if ((keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) || ReservedKeys.Contains(key.Span)) continue;
+            // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
+            if (Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(_pages[head.Page].Node)) keys.Add(key);
+        }
+
+        return keys;
+
+        void Enqueue(int page, int position)
+        {
+            if (position < _pages[page].Page.Keys.Length) heads.Enqueue((page, position), _pages[page].Page.Keys[position]);
+        }
+    }
+
+    public RequestTimeout TimedOut()
+    {
+        var weakest = Enumerable.Range(0, _counted.Length).MaxBy(group => _quorums.Groups[group].Group.Required - _counted[group]);
+        var (_, requirement, owners) = _quorums.Groups[weakest];
+        return requirement.TimedOut(new GroupCount(owners, _counted[weakest]));
+    }
+
+    /// <summary>
+    /// Sizes a node's page by its share of the keys, plus four standard deviations, because the shortest page limits all others. One more
+    /// key shows whether the range continues.
+    /// </summary>
+    private ReplicaKeyScan RequestFor(ReplicaId node, KeyBounds range, int wantedKeys)
+    {
+        var share = (double)Ring.PartitionsOf(node) / Ring.Document.Partitions.Length;
+        var expected = share * wantedKeys;
+        var keys = 1 + Math.Min(wantedKeys, (int)(expected + (4 * Math.Sqrt(expected)) + 4));
+        var bytes = Math.Clamp((int)(share * TotalBytes), MinimumPageBytes, ReplicaKeyScan.MaximumBytes);
+        return new ReplicaKeyScan(range.From, range.Until, Math.Min(keys, ReplicaKeyScan.MaximumKeys), bytes);
+    }
+
+    private bool IsLost(ReplicaKeys page, int partition)
+    {
+        foreach (var lost in page.Lost)
+        {
+            if (Ring.PartitionOf(lost.First) <= partition && partition <= Ring.PartitionOf(lost.Last)) return true;
+        }
+
+        return false;
+    }
+
+    private void Exclude(ReplicaId node)
+    {
+        foreach (var group in _quorums.GroupsOf(node)) Exclude(group);
+    }
+
+    private void Exclude(int group)
+    {
+        _excluded[group]++;
+        CheckFeasible(group);
+    }
+
+    private void CheckFeasible(int position)
+    {
+        var (_, requirement, group) = _quorums.Groups[position];
+        var available = group.Owners.Length - _excluded[position];
+        if (Failure is not null || available >= group.Required) return;
+        var reasons = group.Owners.Where(_withoutIndex.ContainsKey).Select(owner => _withoutIndex[owner]).ToList();
+        Failure = available + reasons.Count >= group.Required
+            ? new IndexNotReady(string.Join(", and ", reasons))
+            : requirement.NotEnough(new GroupCount(group, available + reasons.Count));
+    }
+}

@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Fills one page of a listing from the nodes' key indexes. Each round finds candidate keys (<see cref="IndexRead"/>) and then reads them
+/// (<see cref="CandidateReads"/>), both at the requested consistency level.
+/// </summary>
+/// <remarks>
+/// Every key before <see cref="Cursor"/> has been resolved. The operation can therefore stop at any moment with a correct, shorter page. It
+/// does so when a step fails or its time runs out, and reports a failure only if it has made no progress. After a ring change, it repeats
+/// the round from the cursor.
+/// </remarks>
+internal abstract class IndexedOperation : Operation
+{
+    private const int RoundLimit = 8;
+
+    /// <summary>A page that has rows ends after this time, because the client sees nothing until then.</summary>
+    private const long FillMilliseconds = 1_000;
+
+    private readonly Consistency _level;
+    private readonly long _beganAt;
+    private bool _hasProgress;
+
+    /// <summary>The current step. At most one of the two is set.</summary>
+    private IndexRead? _index;
+    private CandidateReads? _reads;
+
+    /// <summary>The cursor after the last candidate of the current round.</summary>
+    private ReadOnlyMemory<byte> _roundEnd;
+
+    protected IndexedOperation(
+        Coordinator coordinator, ulong ticket, Ring ring, long deadline, Consistency level, PageDraft page, ReadOnlyMemory<byte> cursor)
+        : base(coordinator, ticket, ring, deadline) => (_level, Page, Cursor, _beganAt) = (level, page, cursor, coordinator.Now);
+
+    protected PageDraft Page { get; }
+
+    /// <summary>Where the listing continues. Once it has advanced, an empty cursor means that the listing is complete.</summary>
+    protected ReadOnlyMemory<byte> Cursor { get; private set; }
+
+    /// <summary>The number of rounds that have ended.</summary>
+    protected int Rounds { get; private set; }
+
+    /// <summary>The keys that the next round reads from the indexes.</summary>
+    protected abstract KeyBounds Range { get; }
+
+    /// <summary>How many keys of <see cref="Range"/> the next round should cover.</summary>
+    protected abstract int WantedKeys { get; }
+
+    protected sealed override TokenRange Tokens => new(default, new Token(ulong.MaxValue));
+
+    /// <summary>The fraction of the timeout that has passed.</summary>
+    protected double Elapsed => (double)(Coordinator.Now - _beganAt) / (Deadline - _beganAt);
+
+    protected bool IsReadingIndex => _index is not null;
+
+    private bool HasProgress => _hasProgress || _reads is { Resolved: > 0 };
+
+    private bool IsTimeUp => Elapsed >= 0.5 || (!Page.IsEmpty && Coordinator.Now - _beganAt >= FillMilliseconds);
+
+    public sealed override void Begin()
+    {
+        if (Range.IsEmpty)
+        {
+            RespondAndEnd(Response(Page.ToRows(), default));
+            return;
+        }
+
+        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, _level));
+        _index.Begin(Range, WantedKeys);
+        Advance();
+    }
+
+    public sealed override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
+    {
+        _index?.OnResponse(from, reply);
+        _reads?.OnResponse(number, from, reply);
+        Advance();
+    }
+
+    public override void OnTick()
+    {
+        if (HasProgress && IsTimeUp) Stop(failure: null);
+        else _reads?.HedgeIfSlow();
+    }
+
+    public sealed override ClientReply TimedOut() => _index?.TimedOut() ?? _reads!.TimedOut();
+
+    protected sealed override void OnRingChanged()
+    {
+        EndRound();
+        Begin();
+    }
+
+    /// <summary>The candidates from <see cref="Cursor"/> on, in the order of the listing; null if the index cannot serve it.</summary>
+    protected abstract IReadOnlyList<ReadOnlyMemory<byte>>? CandidatesOf(IndexRead index);
+
+    /// <summary>The cursor that continues the listing with a key.</summary>
+    protected abstract ReadOnlyMemory<byte> CursorAt(ReadOnlyMemory<byte> key);
+
+    protected abstract ClientReply Response(ImmutableArray<ScanRow> rows, ReadOnlyMemory<byte> cursor);
+
+    /// <summary>Ends an operation that has made no progress. The failure is null if the subclass itself gave up.</summary>
+    protected abstract void GiveUp(RequestFailure? failure);
+
+    /// <summary>Responds with the rows so far, or gives up if there has been no progress.</summary>
+    protected void Stop(RequestFailure? failure)
+    {
+        EndRound();
+        if (_hasProgress) RespondAndEnd(Response(Page.ToRows(), Cursor));
+        else GiveUp(failure);
+    }
+
+    private void Advance()
+    {
+        if (_index is { IsComplete: true } index)
+        {
+            Coordinator.CancelRequests(this);
+            if (CandidatesOf(index) is not { } candidates)
+            {
+                Stop(failure: null);
+                return;
+            }
+
+            (_index, _roundEnd) = (null, index.Next);
+            _reads = new CandidateReads(Coordinator, this, Ring, _level, candidates, Page);
+            _reads.Begin();
+        }
+
+        if ((_index?.Failure ?? _reads?.Failure) is { } failure)
+        {
+            Stop(failure);
+        }
+        else if (_reads is { IsDone: true })
+        {
+            EndRound();
+            Invariant.Assert(_hasProgress);
+            if (Cursor.IsEmpty || Page.IsFull || ++Rounds == RoundLimit || IsTimeUp) Stop(failure: null);
+            else Begin();
+        }
+    }
+
+    /// <summary>Abandons the requests in flight, and moves the cursor past the resolved candidates.</summary>
+    private void EndRound()
+    {
+        Coordinator.CancelRequests(this);
+        if (_reads is { Resolved: > 0 } or { NextKey: null })
+            (Cursor, _hasProgress) = (_reads.NextKey is { } next ? CursorAt(next) : _roundEnd, true);
+        (_index, _reads) = (null, null);
+    }
+}
