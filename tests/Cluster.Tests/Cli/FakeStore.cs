@@ -98,15 +98,16 @@ internal sealed class FakeStore
     {
         var limit = int.Parse(request.Parameter("limit")!, CultureInfo.InvariantCulture);
         var from = int.Parse(request.Parameter("cursor")?.TrimStart('c') ?? "0", CultureInfo.InvariantCulture);
+        var isOrdered = request.Parameter("order") == "key";
         List<string> rows;
         lock (_lock)
         {
             var wanted = PercentDecode(request.Parameter("prefix") ?? "");
             var isWithValues = request.Parameter("values") != "false";
-            rows = [.. _rows.Values.Where(row => row.Key.AsSpan().StartsWith(wanted)).Select(row => Json(row, isWithValues)), .. ExtraRows];
+            rows = [.. _rows.Values.Where(row => row.Key.AsSpan().StartsWith(wanted)).Select(row => Json(row, isWithValues, isOrdered)), .. ExtraRows];
         }
 
-        if (request.Parameter("order") == "key")
+        if (isOrdered)
             rows = [.. rows.OrderBy(row => Convert.ToHexString(KvRow.Parse(Encoding.UTF8.GetBytes(row), omitsValues: true).Key), StringComparer.Ordinal)];
         if (from + limit < rows.Count)
             response.Headers["X-AkkaKv-Cursor"] = $"c{from + limit}";
@@ -116,12 +117,14 @@ internal sealed class FakeStore
 
     private static byte[] PercentDecode(string text) => Encoding.UTF8.GetBytes(Uri.UnescapeDataString(text));
 
-    private static string Json((byte[] Key, byte[] Value, string? ContentType) row, bool isWithValue = true)
+    private static string Json((byte[] Key, byte[] Value, string? ContentType) row, bool isWithValue = true, bool isWithETag = false)
     {
         var fields = new SortedDictionary<string, string> { ["version"] = "[n1,1]" };
         Add("key", row.Key);
         if (isWithValue)
             Add("value", row.Value);
+        if (isWithETag)
+            fields["etag"] = "listed";
         if (row.ContentType is not null)
             fields["contentType"] = row.ContentType;
         return JsonSerializer.Serialize(fields);

@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Http;
+
 namespace AkkaKv.Cli.Tests;
 
 public sealed class ListCommandTests
@@ -58,6 +60,36 @@ public sealed class ListCommandTests
 
         Assert.Equal((ExitCode.Success, "", "No key begins with 'order:'."), (run.ExitCode, run.Text, run.Error.Trim()));
         Assert.Contains("omit the *", (await RunAsync(server, "order:*")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task List_should_pass_its_range_and_quorum()
+    {
+        await using var server = await OpenAsync();
+
+        await RunAsync(server, "--from", "a b", "--until", "z", "--r", "all", "--values");
+
+        Assert.Equal(["?limit=1000&order=key&from=a%20b&until=z&r=all"], server.Seen.Select(seen => seen.Query));
+    }
+
+    [Fact]
+    public async Task List_should_warn_and_scan_on_an_older_release_unless_it_has_a_range()
+    {
+        await using var server = await OpenAsync();
+        server.Script = async (request, context) =>
+        {
+            if (request.Parameter("order") is null) return false;
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            await context.Response.WriteAsync("""{"error":"BadRequest","message":"The parameter 'order' is unknown here."}""");
+            return true;
+        };
+
+        var (run, range) = (await RunAsync(server, "user:"), await RunAsync(server, "--from", "user:"));
+
+        Assert.Equal((ExitCode.Success, "user:ü 1\nuser:ü 2\n"), (run.ExitCode, run.Text));
+        Assert.Contains("unsorted", run.Error, StringComparison.Ordinal);
+        Assert.Equal((ExitCode.Unavailable, ""), (range.ExitCode, range.Text));
+        Assert.Contains("runs an older release", range.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -32,6 +32,7 @@ public sealed class ReleasedNodesTests
         await cluster.UpgradeAsync(0);
         await cluster.UntilReadyAsync(0, 1, 2);
         await WriteEverywhereAsync("one-is-new");
+        await OrderedListingShouldFailClearlyAsync();
         await cluster.KillAsync(2);
         await WriteEverywhereAsync("released-one-away", 0, 1);
         await cluster.StartAsync(2);
@@ -72,6 +73,18 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
+
+        // Whichever node receives it, a listing in key order names the cause, and a listing in token order still works.
+        async Task OrderedListingShouldFailClearlyAsync()
+        {
+            if (release == ReleasedBuild.First) return;
+            await using var current = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.HttpOf(0, "/").ToString()] });
+            for (var attempt = 0; attempt < 10; attempt++) Assert.IsType<Protocol.IndexNotReady>(await current.SendAsync(new Protocol.ListKeys()));
+            Assert.Equal(Nodes * 4, await current.ScanAsync<string>("one-is-new").CountAsync());
+            var listed = await Cli.Tests.CliRun.Of(["list", "one-is-new", .. cluster.ServerOptions]);
+            Assert.Equal(Nodes * 4, listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+            Assert.Contains("unsorted", listed.Error, StringComparison.Ordinal);
+        }
 
         // Each of these nodes coordinates a write, and every node reads it from all owners.
         async Task WriteEverywhereAsync(string name, params int[] doors)

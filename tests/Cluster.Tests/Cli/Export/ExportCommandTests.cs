@@ -69,6 +69,23 @@ public sealed class ExportCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Sorted_export_should_continue_as_a_scan_when_the_index_becomes_unavailable()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.Store.ExtraRows.AddRange("dbeac".Select(key => $$"""{"key":"{{key}}","value":"v"}"""));
+        server.Script = async (request, context) =>
+        {
+            if (request.Parameter("order") is null || request.Parameter("cursor") is null) return false;
+            await FakeServer.Answer(503, "IndexNotReady")(context);
+            return true;
+        };
+
+        var run = await RunAsync([server], "--sort", "--page", "2", "--format", "tsv");
+
+        Assert.Equal((ExitCode.Success, "a\tv\nb\tv\nc\tv\nd\tv\ne\tv\n"), (run.ExitCode, run.Text));
+    }
+
+    [Fact]
     public async Task Export_should_retry_a_truncated_page_on_another_server()
     {
         var store = new FakeStore();
