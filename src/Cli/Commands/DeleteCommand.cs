@@ -11,7 +11,7 @@ internal static class DeleteCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("delete", Description);
-        var key = new KeyArgument(command, takesSeveral: true);
+        var key = new KeyArgument(command, takesSeveral: true, isOptional: true);
         var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this prefix", HelpName = "TEXT" };
         var all = new Option<bool>("--all") { Description = "Delete all keys in the cluster" };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation of --prefix or --all" };

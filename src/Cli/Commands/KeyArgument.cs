@@ -15,13 +15,14 @@ internal sealed class KeyArgument
     private readonly Option<bool> _isBase64 = new("--key64") { Description = "KEY is base64, for keys that are not text" };
 
     /// <param name="command">The command.</param>
-    /// <param name="takesSeveral">Whether any number of keys may be given. The command must then check for none.</param>
-    public KeyArgument(Command command, bool takesSeveral = false)
+    /// <param name="takesSeveral">Whether more than one key may be given.</param>
+    /// <param name="isOptional">Whether the command also works without a key.</param>
+    public KeyArgument(Command command, bool takesSeveral = false, bool isOptional = false)
     {
         _keys = new Argument<string[]>("KEY")
         {
             Description = "1 to 1,024 bytes of UTF-8" + (takesSeveral ? "; several keys are processed in order" : ""),
-            Arity = takesSeveral ? ArgumentArity.ZeroOrMore : ArgumentArity.ExactlyOne,
+            Arity = new ArgumentArity(isOptional ? 0 : 1, takesSeveral ? ArgumentArity.OneOrMore.MaximumNumberOfValues : 1),
             // The default parser cannot bind an argument of arity one to an array.
             CustomParser = result => [.. result.Tokens.Select(token => token.Value)],
         };

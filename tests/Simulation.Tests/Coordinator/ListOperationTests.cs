@@ -46,7 +46,7 @@ public sealed class ListOperationTests
     {
         var cluster = new ListingCluster(nodes: 200, partitions: 4096);
         var keys = Write(cluster, 20_000);
-        cluster.Silent.UnionWith([Node(5), Node(50)]);
+        cluster.Silent.UnionWith([Replica(5), Replica(50)]);
         var indexed = 0;
         cluster.Script = (_, _, reply) =>
         {
@@ -83,8 +83,8 @@ public sealed class ListOperationTests
         var cluster = new ListingCluster();
         var keys = Write(cluster, 100);
         cluster.Script = (node, _, reply) =>
-            node == Node(3) ? Down
-            : node == Node(2) && reply is ReplicaKeys { Keys.Length: > 2 } page ? new ReplicaKeys(page.Keys[..2], IsEnd: false)
+            node == Replica(3) ? Down
+            : node == Replica(2) && reply is ReplicaKeys { Keys.Length: > 2 } page ? new ReplicaKeys(page.Keys[..2], IsEnd: false)
             : reply;
 
         Assert.Equal(keys, cluster.Keys(new ListKeys()));
@@ -96,16 +96,16 @@ public sealed class ListOperationTests
         var cluster = new ListingCluster(nodes: 8);
         var keys = Write(cluster, 200);
 
-        cluster.Script = (node, _, reply) => node == Node(2) || node == Node(6) ? Down : reply;
+        cluster.Script = (node, _, reply) => node == Replica(2) || node == Replica(6) ? Down : reply;
         Assert.Equal(keys, cluster.Keys(new ListKeys()));
         Assert.Equal(new NotEnoughReplicas(3, 2) { Level = Consistency.All }, cluster.Ask(new ListKeys { R = Consistency.All }));
 
-        cluster.Script = (node, _, reply) => node == Node(2) || node == Node(3) ? Down : reply;
+        cluster.Script = (node, _, reply) => node == Replica(2) || node == Replica(3) ? Down : reply;
         Assert.Equal(new NotEnoughReplicas(2, 1), cluster.Ask(new ListKeys()));
         Assert.IsType<KeyPage>(cluster.Ask(new ListKeys { R = Consistency.One }));
 
         cluster.Script = (_, _, reply) => reply;
-        cluster.Silent.UnionWith([Node(2), Node(3)]);
+        cluster.Silent.UnionWith([Replica(2), Replica(3)]);
         Assert.Equal(new RequestTimeout(1, 2), cluster.Ask(new ListKeys()));
     }
 
@@ -114,13 +114,13 @@ public sealed class ListOperationTests
     {
         var cluster = new ListingCluster();
         var keys = Write(cluster, 20);
-        cluster.OlderRelease.Add(Node(2));
+        cluster.OlderRelease.Add(Replica(2));
         Assert.Equal(keys, cluster.Keys(new ListKeys()));
 
-        cluster.Script = (node, request, reply) => node == Node(3) && request is ReplicaKeyScan ? Building : reply;
+        cluster.Script = (node, request, reply) => node == Replica(3) && request is ReplicaKeyScan ? Building : reply;
 
         Assert.Equal(new IndexNotReady($"n2 runs an older release, and n3 reports that {Building.Detail}"), cluster.Ask(new ListKeys()));
-        Assert.DoesNotContain(cluster.Sent, sent => sent.Node == Node(2) && sent.Request is ReplicaKeyScan);
+        Assert.DoesNotContain(cluster.Sent, sent => sent.Node == Replica(2) && sent.Request is ReplicaKeyScan);
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class ListOperationTests
         cluster.Script = (node, _, reply) => Losing(reply, partition: (int)node.Value);
         Assert.Equal(keys, cluster.Keys(new ListKeys()));
 
-        cluster.Script = (node, _, reply) => Losing(reply, partition: node == Node(1) ? 1 : 2);
+        cluster.Script = (node, _, reply) => Losing(reply, partition: node == Replica(1) ? 1 : 2);
         Assert.Equal(new NotEnoughReplicas(2, 1), cluster.Ask(new ListKeys()));
 
         ReplicaReply Losing(ReplicaReply reply, int partition) =>
@@ -160,7 +160,7 @@ public sealed class ListOperationTests
         var keys = Write(cluster, 500);
         cluster.Script = (_, request, reply) =>
         {
-            if (request is ReplicaRead read && Text(read.Key) == keys[200]) cluster.Silent.UnionWith([Node(2), Node(3)]);
+            if (request is ReplicaRead read && Text(read.Key) == keys[200]) cluster.Silent.UnionWith([Replica(2), Replica(3)]);
             return reply;
         };
 
@@ -189,13 +189,13 @@ public sealed class ListOperationTests
     public void Page_should_limit_its_size_and_the_values_that_it_reads()
     {
         var cluster = new ListingCluster();
-        for (var key = 0; key < 60; key++) cluster.Write($"key{key:D2}", new string('x', 400_000));
+        for (var key = 0; key < 80; key++) cluster.Write($"key{key:D2}", new string('x', 400_000));
 
         Assert.Equal(2, Assert.IsType<KeyPage>(cluster.Ask(new ListKeys())).Rows.Length);
         Assert.InRange(cluster.Sent.Count(sent => sent.Request is ReplicaRead), 4, 10);
 
         var pages = cluster.Pages(new ListKeys { OmitsValues = true });
-        Assert.Equal((2, 60), (pages.Count, pages.Sum(page => page.Rows.Count(row => row.Row.Value.IsEmpty))));
+        Assert.Equal((2, 80), (pages.Count, pages.Sum(page => page.Rows.Count(row => row.Row.Value.IsEmpty))));
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class ListOperationTests
         Assert.DoesNotContain(cluster.Sent, sent => sent.Request is ReplicaScan);
 
         // The indexes become unavailable after the first page, and a scan continues from its cursor.
-        Assert.Equal(keys, ScanAll(cluster, "key001", afterPage: () => cluster.OlderRelease.UnionWith([Node(2), Node(3)])));
+        Assert.Equal(keys, ScanAll(cluster, "key001", afterPage: () => cluster.OlderRelease.UnionWith([Replica(2), Replica(3)])));
         Assert.Contains(cluster.Sent, sent => sent.Request is ReplicaScan);
     }
 
@@ -256,7 +256,7 @@ public sealed class ListOperationTests
     public void Scan_should_not_depend_on_nodes_outside_its_partition()
     {
         var cluster = new ListingCluster(nodes: 8);
-        cluster.Silent.UnionWith([Node(5), Node(6)]);
+        cluster.Silent.UnionWith([Replica(5), Replica(6)]);
 
         Assert.IsType<ScanPage>(cluster.Ask(new Scan { Prefix = Bytes("key") }));
     }

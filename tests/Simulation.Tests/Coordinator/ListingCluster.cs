@@ -33,7 +33,7 @@ internal sealed class ListingCluster : ICoordinatorPort
             ContextKey = [.. new byte[32]],
         };
         foreach (var member in ring.Members) _records.Add(member.ReplicaId, new SortedList<string, byte[]>(StringComparer.Ordinal));
-        var environment = new CoordinatorEnvironment(Node(1), _ => true, _ => false, new NodeClock(_events), 1 << 20, RequestLimit: 10, HedgeAfterMilliseconds: 20)
+        var environment = new CoordinatorEnvironment(Replica(1), _ => true, _ => false, new NodeClock(_events), 1 << 20, RequestLimit: 10, HedgeAfterMilliseconds: 20)
         {
             HasKeyIndex = node => !OlderRelease.Contains(node),
         };
@@ -52,7 +52,7 @@ internal sealed class ListingCluster : ICoordinatorPort
 
     public List<(ReplicaId Node, ReplicaRequest Request)> Sent { get; } = [];
 
-    public static ReplicaId Node(int number) => new((ulong)number);
+    public static ReplicaId Replica(int number) => new((ulong)number);
 
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
@@ -65,7 +65,7 @@ internal sealed class ListingCluster : ICoordinatorPort
         var counter = 1 + owners.Max(owner => _records[owner].TryGetValue(key, out var held) ? RecordCodec.Decode(held).Siblings[0].Dot.Counter : 0);
         var version = new Sibling
         {
-            Dot = new Dot(new VersionActor(Node(1), 1), counter),
+            Dot = new Dot(new VersionActor(Replica(1), 1), counter),
             WriteId = new WriteId(Guid.Empty, counter),
             Timestamp = HybridTimestamp.Of(1),
             Value = Bytes(value ?? ""),
