@@ -93,6 +93,12 @@ internal enum PlantedBug
     /// <summary>Replicas expose unsynced data to readers.</summary>
     ShownBeforeSync,
 
+    /// <summary>A listing advances beyond the end of an index page. This and the next bug are used by <see cref="ListingTests"/>.</summary>
+    ListingPassesShortPage,
+
+    /// <summary>A listing takes its candidates from the coordinator's own index instead of from a quorum.</summary>
+    OwnIndexSpeaksForAll,
+
     /// <summary>A restarted node uses a key index that ends before the commit log begins. Covered by <see cref="KeyIndexBugTests"/>.</summary>
     KeyIndexGapIgnored,
 

@@ -106,6 +106,7 @@ internal sealed class SimNode : ICoordinatorPort
                 FallbackAfterMilliseconds = 50,
                 HintAfterMilliseconds = 300,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
+                HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Replica.Purges.Adopt(token, number),
                 // Unique to each process, and different in the high bits, as random IDs would be.
@@ -294,9 +295,9 @@ internal sealed class SimNode : ICoordinatorPort
         Start(attempt, attempt.Request, remainingMilliseconds, reply);
     }
 
-    /// <summary>Passes a scan to the coordinator.</summary>
-    public void Coordinate(Scan scan, long remainingMilliseconds, Action<ClientReply> reply) =>
-        Start(null, scan, remainingMilliseconds, reply);
+    /// <summary>Passes a scan or a listing to the coordinator.</summary>
+    public void Coordinate(IClientRequest listing, long remainingMilliseconds, Action<ClientReply> reply) =>
+        Start(null, listing, remainingMilliseconds, reply);
 
     void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
@@ -388,6 +389,7 @@ internal sealed class SimNode : ICoordinatorPort
             if (!stored.Unseen.IsEmpty) attempt.Meets(from, known);
         }
 
+        if (Simulation.Bug == PlantedBug.ListingPassesShortPage && reply is ReplicaKeys keys) reply = keys with { IsEnd = true };
         Coordinator.OnResponse(number, reply);
     }
 
@@ -406,10 +408,11 @@ internal sealed class SimNode : ICoordinatorPort
         return MemoryMarshal.TryGetArray(key, out var array) && array.Array is { Length: > 0 } bytes ? Known(bytes) : null;
     }
 
-    /// <summary>Planted bug: redirects a read of an unreachable owner to a fallback node.</summary>
+    /// <summary>Planted bugs: redirect a read of an unreachable owner to a fallback node, or a read of any index to this node.</summary>
     private ReplicaId StandInFor(ReplicaId replica, ReplicaRequest request) =>
         Simulation.Bug == PlantedBug.FallbackSpeaksForOwner && request is ReplicaRead read && !IsReachable(replica)
             ? Simulation.Ring.FallbacksOf(Simulation.Ring.PartitionOf(Token.Of(read.Key.Span)), localDataCenter: "").FirstOrDefault()?.ReplicaId ?? replica
+            : Simulation.Bug == PlantedBug.OwnIndexSpeaksForAll && request is ReplicaKeyScan ? Id
             : replica;
 
     /// <summary>Checks deadlines periodically while requests are in flight.</summary>

@@ -36,14 +36,15 @@ namespace AkkaKv.Simulation.Tests;
 /// skewed. Under last-write-wins, all readers see the same winner.</item>
 /// <item>After all faults have healed, hinted handoff alone makes the owners equal, unless a coordinator died while replicating an
 /// acknowledged write. No hints or hinted copies remain.</item>
-/// <item>After all keys are read at R = all, the owners hold equal records that include every acknowledged write, and a scan agrees. This
-/// still holds two hours later, after compaction has dropped expired values.</item>
+/// <item>After all keys are read at R = all, the owners hold equal records that include every acknowledged write, and a scan and a listing in
+/// key order agree. This still holds two hours later, after compaction has dropped expired values.</item>
 /// </list>
 /// </remarks>
 internal sealed class Simulation
 {
     private const int MaximumEvents = 2_000_000;
     private int _lastWrite;
+    private bool _isListing;
 
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
@@ -170,6 +171,17 @@ internal sealed class Simulation
         return Run(simulation, trace);
     }
 
+    /// <summary>Runs a seed with more keys, which are listed throughout. In half of the seeds, members join and leave; N=3, W=2, R=2.</summary>
+    public static IReadOnlyDictionary<string, int> RunListing(int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var spares = shape.OneOf([0, 0, 1, 2]);
+        var faults = Faults.Draw(new Chance(seed)) with { RingChangeEveryMilliseconds = spares > 0 ? shape.Between(60, 400) : 0 };
+        var simulation = With(faults, seed, shape.Between(3, 6), bug: bug, isTraced: trace is not null, spares: spares);
+        simulation._isListing = true;
+        return Run(simulation, trace);
+    }
+
     /// <summary>Runs a seed in a cluster of a given shape.</summary>
     public static IReadOnlyDictionary<string, int> RunIn(
         ClusterShape shape, int seed, Action<string>? trace = null, PlantedBug bug = PlantedBug.None) => Run(
@@ -282,11 +294,12 @@ internal sealed class Simulation
     private void Run()
     {
         Trace.Add($"{Nodes.Length} nodes, N={Ring.Document.Replicas} W={Ring.Document.WriteQuorum} R={Ring.Document.ReadQuorum}, {Faults}");
-        Keys = [.. Enumerable.Range(0, Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
+        Keys = [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
         var clients = Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => new SimClient(this, Chance.Between(10, 40))).ToList();
         var faults = new FaultSchedule(this);
         faults.Begin();
         foreach (var client in clients) client.Next();
+        if (_isListing) new SimLister(this).Next();
         RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
 
         var drawn = Faults;
