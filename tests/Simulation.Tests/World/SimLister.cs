@@ -49,7 +49,7 @@ internal sealed class SimLister(Simulation simulation)
         {
             if (reply is not KeyPage page)
             {
-                simulation.Checker.Sight("listing failed");
+                simulation.Checker.Sight($"listing failed: {reply.GetType().Name}");
                 return;
             }
 
