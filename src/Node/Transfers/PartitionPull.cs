@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -20,55 +19,47 @@ internal sealed record PullProgress(
 }
 
 /// <summary>
-/// Streams one partition to its new owner. Reads each source in turn, page by page in token order, and merges the rows with the local ones.
+/// Copies one partition to its new owner. It streams the rows of the first source, and then fetches only the differing records from any
+/// other sources, using their Merkle trees.
 /// </summary>
 /// <remarks>
 /// <para>No write is missed behind the cursor. A source responds only once it has the ring that contains the move, and from then on rejects
-/// writes whose coordinator is unaware of the move (<see cref="RingFence"/>). Earlier writes are therefore in the pages, and later writes
-/// also go to the new owner. The source needs no snapshot, and a transfer can resume after any pause. The cursor advances past a row only
-/// once the row is durable locally.</para>
-/// <para>One request is in flight at a time, for a page of at most 48 KiB, and it yields to client traffic on the lane. Meanwhile, up to
-/// <see cref="PagesAtOnce"/> earlier pages are being stored and share their fsyncs. Fewer pages are allowed when rows are small, because a
-/// client write queues in the store behind all earlier rows.</para>
+/// writes whose coordinator is unaware of the move (<see cref="RingFence"/>). Earlier writes are therefore in the stream, and later writes
+/// also go to the new owner. The source need not keep a snapshot, and a transfer can resume after any pause. The cursor advances past a row
+/// only once the row is durable locally.</para>
 /// <para>A strong key is also settled before the cursor passes it: its old and new owners reach consensus on it under the ring that
 /// contains the move. After that, no request from an older ring can change it, and the new owners hold whatever the old ones committed. The
-/// keys come from the pages rather than the local rows, because a promise may prevent a row from being stored. The pages also carry the
+/// keys come from the streams rather than the local rows, because a promise may prevent a row from being stored. The streams also carry the
 /// register floor left by purged strong keys.</para>
 /// <para>A row that cannot be stored locally does not block the others. It stays on the old owner, which sends every owner its missing rows
 /// before dropping the partition, and keeps the partition as long as any row cannot be sent.</para>
 /// <para>Each instance runs once. After a failure, a new instance resumes from the saved progress.</para>
 /// </remarks>
 /// <param name="progress">Where to start.</param>
-/// <param name="send">Sends a request to a source.</param>
-/// <param name="local">Stores rows locally.</param>
+/// <param name="copy">Copies records from a source.</param>
 /// <param name="settler">Settles strong keys.</param>
-/// <param name="rateLimiter">Limits the transfer rate.</param>
 /// <param name="range">The partition.</param>
 /// <param name="checkpoint">Checkpoints the progress; durable when it returns.</param>
 internal sealed class PartitionPull(
-    PullProgress progress, SendToReplica send, ILocalSide local, IRegisterSettler settler, IRateLimiter rateLimiter, RepairRange range,
-    Action<PullProgress> checkpoint)
+    PullProgress progress, RangeCopy copy, IRegisterSettler settler, RepairRange range, Action<PullProgress> checkpoint)
 {
-    /// <summary>Bytes between checkpoints. Data received after the last checkpoint is transferred again after a restart.</summary>
-    private const long CheckpointBytes = 8 * 1024 * 1024;
+    /// <summary>The number of strong keys that are settled concurrently.</summary>
+    private const int SettleBatch = 512;
 
-    /// <summary>The maximum number of pages being stored at a time.</summary>
-    private const int PagesAtOnce = 8;
-
-    /// <summary>The next page waits while this many rows are being stored.</summary>
-    private const int RowsAtOnce = 512;
-
-    /// <summary>Pages that are being stored, in order.</summary>
-    private readonly Queue<StoredPage> _storing = new();
     private PullProgress _progress = progress;
-    private long _checkpointed = progress.Bytes;
+    private PullProgress _checkpointed = progress;
 
-    private readonly record struct StoredPage(Task<ReplicaReply> Reply, ImmutableArray<ReplicaRow> Rows, long Bytes);
+    /// <summary>True if this node already owns the partition, so that an exchange is cheaper even with the first source.</summary>
+    public bool IsOwner { get; init; }
 
-    private bool IsStoringEnough => _storing.Count == PagesAtOnce || _storing.Sum(page => page.Rows.Length) >= RowsAtOnce;
+    /// <summary>False if the ring has no strong keys, so that a source need not search its rows for them after an exchange.</summary>
+    public bool HasStrongKeys { get; init; } = true;
+
+    /// <summary>The source that is being read, or that was being read when the transfer failed.</summary>
+    public ReplicaId Source { get; private set; }
 
     /// <summary>
-    /// Streams from every source. On failure, saves the progress and throws <see cref="RepairException"/> if a source cannot be read, or
+    /// Copies from every source. On failure, saves the progress and throws <see cref="RepairException"/> if a source cannot be read, or
     /// <see cref="RegisterNotSettledException"/> if a strong key cannot be settled.
     /// </summary>
     /// <param name="sources">All sources.</param>
@@ -77,10 +68,11 @@ internal sealed class PartitionPull(
     {
         try
         {
-            foreach (var source in sources.Where(source => !_progress.Done.Contains(source)))
+            // Finish an interrupted source first, because there is only one cursor.
+            foreach (var source in sources.Except(_progress.Done).OrderBy(source => source != _progress.Source).ToList())
             {
-                if (_progress.Source != source) _progress = _progress with { Source = source, After = default };
-                await PullAsync(source, cancellation).ConfigureAwait(false);
+                Source = source;
+                await PullAsync(cancellation).ConfigureAwait(false);
                 _progress = _progress with { Done = [.. _progress.Done, source], Source = default, After = default };
             }
 
@@ -88,60 +80,47 @@ internal sealed class PartitionPull(
         }
         finally
         {
-            checkpoint(_progress);
+            Checkpoint();
         }
     }
 
-    /// <summary>Streams a source's rows after the cursor. Requests the next page while earlier ones are being stored.</summary>
-    private async Task PullAsync(ReplicaId source, CancellationToken cancellation)
+    private async Task PullAsync(CancellationToken cancellation)
     {
-        Task<ReplicaReply>? next = AskAsync(source, _progress.After, cancellation);
-        while (next is not null)
+        var after = _progress.Source == Source ? _progress.After : default;
+        var request = new RowStreamRequest(range) { FenceEpoch = _progress.Epoch, After = after };
+        if (after.IsEmpty && (IsOwner || _progress.Done.Count > 0))
         {
-            var reply = await next.ConfigureAwait(false);
-            if (reply is not ReplicaRows page || page.Rows.Any(row => !RowKey.IsRecord(row.RowKey.Span)))
-            {
-                // Wait for the earlier pages, so that the progress includes them.
-                while (_storing.Count > 0) await FinishPageAsync(cancellation).ConfigureAwait(false);
-                throw FailureOf(reply);
-            }
-
-            cancellation.ThrowIfCancellationRequested();
-            local.AdoptFloor(range, page.Floor);
-            next = page.IsEnd || page.Rows.IsEmpty ? null : AskAsync(source, page.Rows[^1].RowKey, cancellation);
-            if (page.Rows.IsEmpty) break;
-            while (IsStoringEnough) await FinishPageAsync(cancellation).ConfigureAwait(false);
-            var bytes = page.Rows.Sum(row => (long)row.RowKey.Length + row.Record.Length);
-            var push = new RecordPush(range, page.Rows) { PurgeNumber = page.PurgeNumber };
-            _storing.Enqueue(
-                new StoredPage(RowDelivery.SendAsync(push, some => local.AskAsync(some, cancellation), (_, _) => { }), page.Rows, bytes));
-            await rateLimiter.SpendAsync(bytes, cancellation).ConfigureAwait(false);
+            // An exchange is not fenced, so first make sure that the source's stores use the ring with the move.
+            await StreamAsync(request with { Filter = RowFilter.None }, cancellation).ConfigureAwait(false);
+            // Equal records may be unsettled, so the source must still list its strong keys. Even without any, the second request verifies
+            // that the source has not lost rows during the exchange.
+            if (await copy.TryExchangeAsync(Source, range, cancellation).ConfigureAwait(false))
+                request = request with { Filter = HasStrongKeys ? RowFilter.Registers : RowFilter.None };
         }
 
-        while (_storing.Count > 0) await FinishPageAsync(cancellation).ConfigureAwait(false);
+        await StreamAsync(request, cancellation).ConfigureAwait(false);
     }
 
-    private Task<ReplicaReply> AskAsync(ReplicaId source, ReadOnlyMemory<byte> after, CancellationToken cancellation) => send(
-        source,
-        new TransferQuery(range, after, RecordQuery.MaximumLimitBytes, _progress.Epoch) { PurgeNumber = local.PurgeOf(range).Number },
-        cancellation);
+    private Task StreamAsync(RowStreamRequest request, CancellationToken cancellation) =>
+        copy.StreamAsync(Source, request, store: null, (chunk, isLast) => AdvanceAsync(chunk, isLast, cancellation), cancellation);
 
-    /// <summary>Waits until the oldest page is durable and its strong keys are settled, then moves the cursor past it.</summary>
-    private async Task FinishPageAsync(CancellationToken cancellation)
+    /// <summary>Settles the strong keys of a durable chunk, and moves the cursor past it.</summary>
+    private async Task AdvanceAsync(LoadedChunk chunk, bool isLast, CancellationToken cancellation)
     {
-        var page = _storing.Dequeue();
-        if (await page.Reply.ConfigureAwait(false) is var reply and not ReplicaStored) throw FailureOf(reply);
-        if (RegisterCodec.KeysIn(page.Rows) is { Count: > 0 } strong) await settler.SettleAsync(strong, cancellation).ConfigureAwait(false);
-        _progress = _progress with { After = page.Rows[^1].RowKey, Bytes = _progress.Bytes + page.Bytes };
-        if (_progress.Bytes - _checkpointed < CheckpointBytes) return;
-        _checkpointed = _progress.Bytes;
-        checkpoint(_progress);
+        var rowKeys = chunk.StrongKeys.Select(key => RowKey.Of(key.Span)).ToList();
+        rowKeys.Sort((left, right) => left.AsSpan().SequenceCompareTo(right));
+        foreach (var batch in rowKeys.Chunk(SettleBatch))
+        {
+            await settler.SettleAsync([.. batch.Select(rowKey => RowKey.KeyOf(rowKey))], cancellation).ConfigureAwait(false);
+            _progress = _progress with { Source = Source, After = batch[^1] };
+        }
+
+        _progress = _progress with { Source = Source, After = chunk.LastRowKey.ToArray(), Bytes = _progress.Bytes + chunk.Bytes };
+        if (!isLast) Checkpoint();
     }
 
-    private static RepairException FailureOf(ReplicaReply reply) => new(reply switch
+    private void Checkpoint()
     {
-        ReplicaRefusal refusal => refusal,
-        ReplicaRows => new ReplicaRefusal(RefusalReason.Unreadable, "the source sent a row that is not a record"),
-        _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}"),
-    });
+        if (!ReferenceEquals(_progress, _checkpointed)) checkpoint(_checkpointed = _progress);
+    }
 }

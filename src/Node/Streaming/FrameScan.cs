@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The source's side of a row stream: a merged scan of the node's stores, divided into frames.</summary>
+internal static class FrameScan
+{
+    /// <summary>A scan is reopened after this many frames, so that a slow stream does not keep obsolete SSTables on disk.</summary>
+    private const int FramesPerScan = 256;
+
+    /// <summary>Reads the frames for a request. Uses the disk on the enumerating thread.</summary>
+    public static IEnumerable<ReplicaRows> Frames(IReplicaRows rows, PurgeTable purges, RowStreamRequest request)
+    {
+        var partition = TokenRange.Of(request.Partition);
+        if (request.PurgeNumber > purges.Of(partition).Number) purges.Adopt(partition, request.PurgeNumber);
+        var (from, until) = request.Bounds;
+        var found = ImmutableArray.CreateBuilder<ReplicaRow>();
+        ulong purgeNumber;
+        int frames;
+        do
+        {
+            // Read the purge number before the scan takes its snapshot: a newer number could resurrect a deleted key.
+            purgeNumber = purges.Of(partition).Number;
+            frames = 0;
+            if (request.Filter == RowFilter.None || from.Span.SequenceCompareTo(until.Span) >= 0) break;
+            var bytes = 0L;
+            foreach (var row in rows.Scan(from, until))
+            {
+                if (IsSent(request, row.Key, row.Value)) found.Add(new ReplicaRow(row.Key, row.Value));
+                bytes += row.Key.Length + row.Value.Length;
+                if (bytes < request.FrameBytes) continue;
+                yield return Frame(isEnd: false);
+                (from, bytes) = (RowKey.After(row.Key.Span), 0);
+                if (++frames == FramesPerScan) break;
+            }
+        }
+        while (frames == FramesPerScan);
+
+        yield return Frame(isEnd: true);
+
+        // The floor is read after the rows, so it covers every strong key that a purge has removed from them.
+        ReplicaRows Frame(bool isEnd)
+        {
+            var frame = new ReplicaRows(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber, Floor = purges.FloorOf(partition) };
+            found.Clear();
+            return frame;
+        }
+    }
+
+    private static bool IsSent(RowStreamRequest request, ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> record) =>
+        RowKey.IsRecord(rowKey.Span) && (request.Filter == RowFilter.All || RegisterCodec.IsRegister(record));
+}

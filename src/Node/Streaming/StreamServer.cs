@@ -1,0 +1,112 @@
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>Serves row streams to other nodes, on the thread pool. Thread-safe.</summary>
+/// <remarks>
+/// A connection serves one request after another. Frames are sent without waiting for acknowledgments, so a slow receiver limits the source
+/// through TCP flow control. Bounds: <see cref="ConnectionLimit"/> connections, each with one frame in memory.
+/// </remarks>
+/// <param name="rows">This node's rows.</param>
+/// <param name="purges">This node's purge numbers.</param>
+/// <param name="sessions">The open lane sessions, one of which each connection must belong to.</param>
+/// <param name="check">Returns the reason that this node cannot serve a request now, or null.</param>
+/// <param name="rateLimiter">Limits the rate at which rows are read.</param>
+internal sealed class StreamServer(
+    IReplicaRows rows, PurgeTable purges, LaneSessions sessions, Func<RowStreamRequest, ReplicaRefusal?> check, IRateLimiter rateLimiter)
+{
+    public const int ConnectionLimit = 32;
+
+    /// <summary>How long a connection waits for its next request. Clients close idle connections sooner.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Long, because a receiver stops reading while it is throttled or settles strong keys.</summary>
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(2);
+
+    private int _connections;
+
+    /// <summary>Serves a connection until it ends, and closes it. I/O errors and cancellation do not throw.</summary>
+    public async Task ServeAsync(Stream connection, LaneHello hello, CancellationToken cancellation)
+    {
+        using var channel = new StreamChannel(connection);
+        try
+        {
+            var refusal = Interlocked.Increment(ref _connections) > ConnectionLimit
+                ? new ReplicaRefusal(RefusalReason.Overloaded, $"the node is already serving {ConnectionLimit} streams")
+                : CheckSession(hello) ?? await ServeRequestsAsync(channel, hello, cancellation).ConfigureAwait(false);
+            StreamCodec.Write(channel, refusal);
+            await SendAsync(channel, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The receiver reports the failure and resumes on a new connection.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _connections);
+        }
+    }
+
+    /// <summary>Serves requests until one fails, and returns its rejection.</summary>
+    private async Task<ReplicaRefusal> ServeRequestsAsync(StreamChannel channel, LaneHello hello, CancellationToken cancellation)
+    {
+        channel.Prepare(FrameKind.Accepted, 0);
+        await SendAsync(channel, cancellation).ConfigureAwait(false);
+        while (true)
+        {
+            RowStreamRequest request;
+            try
+            {
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                timeout.CancelAfter(IdleTimeout);
+                var (kind, body) = await channel.ReceiveAsync(timeout.Token).ConfigureAwait(false);
+                request = kind == FrameKind.Request ? StreamCodec.ReadRequest(body) : throw new InvalidDataException($"its type is {kind}");
+            }
+            catch (InvalidDataException e)
+            {
+                return new ReplicaRefusal(RefusalReason.NotComparable, $"the source received an invalid request: {e.Message}");
+            }
+
+            if (await SendRowsAsync(channel, hello, request, cancellation).ConfigureAwait(false) is { } refusal) return refusal;
+        }
+    }
+
+    private async Task<ReplicaRefusal?> SendRowsAsync(
+        StreamChannel channel, LaneHello hello, RowStreamRequest request, CancellationToken cancellation)
+    {
+        if ((CheckSession(hello) ?? check(request)) is { } rejected) return rejected;
+        using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
+        while (true)
+        {
+            try
+            {
+                if (!frames.MoveNext()) return null;
+                StreamCodec.Write(channel, frames.Current);
+            }
+            catch (Exception e) when (e is StorageException or IOException or InvalidDataException)
+            {
+                return new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
+            }
+
+            // Check again after reading. If the partition was dropped or lost before the scan opened, the frame may lack rows.
+            if ((CheckSession(hello) ?? check(request)) is { } refusal) return refusal;
+            await SendAsync(channel, cancellation).ConfigureAwait(false);
+            // Rows that the filter skipped were read too.
+            var bytesRead = Math.Max(StreamCodec.BytesOf(frames.Current), frames.Current.IsEnd ? 0 : request.FrameBytes);
+            await rateLimiter.SpendAsync(bytesRead, cancellation).ConfigureAwait(false);
+            // Sends often complete synchronously. Let other work use this thread between frames.
+            await Task.Yield();
+        }
+    }
+
+    private ReplicaRefusal? CheckSession(LaneHello hello) =>
+        sessions.IsAccepted(hello) ? null : new ReplicaRefusal(RefusalReason.Unreachable, "the source has no open lane from this node");
+
+    private static async Task SendAsync(StreamChannel channel, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(SendTimeout);
+        await channel.SendAsync(timeout.Token).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Merges another owner's records of a partition into this node's stores, by streaming them or by comparing Merkle trees. Partition moves
+/// and rebuilds both use it. It has no sockets, timers or threads of its own.
+/// </summary>
+/// <param name="rows">Streams rows from other nodes.</param>
+/// <param name="send">Sends the requests of an exchange to other nodes.</param>
+/// <param name="local">This node's side of an exchange, and its purge numbers.</param>
+/// <param name="loader">Stores streamed rows.</param>
+/// <param name="rateLimiter">Limits the rate at which data is received.</param>
+/// <param name="time">The clock.</param>
+internal sealed class RangeCopy(
+    IRowSource rows, SendToReplica send, ILocalSide local, IBulkLoader loader, IRateLimiter rateLimiter, TimeProvider time)
+{
+    /// <summary>A slow stream commits its rows this often, which bounds the work that a crash or a purge can undo.</summary>
+    private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>The size of the frames to request.</summary>
+    public int FrameBytes { get; init; } = RowStreamRequest.MaximumFrameBytes;
+
+    /// <summary>Streams rows from a source and stores them in chunks. If the source fails, the rows received so far are stored too.</summary>
+    /// <param name="source">The source.</param>
+    /// <param name="request">The rows to read.</param>
+    /// <param name="store">The only store to load; null for all.</param>
+    /// <param name="onCommitted">Called with each chunk once it is durable, and with true if the stream has ended.</param>
+    /// <param name="cancellation">Cancels the stream.</param>
+    /// <exception cref="RepairException">The source or the local store failed.</exception>
+    public async Task StreamAsync(
+        ReplicaId source, RowStreamRequest request, int? store, Func<LoadedChunk, bool, Task> onCommitted, CancellationToken cancellation)
+    {
+        request = request with { PurgeNumber = local.PurgeOf(request.Partition).Number, FrameBytes = FrameBytes };
+        using var load = loader.Begin(TokenRange.Of(request.Partition), store);
+        var frames = rows.ReadAsync(source, request, cancellation).GetAsyncEnumerator(cancellation);
+        await using var closing = frames.ConfigureAwait(false);
+        var (committedAt, uncommitted) = (time.GetTimestamp(), 0);
+        var floor = default(RegisterFloor);
+        for (var isEnd = false; !isEnd;)
+        {
+            try
+            {
+                var hasFrame = await frames.MoveNextAsync().ConfigureAwait(false);
+                Invariant.Assert(hasFrame);
+            }
+            catch (RepairException) when (uncommitted > 0)
+            {
+                await onCommitted(await load.CommitAsync(cancellation).ConfigureAwait(false), false).ConfigureAwait(false);
+                throw;
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+            var frame = frames.Current;
+            if (frame.Floor != floor) local.AdoptFloor(request.Partition, floor = frame.Floor);
+            foreach (var row in frame.Rows) load.Add(row.RowKey.Span, row.Record, frame.PurgeNumber);
+            (isEnd, uncommitted) = (frame.IsEnd, uncommitted + frame.Rows.Length);
+            await rateLimiter.SpendAsync(StreamCodec.BytesOf(frame), cancellation).ConfigureAwait(false);
+            if (uncommitted == 0 || !(isEnd || load.IsFull || time.GetElapsedTime(committedAt) >= CommitInterval)) continue;
+            await onCommitted(await load.CommitAsync(cancellation).ConfigureAwait(false), isEnd).ConfigureAwait(false);
+            (committedAt, uncommitted) = (time.GetTimestamp(), 0);
+        }
+    }
+
+    /// <summary>Compares a partition's Merkle trees with a source, and fetches the records that differ.</summary>
+    /// <returns>False if the exchange is not possible, for example because a tree is being rebuilt. Stream the rows instead.</returns>
+    /// <exception cref="RepairException">The exchange failed, but a retry is likely to succeed.</exception>
+    public async Task<bool> TryExchangeAsync(ReplicaId source, RepairRange partition, CancellationToken cancellation)
+    {
+        var report = await PartitionExchange
+            .RunAsync(new ReceivingSide(local), new SourceSide(source, send), rateLimiter, partition, ExchangeMode.Pull, cancellation)
+            .ConfigureAwait(false);
+        return report.Refusal is RefusalReason.Overloaded or RefusalReason.StalePurge
+            ? throw new RepairException(new ReplicaRefusal(report.Refusal.Value, report.Detail))
+            : report.Outcome != ExchangeOutcome.Failed;
+    }
+
+    private sealed class SourceSide(ReplicaId source, SendToReplica send) : IRepairSide
+    {
+        public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) => send(source, request, cancellation);
+    }
+
+    /// <summary>
+    /// Hides an open purge from the exchange, which would otherwise skip the tombstones that this node lacks. The source may hold the only
+    /// remaining copy of an acknowledged delete.
+    /// </summary>
+    private sealed class ReceivingSide(ILocalSide local) : ILocalSide
+    {
+        public PurgeView PurgeOf(RepairRange range) => local.PurgeOf(range) with { IsOpen = false };
+
+        public void AdoptFloor(RepairRange range, RegisterFloor floor) => local.AdoptFloor(range, floor);
+
+        public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) => local.AskAsync(request, cancellation);
+
+        public Task<ImmutableArray<Record?>> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation) =>
+            local.ReadAsync(rowKeys, cancellation);
+    }
+}
