@@ -66,6 +66,7 @@ export const ring = () => get('cluster/ring', { form: 'short' });
 export const events = async () => (await get('cluster/events')).events;
 
 export const plan = () => get('cluster/plan', { ring: true });
+export const moves = () => get('cluster/moves');
 export const stage = (edit, parameters) => post(`cluster/plan:${edit}`, { ...parameters, ring: true });
 
 /** The members vote on a change, and the node times out after 15 seconds without a majority. */

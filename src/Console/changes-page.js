@@ -1,12 +1,12 @@
 // The Changes page: stage a ring change, preview it, then commit it.
 
 import * as api from './api.js';
-import { confirmed, h, patch, announce, show, svg } from './dom.js';
+import { confirmed, h, patch, announce, show } from './dom.js';
 import { EditForm } from './edit-form.js';
 import { bytes, count, duration, list, number } from './format.js';
 import { guarded } from './guard.js';
 import { downMembers, isResponding, live, near, refresh } from './live.js';
-import { shares, survival } from './plan-figures.js';
+import { moveProgress, shares, survival } from './plan-figures.js';
 import { Ring } from './ring.js';
 import { RingView } from './ring-view.js';
 
@@ -24,8 +24,8 @@ export class ChangesPage {
   /** The ring with the planned moves, or with the moves in progress. */
   #ring = live.ring;
 
-  /** The most pending replica moves that this page has seen, which is the total for the progress bar. */
-  #totalMoves = 0;
+  /** The progress of the moves across the cluster; null until it has been loaded. */
+  #moves = null;
   #view = 'moves';
   #sentence = h('div');
   #commit = h('button', { class: 'main', type: 'button', onclick: () => this.#commitPlan() }, 'Commit');
@@ -66,6 +66,19 @@ export class ChangesPage {
   update() {
     // Reload if the ring changed, its moves progressed, or the first request failed.
     if (isResponding() && live.ring.epoch !== this.#plan?.ringEpoch) this.#load(api.plan);
+    if (isResponding() && live.ring.isMoving) this.#loadProgress();
+    else this.#moves = null;
+  }
+
+  async #loadProgress() {
+    try {
+      this.#moves = (await api.moves()).progress ?? null;
+    } catch {
+      // The status poll reports an unresponsive node. The next poll retries.
+      return;
+    }
+
+    if (this.#plan) this.#showProgress();
   }
 
   get #isStaged() {
@@ -93,7 +106,6 @@ export class ChangesPage {
     }
 
     this.#ring = new Ring(this.#plan.ring);
-    this.#totalMoves = this.#isStaged ? 0 : Math.max(this.#totalMoves, this.#ring.arrivals);
     this.#draw();
   }
 
@@ -111,7 +123,7 @@ export class ChangesPage {
     patch(this.#staged, edits.map(edit => h('div', { class: 'edit' },
       h('strong', {}, edit), h('button', { class: 'plain', type: 'button', 'data-edit': edit }, 'Discard'))));
     this.#form.offer(waiting.filter(name => this.#ring.indexOf(name) < 0));
-    this.#showProgress(this.#ring.isMoving && !isStaged);
+    this.#showProgress();
     this.#survival.hidden = !isStaged;
     patch(this.#survival, isStaged && survival(this.#ring, downMembers(), near()));
     patch(this.#shares, shares(this.#ring));
@@ -129,7 +141,7 @@ export class ChangesPage {
   #describe() {
     const { bytes: size, edits, moves, seconds, warning } = this.#plan;
     const meanwhile = 'Reads and writes continue during the move.';
-    const cost = `Moving ${count(moves, 'partition replica')} (${bytes(size)}) will take at least ${duration(seconds)}. ${meanwhile}`;
+    const cost = `Moving ${count(moves, 'partition replica')} (${bytes(size)}) will take about ${duration(seconds)}. ${meanwhile}`;
     const [title, text] = this.#isStaged ? [list(edits), warning ?? (moves === 0 ? 'No data needs to move.' : cost)]
       : this.#ring.isMoving ? ['Partitions are moving', meanwhile]
       : ['Grow, shrink, rebalance', 'Stage a change to preview its effect before you commit it.'];
@@ -147,16 +159,9 @@ export class ChangesPage {
     ];
   }
 
-  #showProgress(isMoving) {
-    this.#moving.hidden = !isMoving;
-    if (!isMoving) return;
-    const done = this.#totalMoves - this.#ring.arrivals;
-    const bar = (className, width) => svg('rect', { class: className, width, height: 1 });
-    patch(this.#progress,
-      h('h2', {}, 'Replicas moved since this page was opened'),
-      svg('svg', { class: 'progress', viewBox: '0 0 100 1', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-        bar('track', 100), bar('done', 100 * done / this.#totalMoves)),
-      h('p', { class: 'dim' }, `${number(done)} of ${number(this.#totalMoves)}`));
+  #showProgress() {
+    this.#moving.hidden = !this.#ring.isMoving || this.#isStaged;
+    if (!this.#moving.hidden) patch(this.#progress, h('h2', {}, 'Progress'), this.#moves && moveProgress(this.#moves));
   }
 
   async #commitPlan() {

@@ -1,7 +1,7 @@
-// The effect of a ring change: fault tolerance, and each node's ownership before and after.
+// The effect of a ring change: fault tolerance, each node's ownership before and after, and the progress of its moves.
 
 import { h, svg } from './dom.js';
-import { count, number } from './format.js';
+import { bytes, count, duration, number } from './format.js';
 import { rackOf } from './ring.js';
 
 /** The most racks to simulate individually, and the most nodes in the two-node failure matrix. */
@@ -57,6 +57,22 @@ function picture(ring, owners, unavailable, most) {
         }),
       ])),
     h('figcaption', { class: 'dim' }, 'two-node failures'));
+}
+
+/** The progress of the moves across the cluster, and the nodes that are paused or failing. */
+export function moveProgress({ partitionsDone, partitionsLeft, bytesDone, bytesLeft, bytesPerSecond, secondsLeft, members }) {
+  const partitions = partitionsDone + partitionsLeft;
+  const share = bytesDone + bytesLeft > 0 ? bytesDone / (bytesDone + bytesLeft) : partitionsDone / Math.max(1, partitions);
+  const bar = (className, width) => svg('rect', { class: className, width, height: 1 });
+  const timeLeft = secondsLeft === undefined ? 'time left unknown' : `about ${duration(secondsLeft)} left`;
+  return [
+    svg('svg', { class: 'progress', viewBox: '0 0 100 1', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
+      bar('track', 100), bar('done', 100 * share)),
+    h('p', {}, `${number(partitionsDone)} of ${count(partitions, 'replica')}, ${bytes(bytesDone)} of ${bytes(bytesDone + bytesLeft)}`),
+    h('p', { class: 'dim' }, `${bytes(bytesPerSecond)}/s, ${timeLeft}`),
+    members.filter(({ paused, error }) => paused || error).slice(0, FEW).map(({ name, paused, error }) =>
+      h('p', { class: paused ? 'dim' : 'bad' }, `${name}: ${paused ? 'paused' : error}`)),
+  ];
 }
 
 /** Partition counts per node. In a large cluster, only nodes whose count changes are listed. */

@@ -33,7 +33,7 @@ internal static class RingChangeCommands
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
-        Simple(terminal, "moves", "Show the progress of a node's partition moves.", HttpMethod.Get, "/cluster/moves"),
+        Simple(terminal, "moves", "Show the progress, rate and time left of partition moves.", HttpMethod.Get, "/cluster/moves"),
         Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
         Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
         Simple(
@@ -144,6 +144,8 @@ internal static class RingChangeCommands
                 var fields = AdminQuery.Read<JsonElement>(response);
                 if (IsEmptyPlan(fields)) console.WriteLine("Nothing is staged.");
                 else Print(fields, console);
+                if (fields.TryGetProperty("progress", out _) && AdminQuery.Read<MovesResponse>(response).Progress is { } progress)
+                    MoveProgressView.Print(progress, console);
                 if (!fields.TryGetProperty("edits", out _)) return;
                 foreach (var step in NextSteps(AdminQuery.Read<PlanResponse>(response)))
                     terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
@@ -176,6 +178,8 @@ internal static class RingChangeCommands
                 case JsonValueKind.Array:
                     foreach (var item in property.Value.EnumerateArray())
                         console.MarkupLineInterpolated($"{Words(property.Name)}: {item.ToString()}");
+                    break;
+                case JsonValueKind.Object when property.Name == "progress":
                     break;
                 default:
                     console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");

@@ -37,6 +37,9 @@ public enum NodeFeature
     /// <summary>Recovery of strong keys: <see cref="Partition.Survivors"/> and <see cref="RingDocument.RevisionFloor"/>.</summary>
     StrongRecovery = 8,
 
+    /// <summary>A node streams partitions over dedicated connections to its lane port. No ring requires this feature.</summary>
+    RowStreams = 9,
+
     /// <summary>A node lists its keys in byte order (<see cref="MessageKind.ReplicaKeyScan"/>). No ring requires this feature.</summary>
     KeyIndex = 10,
 

@@ -20,6 +20,7 @@ internal static class LaneCodec
         PhysicalMilliseconds = (ulong)hello.PhysicalMilliseconds,
         LanePort = (uint)hello.LanePort,
         Credentials = hello.Credentials,
+        OpensStream = hello.OpensStream,
     };
 
     public static LaneHello FromWire(Wire.LaneHello wire) => new(
@@ -33,6 +34,7 @@ internal static class LaneCodec
         LanePort = (int)wire.LanePort,
         Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
         Credentials = wire.Credentials,
+        OpensStream = wire.OpensStream,
     };
 
     public static Wire.StoreProgress ToWire(StoreProgress progress) => new() { Store = progress.Store, Synced = progress.Synced };

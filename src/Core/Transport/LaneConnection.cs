@@ -60,6 +60,28 @@ internal abstract class LaneConnection : IDisposable
         }
     }
 
+    /// <summary>Connects to a node and sends a hello that turns the connection into a row stream. The node sends the next bytes.</summary>
+    /// <exception cref="IOException">The node cannot be reached, or fails authentication.</exception>
+    public static async Task<Stream> OpenStreamAsync(
+        string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            var stream = await StreamConnection.OpenAsync(socket, host, port, tls, cancellationToken).ConfigureAwait(false);
+            var first = new ArrayBufferWriter<byte>();
+            first.Write(Preface);
+            Write(first, hello with { OpensStream = true });
+            await stream.WriteAsync(first.WrittenMemory, cancellationToken).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception e) when (IsConnectionError(e))
+        {
+            socket.Dispose();
+            throw new IOException($"no connection to {host}:{port}: {e.Message}", e);
+        }
+    }
+
     /// <summary>Accepts a connection and reads its hello.</summary>
     /// <param name="socket">The accepted socket; closed if this method throws.</param>
     /// <param name="tls">The mutual TLS options; null for plaintext.</param>
@@ -93,6 +115,13 @@ internal abstract class LaneConnection : IDisposable
     /// <param name="ended">Called once, with the reason, when the connection has ended.</param>
     /// <param name="readsPreface">True on the connecting end. The accepting end has already read the preface.</param>
     public abstract void Listen(Action<IProtocolMessage> received, Action<string> ended, bool readsPreface);
+
+    /// <summary>
+    /// Takes the socket out of an accepted connection whose hello has <see cref="LaneHello.OpensStream"/> set. This object must not be used
+    /// afterward.
+    /// </summary>
+    /// <exception cref="IOException">The connection has ended.</exception>
+    public virtual Stream Detach() => throw new NotSupportedException("Only an accepted TCP connection can carry row streams.");
 
     /// <summary>Queues a message behind any unsent messages.</summary>
     /// <returns>False if the connection has ended, or was just closed for exceeding <see cref="WaitingLimit"/>.</returns>

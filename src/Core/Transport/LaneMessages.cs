@@ -56,6 +56,9 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// credentials that they cannot verify.
     /// </summary>
     public string Credentials { get; init; } = "";
+
+    /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of the session's frames.</summary>
+    internal bool OpensStream { get; init; }
 }
 
 /// <summary>Why a node rejects a peer's data directory when a lane opens. The numeric values are part of the wire format.</summary>

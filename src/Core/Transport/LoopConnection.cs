@@ -90,6 +90,22 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     }
 
     /// <inheritdoc/>
+    public override Stream Detach()
+    {
+        try
+        {
+            // The loop stopped watching the socket when the hello arrived.
+            Socket.Blocking = true;
+            return new NetworkStream(Socket, ownsSocket: true);
+        }
+        catch (Exception e) when (IsConnectionError(e))
+        {
+            Socket.Dispose();
+            throw new IOException(e.Message, e);
+        }
+    }
+
+    /// <inheritdoc/>
     public override bool Send(IProtocolMessage message)
     {
         if (_isClosed) return false;

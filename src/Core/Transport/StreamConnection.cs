@@ -29,15 +29,7 @@ internal sealed class StreamConnection : LaneConnection
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            if (tls is not null)
-            {
-                var encrypted = new SslStream(stream, leaveInnerStreamOpen: false);
-                stream = encrypted;
-                await encrypted.AuthenticateAsClientAsync(tls, cancellationToken).ConfigureAwait(false);
-            }
-
+            var stream = await OpenAsync(socket, host, port, tls, cancellationToken).ConfigureAwait(false);
             var connection = new StreamConnection(socket, stream);
             connection.Send(hello);
             return connection;
@@ -47,6 +39,18 @@ internal sealed class StreamConnection : LaneConnection
             socket.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Connects a socket, and performs the TLS handshake if there are options for it.</summary>
+    public static async Task<Stream> OpenAsync(
+        Socket socket, string host, int port, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    {
+        await socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
+        var stream = new NetworkStream(socket, ownsSocket: true);
+        if (tls is null) return stream;
+        var encrypted = new SslStream(stream, leaveInnerStreamOpen: false);
+        await encrypted.AuthenticateAsClientAsync(tls, cancellationToken).ConfigureAwait(false);
+        return encrypted;
     }
 
     /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
@@ -85,6 +89,9 @@ internal sealed class StreamConnection : LaneConnection
         Dispose();
         ended(reason);
     });
+
+    /// <inheritdoc/>
+    public override Stream Detach() => _stream;
 
     /// <inheritdoc/>
     public override bool Send(IProtocolMessage message)

@@ -90,11 +90,12 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, replicaClient), "repair");
         Context.ActorOf(RepairWorkerActor.Props(administration.OtherExchange ?? repair.Exchange, repair.Purge), "repair-worker");
 
-        var moves = administration.Moves = new NodeMoves();
+        var streams = new NodeStreams(node, disk, peers, traffic, repair, replicaClient.AskAsync);
+        var moves = administration.Moves = new NodeMoves { Throttle = streams.Throttle };
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, administration.Repairs), "changes");
-        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, replicaClient, settler), "transfers");
+        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, streams, replicaClient, settler), "transfers");
         administration.Changes = new RingChanges(changes);
-        Context.ActorOf(DiskActor.Props(node, disk, life, replicaClient, settler, administration.Changes), "disks");
+        Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicaClient, settler, administration.Changes), "disks");
         administration.Explainer = new KeyExplainer(node.Self, replicaClient.AskAsync);
         var system = Context.System;
         administration.Reports = new MemberReports(
@@ -103,7 +104,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
 
         Props ClientLane(IActorRef client, LaneHello hello) =>
             ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
-        OpenListener(Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients"), Context.GetLogger());
+        var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
+        OpenListener(clients, streams.Server, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring");
         _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper);
         LivenessActor.Start(Context, node, peers, life, path);
@@ -119,7 +121,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     protected override void PostStop() => _listener?.Dispose();
 
     /// <summary>Starts the TCP listener for lanes.</summary>
-    private void OpenListener(IActorRef clients, ILoggingAdapter log)
+    private void OpenListener(IActorRef clients, StreamServer streams, ILoggingAdapter log)
     {
         // Each lane advertises the port that is set here, so none may exist yet.
         Invariant.Assert(!Context.GetChildren().Any(PeerLaneActor.IsLane));
@@ -128,7 +130,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         try
         {
             _listener = new LaneListener(
-                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _path, clients, log,
+                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _path, clients, streams, log,
                 _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
             var port = settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port;
             _parts.Peers.Addresses.SetLanePort(_parts.Context.Self, port);

@@ -16,6 +16,12 @@ internal enum ExchangeMode
     /// is for stray copies, which are a small fraction of the peer's data.
     /// </summary>
     Give,
+
+    /// <summary>
+    /// Like <see cref="Give"/>, but compares the Merkle trees first and offers only the records of differing leaves. For a former owner,
+    /// whose data the peer mostly has.
+    /// </summary>
+    Push,
 }
 
 /// <summary>How an exchange ended.</summary>

@@ -65,7 +65,7 @@ internal sealed class PartitionExchange
         var exchange = new PartitionExchange(local, remote, rateLimiter, range, mode, cancellation);
         try
         {
-            await (mode == ExchangeMode.Give ? exchange.GiveAsync() : exchange.CompareAsync()).ConfigureAwait(false);
+            await (mode == ExchangeMode.Give ? exchange.GiveAsync() : exchange.CompareAsync(mode)).ConfigureAwait(false);
             // Records that could not be sent or fetched still differ, which a caller must know before it drops or purges anything.
             return exchange._tally.Report(exchange._recordRepair.Withheld);
         }
@@ -75,7 +75,7 @@ internal sealed class PartitionExchange
         }
     }
 
-    private async Task CompareAsync()
+    private async Task CompareAsync(ExchangeMode mode)
     {
         var (level, top) = LeafShape.TopOf(new LeafRange((int)_range.FromLeaf, (int)_range.UntilLeaf));
         var pending = new Stack<(int Level, ImmutableArray<uint> Nodes)>();
@@ -87,7 +87,7 @@ internal sealed class PartitionExchange
             var nodes = next.Nodes.Length > limit ? next.Nodes[..limit] : next.Nodes;
             if (next.Level == 0)
             {
-                await CompareLeavesAsync(nodes).ConfigureAwait(false);
+                await (mode == ExchangeMode.Push ? OfferAsync(nodes) : CompareLeavesAsync(nodes)).ConfigureAwait(false);
                 continue;
             }
 
@@ -164,23 +164,26 @@ internal sealed class PartitionExchange
         static ulong EndOf(LeafEntries entries) => entries.IsEnd ? ulong.MaxValue : entries.NextToken;
     }
 
-    /// <summary>Offers the hashes of this node's records, page by page, and sends the records that the peer asks for.</summary>
     private async Task GiveAsync()
     {
         for (var first = _range.FromLeaf; first < _range.UntilLeaf; first += LeavesAtOnce)
         {
             var count = (int)Math.Min(LeavesAtOnce, _range.UntilLeaf - first);
-            ImmutableArray<uint> leaves = [.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)];
-            for (var (from, isEnd) = (0UL, false); !isEnd;)
-            {
-                var entries = await SendLocalAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
-                (from, isEnd) = (entries.NextToken, entries.IsEnd);
-                if (entries.Tokens.IsEmpty) continue;
-                var wanted = await SendRemoteAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes))
-                    .ConfigureAwait(false);
-                _tally.Differences += wanted.Tokens.Length;
-                await _recordRepair.RepairAsync([], wanted.Tokens).ConfigureAwait(false);
-            }
+            await OfferAsync([.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)]).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Offers the hashes of this node's records, page by page, and sends the records that the peer asks for.</summary>
+    private async Task OfferAsync(ImmutableArray<uint> leaves)
+    {
+        for (var (from, isEnd) = (0UL, false); !isEnd;)
+        {
+            var entries = await SendLocalAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
+            (from, isEnd) = (entries.NextToken, entries.IsEnd);
+            if (entries.Tokens.IsEmpty) continue;
+            var wanted = await SendRemoteAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes)).ConfigureAwait(false);
+            _tally.Differences += wanted.Tokens.Length;
+            await _recordRepair.RepairAsync([], wanted.Tokens).ConfigureAwait(false);
         }
     }
 

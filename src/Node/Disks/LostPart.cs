@@ -9,6 +9,10 @@ namespace AkkaKv.Node;
 /// <param name="Until">The end, exclusive; empty for no bound.</param>
 internal readonly record struct LostPart(int Partition, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)
 {
+    /// <summary>True if the part is the whole partition.</summary>
+    public bool IsWhole(Ring ring) =>
+        BoundsOf(ring, Partition) is var (start, end) && From.Span.SequenceEqual(start.Span) && Until.Span.SequenceEqual(end.Span);
+
     /// <summary>Splits ranges at partition boundaries.</summary>
     public static IEnumerable<LostPart> Of(Ring ring, IEnumerable<LostRange> ranges) =>
         ranges.SelectMany(range => PartitionsOf(ring, range).Select(partition =>

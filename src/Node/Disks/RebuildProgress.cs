@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AkkaKv.Node;
 
-/// <summary>The progress of rebuilding lost rows from other replicas. One thread writes, and any thread may read.</summary>
+/// <summary>The progress of rebuilding lost rows from other replicas. Thread-safe.</summary>
 internal sealed class RebuildProgress
 {
     private long _rows;
@@ -36,12 +36,11 @@ internal sealed class RebuildProgress
         while (_damage.TryDequeue(out var what)) yield return what;
     }
 
-    /// <summary>Counts fetched rows.</summary>
-    public void Fetched(int rows, long bytes)
-    {
-        Interlocked.Add(ref _rows, rows);
-        Interlocked.Add(ref _bytes, bytes);
-    }
+    /// <summary>Counts rows that were streamed and stored.</summary>
+    public void AddRows(int rows) => Interlocked.Add(ref _rows, rows);
+
+    /// <summary>Counts received bytes.</summary>
+    public void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
     /// <summary>Counts a restored range.</summary>
     public void Done() => Interlocked.Increment(ref _ranges);

@@ -9,13 +9,13 @@ public sealed record DiskSettings
     /// <summary>How often the node checks its stores for corruption, lost rows and free disk space.</summary>
     public required TimeSpan LookInterval { get; init; }
 
-    /// <summary>The rate limit, in bytes per second, for fetching lost rows from other replicas.</summary>
+    /// <summary>The rate limit, in bytes per second, for fetching lost rows; <see cref="long.MaxValue"/> for none.</summary>
     public required long RebuildBytesPerSecond { get; init; }
 
     internal static DiskSettings Read(SettingsReader read) => new()
     {
         ConfirmWithin = read.Duration("akkakv.disks.confirm-within", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         LookInterval = read.Duration("akkakv.disks.look-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),
-        RebuildBytesPerSecond = read.Bytes("akkakv.disks.rebuild-bytes-per-second", 1024, long.MaxValue),
+        RebuildBytesPerSecond = read.Rate("akkakv.disks.rebuild-bytes-per-second", 1024),
     };
 }

@@ -144,6 +144,10 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return Quantity.TryBytes(DefaultOf(key), out bytes) ? bytes : minimum;
     }
 
+    /// <summary>Reads a limit in bytes per second. Returns <see cref="long.MaxValue"/> for <c>unlimited</c>.</summary>
+    public long Rate(string key, long minimum) =>
+        string.Equals(Text(key), "unlimited", StringComparison.OrdinalIgnoreCase) ? long.MaxValue : Bytes(key, minimum, long.MaxValue);
+
     /// <summary>Reads a duration.</summary>
     public TimeSpan Duration(string key, TimeSpan minimum, TimeSpan maximum, string? because = null)
     {

@@ -3,15 +3,19 @@ namespace AkkaKv.Node;
 /// <summary>Settings for streaming the partitions that move to a node.</summary>
 public sealed record TransferSettings
 {
-    /// <summary>The rate limit, in bytes per second, for data streamed to the node.</summary>
+    /// <summary>The rate limit, in bytes per second, for data streamed to the node; <see cref="long.MaxValue"/> for none.</summary>
     public required long BytesPerSecond { get; init; }
+
+    /// <summary>Whether the node slows down its incoming and outgoing streams to protect the latency of client requests.</summary>
+    public bool IsAdaptive { get; init; } = true;
 
     /// <summary>The maximum number of partitions streamed to the node concurrently.</summary>
     public required int Parallel { get; init; }
 
     internal static TransferSettings Read(SettingsReader read) => new()
     {
-        BytesPerSecond = read.Bytes("akkakv.transfer.bytes-per-second", 65536, long.MaxValue),
+        BytesPerSecond = read.Rate("akkakv.transfer.bytes-per-second", 65536),
+        IsAdaptive = read.Switch("akkakv.transfer.adaptive"),
         Parallel = read.Number("akkakv.transfer.parallel", 1, 16),
     };
 }

@@ -48,6 +48,9 @@ internal static class FrameScan
         }
     }
 
+    /// <summary>A record that is too large to send does not block a move. The old owner keeps the partition because of it.</summary>
     private static bool IsSent(RowStreamRequest request, ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> record) =>
-        RowKey.IsRecord(rowKey.Span) && (request.Filter == RowFilter.All || RegisterCodec.IsRegister(record));
+        RowKey.IsRecord(rowKey.Span)
+        && (request.Filter == RowFilter.All || RegisterCodec.IsRegister(record))
+        && (request.FenceEpoch is null || record.Length <= LaneInbox.MaximumMergedBytes);
 }

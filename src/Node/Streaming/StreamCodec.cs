@@ -20,7 +20,7 @@ internal static class StreamCodec
         var partition = request.Partition;
         var wire = new Wire.RowStreamRequest
         {
-            Range = new Wire.LeafRange { FromLeaf = partition.FromLeaf, UntilLeaf = partition.UntilLeaf, LeafBits = partition.LeafBits },
+            Range = new Wire.LeafRange { From = partition.FromLeaf, Until = partition.UntilLeaf, LeafBits = partition.LeafBits },
             From = ByteString.CopyFrom(request.From.Span),
             Until = ByteString.CopyFrom(request.Until.Span),
             After = ByteString.CopyFrom(request.After.Span),
@@ -75,13 +75,13 @@ internal static class StreamCodec
         }
 
         if (wire.Range is not { LeafBits: <= LeafShape.SliceBits } range
-            || range.FromLeaf >= range.UntilLeaf || range.UntilLeaf > 1u << (int)range.LeafBits)
+            || range.From >= range.Until || range.Until > 1u << (int)range.LeafBits)
         {
             throw new InvalidDataException("the request does not specify a valid partition");
         }
 
         if (!Enum.IsDefined((RowFilter)wire.Filter)) throw new InvalidDataException($"the row filter {wire.Filter} is not supported");
-        return new RowStreamRequest(new RepairRange(range.FromLeaf, range.UntilLeaf, range.LeafBits))
+        return new RowStreamRequest(new RepairRange(range.From, range.Until, range.LeafBits))
         {
             From = wire.From.Memory,
             Until = wire.Until.Memory,

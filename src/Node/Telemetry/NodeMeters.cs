@@ -108,6 +108,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> PulledBytes => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.pulled", "By", "Bytes streamed to this node by partition moves");
 
+    public Counter<long> StreamedBytes => field ??= _meter.CreateCounter<long>(
+        "akkakv.transfer.served", "By", "Bytes that this node read for other nodes' row streams");
+
     public Counter<long> PulledPartitions => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.partitions", "{partition}", "Partitions fully streamed to this node");
 

@@ -35,6 +35,14 @@ internal sealed class RecentLoad
     /// <summary>Removes the part of a coordinator that has stopped, with its counts.</summary>
     public void Remove(Part part) => ImmutableInterlocked.Update(ref _parts, parts => parts.Remove(part));
 
+    /// <summary>The latency histogram of one recent second (<see cref="Part.SecondOf"/>).</summary>
+    public long[] CountsOf(long second, bool ofWrites)
+    {
+        var counts = new long[Part.Buckets];
+        foreach (var part in _parts) part.AddTo(counts, ofWrites, second, second + 1);
+        return counts;
+    }
+
     /// <summary>The load of the last ten full seconds.</summary>
     public LoadStatistics Statistics(bool ofWrites)
     {

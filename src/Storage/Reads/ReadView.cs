@@ -95,13 +95,17 @@ internal sealed class ReadView
             sources.Add(memtable.Iterate());
         foreach (var run in Levels.Runs)
         {
-            if (run.Overlapping(from, until) is { IsEmpty: false } tables)
+            if (run.Overlapping(from, until) is { IsEmpty: false } tables && !AreDropped(tables, from, until))
                 sources.Add(new LevelIterator(tables, Levels.Drops, skipCorrupt: skipCorrupt));
         }
 
         var rows = sources is [var only] ? only : new MergingIterator(sources);
         return Levels.Drops.All.IsEmpty ? rows : new RangeDropIterator(rows, Levels.Drops);
     }
+
+    /// <summary>Whether range drops hide all rows of the tables in a range, so that a scan of a dropped range need not read them.</summary>
+    private bool AreDropped(ImmutableArray<Table> tables, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
+        !until.IsEmpty && !Levels.Drops.All.IsEmpty && Levels.Drops.HidesAll(tables.Max(table => table.Info.LargestSequence), from, until);
 
     /// <summary>The caller must keep the view alive during the call.</summary>
     public TableStatistics Statistics()

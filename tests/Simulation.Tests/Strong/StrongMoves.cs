@@ -58,12 +58,12 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         var move = (node, partition, epoch);
         try
         {
+            SendToReplica send = (source, query, _) => AskAsync(node, Simulation.NodeOf(source), (RepairRequest)query);
+            var loader = new BulkLoader(new Writer(node, bug), node.Replica.Purges);
             var pull = new PartitionPull(
                 _kept.GetValueOrDefault(move) ?? PullProgress.Begin(partition, epoch),
-                (source, query, _) => AskAsync(node, Simulation.NodeOf(source), (RepairRequest)query),
-                ServerOf(node),
+                new RangeCopy(new PagedRowSource(send), send, ServerOf(node), loader, this, node.Time),
                 run.SettlerOf(node),
-                this,
                 range,
                 progress => _kept[move] = progress);
             await pull.RunAsync([.. sources.Select(source => source.Id)], default);

@@ -158,26 +158,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 
         // A purge involves all members, including those that do not own the partition.
         if (request is PurgeRequest) return null;
-        var range = request.Range;
-        var shape = new LeafShape((int)Math.Min(range.LeafBits, LeafShape.SliceBits));
-        var partitions = ring.Document.Partitions.Length;
-        if (shape.Leaves < partitions)
-            return new ReplicaRefusal(RefusalReason.NotComparable, "a Merkle tree leaf covers more than one partition");
-        if (shape.StartOf((int)Math.Min(range.FromLeaf, int.MaxValue)) is not { } start) return null;
-        var partition = ring.PartitionOf(start);
-        var isOwn = shape.RangeOf(partition, partitions) == new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf)
-            && ring.WriteOwnerIdsOf(partition).Contains(_node.Self);
-        // Until the stores use the ring with the move, they still accept writes whose coordinators do not know the new owner.
-        if (request is TransferQuery transfer && transfer.RingEpoch > _disk.RingTaken.Epoch)
-            return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {transfer.RingEpoch} yet");
-        // The new owner may stream from this node alone, so this node must have all of the partition's rows.
-        if (request is TransferQuery && isOwn
-            && shape.RowsOf(shape.RangeOf(partition, partitions)) is var (from, until) && _disk.Gate.IsLost(from, until))
-        {
-            return new ReplicaRefusal(RefusalReason.Rebuilding, "the node is rebuilding lost rows of this partition from the other owners");
-        }
-
-        return isOwn ? null : new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not own the partition in ring {ring.Epoch}");
+        return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Range, (request as TransferQuery)?.RingEpoch);
     }
 
     private void OnRing(Ring ring)

@@ -30,15 +30,16 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private string? _loggedOutage;
 
     public DiskActor(
-        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient replicaClient, IRegisterSettler settler, RingChanges changes)
+        NodeContext node, NodeDisk disk, NodeLife life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
+        RingChanges changes)
     {
         _node = node;
         _disk = disk;
         _life = life;
         _startedAt = Monotonic.Milliseconds(node.Time);
         var strong = new StrongRebuild(node, disk, replicaClient.AskAsync, settler, changes);
-        var rateLimiter = new RepairRateLimiter(node.Settings.Disks.RebuildBytesPerSecond, node.Time);
-        _rebuild = new RangeRebuild(node, disk, replicaClient.AskAsync, strong, rateLimiter);
+        var copy = streams.CreateCopy(node.Settings.Disks.RebuildBytesPerSecond, disk.Rebuild.AddBytes);
+        _rebuild = new RangeRebuild(node, disk, replicaClient.AskAsync, strong, copy);
         Receive<Tick>(_ => OnTick());
         Receive<Checked>(OnChecked);
     }
@@ -54,8 +55,9 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeLife life, ReplicaClient replicaClient, IRegisterSettler settler, RingChanges changes) =>
-        Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, replicaClient, settler, changes));
+        NodeContext node, NodeDisk disk, NodeLife life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
+        RingChanges changes) =>
+        Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, streams, replicaClient, settler, changes));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
@@ -16,32 +17,29 @@ namespace AkkaKv.Node;
 /// <item><b>Drop</b> the range up to the store's sequence number from before the rewrite. This removes the corrupt block and all older rows
 /// beneath it, which would otherwise return stale values or resurrect purged keys.</item>
 /// <item><b>Fetch</b> each partition's part from <b>all</b> other owners, and merge it. Any of them may hold the only other copy of an
-/// acknowledged write, so the rebuild waits for owners that are down. An owner that has itself lost rows sends the rest.</item>
+/// acknowledged write, so the rebuild waits for owners that are down. An owner that has itself lost rows sends the rest. A whole
+/// partition is streamed from one owner, and then compared with the Merkle trees of the others.</item>
 /// <item><b>Remove the mark</b>, one partition at a time.</item>
 /// </list>
 /// <para>In a ring with strong keys, the mark still applies to those keys until <see cref="StrongRebuild"/> has restored the node's votes
 /// on them.</para>
 /// <para>Nothing is fetched for partitions that this node does not own. If a partition has no other owner, no other node has its rows, so a
 /// corrupt range is left untouched and a lost range stays lost.</para>
-/// <para>Bounds: one page from a peer and <see cref="ConcurrentWrites"/> writes at a time.</para>
+/// <para>Bounds: <c>akkakv.transfer.parallel</c> streams, or <see cref="ConcurrentWrites"/> rewrites, at a time.</para>
 /// </remarks>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="send">Sends a request to the local replica or a remote one.</param>
+/// <param name="send">Sends a request to the local replica.</param>
 /// <param name="strong">Restores the votes on strong keys.</param>
-/// <param name="rateLimiter">Limits the rate of fetched bytes.</param>
-internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplica send, StrongRebuild strong, IRateLimiter rateLimiter)
+/// <param name="copy">Copies records from another owner.</param>
+internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplica send, StrongRebuild strong, RangeCopy copy)
 {
     private const int ConcurrentWrites = 64;
-    private const int PageRows = 512;
 
-    /// <summary>About the size of one frame on a lane.</summary>
-    private const int PageBytes = 48 * 1024;
+    /// <summary>The progress of each unfinished part. Not persisted, so these parts start over after a restart.</summary>
+    private readonly ConcurrentDictionary<(int Store, int Partition), PartProgress> _progress = [];
 
-    /// <summary>The owners that have sent all rows of each part. Not persisted, so they are queried again after a restart.</summary>
-    private readonly Dictionary<(int Store, int Partition), HashSet<ReplicaId>> _fetchedFrom = [];
-
-    /// <summary>The partition count for which <see cref="_fetchedFrom"/> is valid. A different count changes every range.</summary>
+    /// <summary>The partition count for which <see cref="_progress"/> is valid. A different count changes every range.</summary>
     private int _partitions;
 
     /// <summary>Rebuilds all rows that can be rebuilt now. Throws only if canceled.</summary>
@@ -49,7 +47,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
     public async Task<string?> RunAsync(CancellationToken cancellation)
     {
         if (node.Ring is not { } ring || !disk.Identity.IsConfirmed) return null;
-        if (_partitions != ring.Document.Partitions.Length) _fetchedFrom.Clear();
+        if (_partitions != ring.Document.Partitions.Length) _progress.Clear();
         _partitions = ring.Document.Partitions.Length;
         string? waitingFor = null;
         for (var store = 0; store < disk.Stores.Length; store++)
@@ -61,8 +59,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
                 foreach (var range in disk.Lost[store].All.Where(range => range.IsDamaged))
                     await DropAsync(store, range, cancellation).ConfigureAwait(false);
                 var dropped = disk.Lost[store].All.Where(range => range is { IsDamaged: false, IsFetched: false });
-                foreach (var part in LostPart.Of(ring, dropped))
-                    waitingFor = await FetchAsync(ring, store, part, cancellation).ConfigureAwait(false) ?? waitingFor;
+                waitingFor = await FetchAsync(ring, store, LostPart.Of(ring, dropped), cancellation).ConfigureAwait(false) ?? waitingFor;
                 waitingFor = await strong.RunAsync(ring, store, cancellation).ConfigureAwait(false) ?? waitingFor;
             }
             catch (Exception e) when (e is RepairException or RingChangeException)
@@ -88,7 +85,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
             disk.Lost[store].Add(range);
             disk.Rebuild.NoteDamage(range.What);
             // The owners have not sent this range's rows yet.
-            foreach (var part in _fetchedFrom.Keys.Where(part => part.Store == store).ToList()) _fetchedFrom.Remove(part);
+            foreach (var part in _progress.Keys.Where(part => part.Store == store)) _progress.TryRemove(part, out _);
         }
     }
 
@@ -116,26 +113,53 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         disk.Lost[store].NoteDropped(range);
     }
 
+    /// <summary>Fetches parts, several partitions at a time.</summary>
+    /// <returns>A description of what the last unfinished partition is waiting for; null if there is none.</returns>
+    private async Task<string?> FetchAsync(Ring ring, int store, IEnumerable<LostPart> parts, CancellationToken cancellation)
+    {
+        var waitingFor = new ConcurrentDictionary<int, string>();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = node.Settings.Transfers.Parallel, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(parts.GroupBy(part => part.Partition), options, async (partition, token) =>
+        {
+            foreach (var part in partition)
+            {
+                if (await FetchAsync(ring, store, part, token).ConfigureAwait(false) is not { } pending) continue;
+                // Only one part of a partition can have progress, so the others wait.
+                waitingFor[part.Partition] = pending;
+                break;
+            }
+        }).ConfigureAwait(false);
+        return waitingFor.IsEmpty ? null : waitingFor.MaxBy(pending => pending.Key).Value;
+    }
+
     /// <summary>Fetches a part from the owners that have not sent it yet.</summary>
     /// <returns>A description of an owner that is still pending; null if the part is complete or has no other owner.</returns>
     private async Task<string?> FetchAsync(Ring ring, int store, LostPart part, CancellationToken cancellation)
     {
-        if (!_fetchedFrom.TryGetValue((store, part.Partition), out var fetchedFrom))
-            _fetchedFrom.Add((store, part.Partition), fetchedFrom = []);
+        if (!_progress.TryGetValue((store, part.Partition), out var progress) || !progress.IsOf(part))
+            _progress[(store, part.Partition)] = progress = new PartProgress(part);
         string? waitingFor = null;
         if (LostPart.OthersOf(ring, part.Partition, node.Self) is { } others)
         {
             if (others.IsEmpty) return null;
-            foreach (var other in others.Where(other => !fetchedFrom.Contains(other)))
+            // Rotate the list, so that the owners share the streaming.
+            var rotated = others.Select((_, index) => others[(index + part.Partition) % others.Length]);
+            foreach (var other in rotated.Where(other => !progress.Done.Contains(other)))
             {
-                if (await FetchFromAsync(other, store, part, cancellation).ConfigureAwait(false) is { } refusal)
-                    waitingFor = $"partition {part.Partition} from {ring.NameOf(other)} ({refusal.Reason}: {refusal.Detail})";
-                else fetchedFrom.Add(other);
+                try
+                {
+                    await FetchFromAsync(ring, other, store, progress, cancellation).ConfigureAwait(false);
+                    progress.Done.Add(other);
+                }
+                catch (RepairException e)
+                {
+                    waitingFor = $"partition {part.Partition} from {ring.NameOf(other)} ({e.Message})";
+                }
             }
         }
 
         if (waitingFor is not null) return waitingFor;
-        _fetchedFrom.Remove((store, part.Partition));
+        _progress.TryRemove((store, part.Partition), out _);
         if (ring.Conflicts.HasStrong)
         {
             disk.Lost[store].NoteFetched(part.From, part.Until);
@@ -147,46 +171,26 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         return null;
     }
 
-    private async Task<ReplicaRefusal?> FetchFromAsync(ReplicaId other, int store, LostPart part, CancellationToken cancellation)
+    private async Task FetchFromAsync(Ring ring, ReplicaId other, int store, PartProgress progress, CancellationToken cancellation)
     {
-        var from = part.From;
-        while (true)
-        {
-            var scan = new ReplicaScan(from, part.Until, PageRows, PageBytes)
-            {
-                TakesPartial = true,
-                // The local stores reject rows that were read under an older purge number.
-                PurgeNumber = disk.Directory.Purges.NumberOf(RowKey.TokenAt(from.Span)),
-            };
-            var reply = await send(other, scan, cancellation).ConfigureAwait(false);
-            if (reply is ReplicaRefusal refusal) return refusal;
-            if (reply is not ReplicaRows page)
-                return new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}");
-            disk.Directory.Purges.Adopt(RowKey.TokenAt(from.Span), page.PurgeNumber);
-            await StoreAsync(store, page, cancellation).ConfigureAwait(false);
-            if (page.IsEnd || page.Rows.IsEmpty) return null;
-            from = RowKey.After(page.Rows[^1].RowKey.Span);
-        }
-    }
+        var (part, after) = (progress.Part, progress.Cursors.GetValueOrDefault(other));
+        var partition = NodeExchange.RangeOf(node, ring, part.Partition);
+        // An exchange covers the whole partition in all stores. It is slower than a stream if many rows are missing.
+        var isCompared = progress.Done.Count > 0 && after.IsEmpty && part.IsWhole(ring)
+            && disk.Lost.Count(lost => lost.Overlaps(part.From.Span, part.Until.Span, isStrong: false)) == 1
+            && await copy.TryExchangeAsync(other, partition, cancellation).ConfigureAwait(false);
+        if (isCompared) return;
+        var request = new RowStreamRequest(partition) { From = part.From, Until = part.Until, After = after };
+        await copy.StreamAsync(other, request, store, OnCommitted, cancellation).ConfigureAwait(false);
 
-    private async Task StoreAsync(int store, ReplicaRows page, CancellationToken cancellation)
-    {
-        var bytes = page.Rows.Sum(row => (long)row.RowKey.Length + row.Record.Length);
-        var rows = page.Rows.Where(row => RowKey.IsRecord(row.RowKey.Span)
-            && StoreIndex.Of(RowKey.TokenOf(row.RowKey.Span), disk.Stores.Length) == store).ToList();
-        foreach (var chunk in rows.Chunk(ConcurrentWrites))
+        // A promise may have prevented storing a strong key's record. StrongRebuild settles those keys later.
+        Task OnCommitted(LoadedChunk chunk, bool isLast)
         {
-            var writes = chunk.Select(row => new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = page.PurgeNumber });
-            var replies = await Task.WhenAll(writes.Select(write => send(node.Self, write, cancellation))).ConfigureAwait(false);
-            foreach (var reply in replies)
-            {
-                // A promise may prevent storing a strong key's record. That key is settled later.
-                if (reply is not ReplicaRefusal { Reason: RefusalReason.Changed }) Expect(reply);
-            }
+            if (chunk.Rejection is { } rejection) throw new RepairException(rejection);
+            progress.Cursors[other] = chunk.LastRowKey.ToArray();
+            disk.Rebuild.AddRows(chunk.Rows);
+            return Task.CompletedTask;
         }
-
-        disk.Rebuild.Fetched(rows.Count, bytes);
-        await rateLimiter.SpendAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
     private static void Expect(ReplicaReply reply)
@@ -194,5 +198,18 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         if (reply is ReplicaStored) return;
         throw new RepairException(
             reply as ReplicaRefusal ?? new ReplicaRefusal(RefusalReason.Unreadable, $"unexpected response {reply.GetType().Name}"));
+    }
+
+    private sealed class PartProgress(LostPart part)
+    {
+        public LostPart Part => part;
+
+        /// <summary>The owners that have sent all of their rows.</summary>
+        public HashSet<ReplicaId> Done { get; } = [];
+
+        /// <summary>The last durable row key from each owner.</summary>
+        public Dictionary<ReplicaId, ReadOnlyMemory<byte>> Cursors { get; } = [];
+
+        public bool IsOf(LostPart other) => part.From.Span.SequenceEqual(other.From.Span) && part.Until.Span.SequenceEqual(other.Until.Span);
     }
 }

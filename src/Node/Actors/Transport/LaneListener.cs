@@ -7,7 +7,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Accepts lane connections from other nodes and from clients. It reads each connection's hello, then passes the connection to its lane.
+/// Accepts lane connections from other nodes and from clients. It reads each connection's hello, then passes the connection to its lane,
+/// or to the <see cref="StreamServer"/>.
 /// </summary>
 /// <remarks>
 /// Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
@@ -22,6 +23,7 @@ internal sealed class LaneListener : IDisposable
     private readonly PeerTls? _tls;
     private readonly RequestPath _path;
     private readonly IActorRef _clients;
+    private readonly StreamServer _streams;
     private readonly ILoggingAdapter _log;
     private readonly Descriptors _descriptors;
     private readonly EventLoop? _loop;
@@ -35,15 +37,16 @@ internal sealed class LaneListener : IDisposable
     /// <param name="tls">The mutual TLS settings; null for plaintext.</param>
     /// <param name="path">The lanes to other members.</param>
     /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
+    /// <param name="streams">Serves the connections that carry row streams.</param>
     /// <param name="log">The log.</param>
     /// <param name="descriptors">Tells whether a file descriptor is available beyond those reserved for the stores.</param>
     /// <param name="loop">Reads and writes the connections; null to use the thread pool.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
     public LaneListener(
-        string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, ILoggingAdapter log,
-        Descriptors descriptors, EventLoop? loop = null)
+        string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, StreamServer streams,
+        ILoggingAdapter log, Descriptors descriptors, EventLoop? loop = null)
     {
-        (_tls, _path, _clients, _log, _descriptors, _loop) = (tls, path, clients, log, descriptors, loop);
+        (_tls, _path, _clients, _streams, _log, _descriptors, _loop) = (tls, path, clients, streams, log, descriptors, loop);
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
         try
         {
@@ -61,7 +64,7 @@ internal sealed class LaneListener : IDisposable
     /// <summary>The port on which it listens.</summary>
     public int Port { get; }
 
-    /// <summary>Stops listening. Connections that were passed to lanes stay open.</summary>
+    /// <summary>Stops listening and ends the row streams. Connections that were passed to lanes stay open.</summary>
     public void Dispose()
     {
         _closing.Cancel();
@@ -118,6 +121,18 @@ internal sealed class LaneListener : IDisposable
         socket.Dispose();
     }
 
+    private async Task ServeStreamAsync(Stream connection, LaneHello hello)
+    {
+        try
+        {
+            await _streams.ServeAsync(connection, hello, _closing.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _log.Error(e, "The row stream to {0} failed unexpectedly", hello.Name);
+        }
+    }
+
     private async Task OpenAsync(Socket socket)
     {
         var from = socket.RemoteEndPoint;
@@ -126,6 +141,12 @@ internal sealed class LaneListener : IDisposable
         try
         {
             var (connection, hello) = await LaneConnection.AcceptAsync(socket, _tls?.ToAccept(), _loop, limit.Token).ConfigureAwait(false);
+            if (hello.OpensStream)
+            {
+                _ = ServeStreamAsync(connection.Detach(), hello);
+                return;
+            }
+
             var lane = hello.Replica == default ? _clients : _path.LaneOf(hello.Replica);
             if (lane is null) connection.Dispose();
             else lane.Tell(new ConnectionAccepted(connection, hello));

@@ -193,6 +193,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         Context.System.EventStream.Unsubscribe(Self);
         _connections.CloseIncoming();
         _connections.CloseOutgoing();
+        _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
+        _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
         _peers.States[_peer.ReplicaId] = new PeerState(false, "this node is stopping");
     }
 
@@ -256,7 +258,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         PublishInbound(false, hello.RingEpoch);
         // The peer may hold hints for writes that this node missed. Assume that it does until it sends its hint report.
         _peers.CatchUp.Opened(_peer.ReplicaId);
-        _inboundSession = hello.Session;
+        _peers.Sessions.Inbound[_peer.ReplicaId] = _inboundSession = hello.Session;
     }
 
     private void OnAccepted(ConnectionAccepted accepted)
@@ -296,6 +298,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         }
 
         _connections.UseOutgoing(connected.Connection);
+        _peers.Sessions.Outbound[_peer.ReplicaId] =
+            new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, connected.Welcome.Self.LanePort, Hello(_outboundSession));
         OpenOutbound(connected.Welcome);
     }
 
@@ -391,6 +395,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         {
             // Reject the peer's frames from now on. A removed peer learns why from the response to its next hello.
             _inboundSession = 0;
+            _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
             _connections.CloseIncoming();
             PublishInbound(false, 0);
             if (IsOutboundOpen) CloseOutbound(reason);
@@ -446,6 +451,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _outboundSession = 0;
         SetAsleep(false);
         PublishOutbound(false, reason);
+        _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
         _delivery.NotifyLost();
     }
 

@@ -105,12 +105,13 @@ internal static class ChangeEndpoints
         ring.Document.Members.Any(member => member.Name == name && member.State == RingMemberState.Lost)
         && ring.Members.Any(member => member.Name == name && node.Peers.IsReachable(member.ReplicaId));
 
-    private static Task MovesAsync(HttpContext http, Action<NodeMoves> update) => GuardAsync(http, (node, ring) =>
+    private static Task MovesAsync(HttpContext http, Action<NodeMoves> update) => GuardAsync(http, async (node, ring) =>
     {
         var moves = node.Administration.Moves!;
         update(moves);
         var report = moves.Report(node.Context.Self, node.Disk.RingTaken.Epoch);
-        return HttpDoor.OkAsync(http, new MovesResponse
+        var progress = await MoveProgressDescription.GatherAsync(node, ring).ConfigureAwait(false);
+        await HttpDoor.OkAsync(http, new MovesResponse
         {
             Node = node.Context.Settings.Name,
             State = StateOfMoves(node, ring, report),
@@ -123,7 +124,8 @@ internal static class ChangeEndpoints
             PulledBytes = report.PulledBytes,
             HoldsOnlyItsOwn = report.HoldsOnlyItsOwn,
             Detail = report.Detail,
-        });
+            Progress = progress,
+        }).ConfigureAwait(false);
     });
 
     private static string StateOfMoves(NodeParts node, Ring ring, MoveReport report) =>

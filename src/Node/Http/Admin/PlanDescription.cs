@@ -6,7 +6,9 @@ internal static class PlanDescription
     public static PlanResponse Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, bool withRing)
     {
         var ring = node.Context.Ring!;
-        var partitionBytes = BytesPerPartition(node, ring);
+        var partition = plan.Moves > 0 ? PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self) : default;
+        var adaptiveRate = node.Administration.Moves?.Throttle?.BytesPerSecond ?? double.PositiveInfinity;
+        var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, adaptiveRate);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node.Context, node.Peers);
@@ -36,8 +38,8 @@ internal static class PlanDescription
             WriteQuorum = plan.After.WriteQuorum,
             ReadQuorum = plan.After.ReadQuorum,
             Moves = plan.Moves,
-            Bytes = plan.Moves * partitionBytes,
-            Seconds = Math.Ceiling(plan.Time(partitionBytes, node.Context.Settings.Transfers.BytesPerSecond).TotalSeconds),
+            Bytes = plan.Moves * partition.Bytes,
+            Seconds = Math.Ceiling(duration.TotalSeconds),
             FailuresSurvivable = Math.Min(survivableNow, survivable),
             FailuresSurvivableMeanwhile = Math.Min(survivableDuringMoves, survivable),
             Ring = withRing ? ShortRing.Of(plan.After) : null,
@@ -48,18 +50,4 @@ internal static class PlanDescription
         plan.Obstacle is { } obstacle ? $"This plan cannot be committed yet. {obstacle}"
         : Findings.RecoveryNeeded(plan.After) is { } needed ? $"{needed.What} Run: {needed.Command}"
         : null;
-
-    /// <summary>The mean size of this node's partitions, used as an estimate for all partitions.</summary>
-    private static long BytesPerPartition(NodeParts node, Ring ring)
-    {
-        var shape = new LeafShape(node.Context.Settings.Repair.LeafBits);
-        var partitions = ring.Document.Partitions.Length;
-        var owned = Enumerable.Range(0, partitions).Where(partition => ring.OwnerIdsOf(partition).Contains(node.Context.Self)).ToList();
-        if (owned.Count == 0) return 0;
-        return owned.Sum(partition =>
-        {
-            var (from, until) = shape.RowsOf(shape.RangeOf(partition, partitions));
-            return node.Disk.Stores.Sum(store => store.ApproximateSize(from, until));
-        }) / owned.Count;
-    }
 }

@@ -98,6 +98,24 @@ internal sealed record MovingInfo
     public int ToHandOff { get; set; }
 
     public bool Paused { get; set; }
+
+    [Description("Partitions that this node has received since partitions began to move, or since it started.")]
+    public int? CompletedPartitions { get; set; }
+
+    [Description("The size of the completed partitions.")]
+    public long? CompletedBytes { get; set; }
+
+    [Description("The bytes stored so far for unfinished partitions.")]
+    public long? PartialBytes { get; set; }
+
+    [Description("The rate at which this node received data in the last ten seconds.")]
+    public long? BytesPerSecond { get; set; }
+
+    [Description("The estimated size of one partition replica, based on this node's data.")]
+    public long? PartitionBytes { get; set; }
+
+    [Description("The latest failure of a transfer or handoff that is being retried.")]
+    public string? Error { get; set; }
 }
 
 [Description("The requests that the node coordinated in the last ten seconds.")]

@@ -30,7 +30,7 @@ internal sealed record PlanResponse
     [Description("The estimated amount of data to transfer.")]
     public long Bytes { get; set; }
 
-    [Description("The minimum transfer time at the configured rate limit.")]
+    [Description("The estimated duration, given the current client load and any configured rate limit.")]
     public double Seconds { get; set; }
 
     public int FailuresSurvivable { get; set; }
@@ -101,7 +101,7 @@ internal sealed record RuleInfo
     public string Policy { get; set; } = "";
 }
 
-[Description("The progress of partition moves at the responding node.")]
+[Description("The progress of partition moves. Except for progress, the fields describe the responding node.")]
 internal sealed record MovesResponse
 {
     public string Node { get; set; } = "";
@@ -130,4 +130,57 @@ internal sealed record MovesResponse
     public bool HoldsOnlyItsOwn { get; set; }
 
     public string Detail { get; set; } = "";
+
+    public MoveProgressInfo? Progress { get; set; }
+}
+
+[Description("The progress of the current or latest partition moves across the cluster.")]
+internal sealed record MoveProgressInfo
+{
+    [Description("Partition replicas that their new owners have received. A node's count starts over when it restarts.")]
+    public int PartitionsDone { get; set; }
+
+    public int PartitionsLeft { get; set; }
+
+    public long BytesDone { get; set; }
+
+    [Description("An estimate, based on the mean size of a partition.")]
+    public long BytesLeft { get; set; }
+
+    [Description("The sum of all nodes' receive rates over the last ten seconds.")]
+    public long BytesPerSecond { get; set; }
+
+    [Description("The time until the slowest node has received its partitions. Absent if a node is paused or receives nothing.")]
+    public double? SecondsLeft { get; set; }
+
+    [Description("Partition replicas that their former owners still have to hand off and delete.")]
+    public int ToHandOff { get; set; }
+
+    [Description("The members that receive or hand off partitions.")]
+    public IReadOnlyList<MemberMovesInfo> Members { get; set; } = [];
+}
+
+[Description("One member's part in the partition moves.")]
+internal sealed record MemberMovesInfo
+{
+    public string Name { get; set; } = "";
+
+    public int PartitionsDone { get; set; }
+
+    public int PartitionsLeft { get; set; }
+
+    public long BytesDone { get; set; }
+
+    public long BytesLeft { get; set; }
+
+    public long BytesPerSecond { get; set; }
+
+    public double? SecondsLeft { get; set; }
+
+    public int ToHandOff { get; set; }
+
+    public bool Paused { get; set; }
+
+    [Description("The latest failure of a transfer or handoff that is being retried.")]
+    public string? Error { get; set; }
 }

@@ -47,6 +47,15 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
         .OrderBy(pairs => pairs.Key)
         .Select(pairs => new PlannedStream(After.Members[pairs.Key.Source], After.Members[pairs.Key.Target], pairs.Count()));
 
+    /// <summary>
+    /// The member indexes of the source and the receiver of each partition that is streamed in full. Any further sources, and receivers
+    /// that already own the partition, exchange only the records that differ.
+    /// </summary>
+    public IEnumerable<(int Source, int Target)> Copies => After.Partitions
+        .Where(partition => partition.Phase == MovePhase.Pending)
+        .SelectMany(partition => RingMoves.ArrivalsOf(partition)
+            .SelectMany(arrival => RingMoves.SourcesOf(After, partition, arrival).Take(1).Select(source => (source, arrival))));
+
     /// <summary>How many node failures the ring tolerates while meeting W and R, now and during the change.</summary>
     public (int Now, int Meanwhile) FailuresSurvived => (RingMoves.FailuresSurvived(Before), RingMoves.FailuresSurvived(After));
 
@@ -61,16 +70,6 @@ internal sealed record RingPlan(RingDocument Before, RingDocument After)
         {
             return new RingPlan(ring, ring) { Obstacle = refusal.Message };
         }
-    }
-
-    /// <summary>A lower bound for the duration of the moves.</summary>
-    /// <param name="bytesPerPartition">The estimated size of one partition replica.</param>
-    /// <param name="bytesPerSecond">The transfer rate of each receiving node.</param>
-    public TimeSpan Time(long bytesPerPartition, long bytesPerSecond)
-    {
-        var most = Streams.GroupBy(stream => stream.Target).Select(streams => streams.Sum(stream => (double)stream.Partitions))
-            .DefaultIfEmpty(0).Max();
-        return TimeSpan.FromSeconds(Math.Min(most * bytesPerPartition / bytesPerSecond, TimeSpan.FromDays(3650).TotalSeconds));
     }
 
     private static Dictionary<int, int> Counted(RingDocument ring) =>

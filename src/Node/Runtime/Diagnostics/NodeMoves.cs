@@ -9,12 +9,33 @@ namespace AkkaKv.Node;
 /// <param name="ToHandOn">The number of partitions that the node does not own and must still hand off to their owners.</param>
 internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn);
 
+/// <summary>What a node has received since partitions last began to move, or since it started.</summary>
+internal sealed record ReceiveProgress
+{
+    public int CompletedPartitions { get; init; }
+
+    /// <summary>The size of the completed partitions.</summary>
+    public long CompletedBytes { get; init; }
+
+    /// <summary>The durable bytes of unfinished partitions.</summary>
+    public long PartialBytes { get; init; }
+
+    public long BytesPerSecond { get; init; }
+
+    /// <summary>The estimated size of one partition, based on this node's data; 0 if unknown.</summary>
+    public long PartitionBytes { get; init; }
+
+    /// <summary>The latest failure of a transfer or handoff that has not succeeded since.</summary>
+    public string? Error { get; init; }
+}
+
 /// <summary>Tracks this node's progress on partition moves. Written by <c>TransferActor</c>; safe to read from any thread.</summary>
 internal sealed class NodeMoves
 {
     private readonly Lock _gate = new();
     private readonly HashSet<(int Partition, long Epoch)> _pulled = [];
     private volatile bool _isPaused;
+    private volatile ReceiveProgress _progress = new();
     private MoveStatistics _statistics;
 
     /// <summary>The latest ring epoch at which the node was found to hold no stray copies; 0 for none.</summary>
@@ -25,6 +46,15 @@ internal sealed class NodeMoves
     {
         get => _isPaused;
         set => _isPaused = value;
+    }
+
+    /// <summary>Adapts the node's streaming rate to its load; null if that is disabled.</summary>
+    public StreamThrottle? Throttle { get; init; }
+
+    public ReceiveProgress Progress
+    {
+        get => _progress;
+        set => _progress = value;
     }
 
     /// <summary>Replaces the set of moves that have finished streaming to this node.</summary>

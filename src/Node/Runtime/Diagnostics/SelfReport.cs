@@ -58,9 +58,10 @@ internal static class SelfReport
         }),
     ];
 
-    private static MovingInfo Moves(NodeParts node, Ring ring)
+    public static MovingInfo Moves(NodeParts node, Ring ring)
     {
         var local = node.Administration.Moves?.Figures ?? default;
+        var progress = node.Administration.Moves?.Progress ?? new ReceiveProgress();
         return new MovingInfo
         {
             Pending = ring.PartitionsIn(MovePhase.Pending),
@@ -70,6 +71,12 @@ internal static class SelfReport
             PulledBytes = local.PulledBytes,
             ToHandOff = local.ToHandOn,
             Paused = node.Administration.Moves?.IsPaused ?? false,
+            CompletedPartitions = progress.CompletedPartitions,
+            CompletedBytes = progress.CompletedBytes,
+            PartialBytes = progress.PartialBytes,
+            BytesPerSecond = progress.BytesPerSecond,
+            PartitionBytes = progress.PartitionBytes > 0 ? progress.PartitionBytes : null,
+            Error = progress.Error,
         };
     }
 

@@ -30,6 +30,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
 
+    /// <summary>The open lane sessions, which row streams use to connect and authenticate.</summary>
+    public LaneSessions Sessions { get; } = new();
+
     /// <summary>The messages queued for each member. Written by the lane to that member.</summary>
     public ConcurrentDictionary<ReplicaId, LaneOutbox> Outboxes { get; } = new();
 

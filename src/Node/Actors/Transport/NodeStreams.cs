@@ -1,0 +1,102 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// This node's row streams: serves other nodes' streams, and reads from them for partition moves and rebuilds. Created once per actor
+/// system. Thread-safe.
+/// </summary>
+internal sealed class NodeStreams : IRowSource
+{
+    /// <summary>Under a low rate limit, frames shrink so that this many arrive per second.</summary>
+    private const int FramesPerSecond = 16;
+
+    private readonly NodeContext _node;
+    private readonly NodeDisk _disk;
+    private readonly PeerTable _peers;
+    private readonly NodeRepair _repair;
+    private readonly SendToReplica _send;
+    private readonly StreamClient _client;
+    private readonly PagedRowSource _pages;
+
+    public NodeStreams(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeRepair repair, SendToReplica send)
+    {
+        (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
+        Throttle = node.Settings.Transfers.IsAdaptive ? new StreamThrottle(traffic.Load, node.Time) : null;
+        var sent = new MeteredLimiter(long.MaxValue, node.Time, Throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
+        Server = new StreamServer(new StoreRows(disk.Stores), disk.Directory.Purges, peers.Sessions, RefusalOf, sent);
+        _client = new StreamClient(peers.Sessions, ConnectAsync, node.Time);
+        _pages = new PagedRowSource(send);
+    }
+
+    /// <summary>Adapts the rate of all streams to the client load; null if <c>akkakv.transfer.adaptive</c> is off.</summary>
+    public StreamThrottle? Throttle { get; }
+
+    /// <summary>Serves the stream connections that the <see cref="LaneListener"/> accepts.</summary>
+    public StreamServer Server { get; }
+
+    /// <summary>Creates a copier whose streams share a rate limit.</summary>
+    /// <param name="bytesPerSecond">The limit, which applies in addition to <see cref="Throttle"/>.</param>
+    /// <param name="onReceived">Called with the size of each frame or response.</param>
+    public RangeCopy CreateCopy(long bytesPerSecond, Action<long> onReceived)
+    {
+        var limiter = new MeteredLimiter(bytesPerSecond, _node.Time, Throttle, bytes =>
+        {
+            if (bytes > 0) RequireFreeSpace();
+            onReceived(bytes);
+        });
+        return new RangeCopy(this, _send, _repair.Server, _repair.Loader, limiter, _node.Time)
+        {
+            FrameBytes = (int)Math.Min(RowStreamRequest.MaximumFrameBytes, bytesPerSecond / FramesPerSecond),
+        };
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
+    {
+        // Until the lane is open, the source's features and lane port may be unknown. The client then fails without choosing a slow path.
+        var isOpen = _peers.States.TryGetValue(source, out var state) && state.IsOpen;
+        var canStream = _peers.Features.Knows(source, NodeFeature.RowStreams) && _peers.Sessions.Outbound.ContainsKey(source);
+        return (canStream || !isOpen ? _client : (IRowSource)_pages).ReadAsync(source, request, cancellation);
+    }
+
+    private Task<Stream> ConnectAsync(LaneRoute route, CancellationToken cancellation) => LaneConnection.OpenStreamAsync(
+        route.Host, route.Port, _node.Settings.Security.Remote?.ToConnect(route.Host), route.Hello, cancellation);
+
+    /// <summary>Stops a stream before it fills the disk, which would make the stores read-only.</summary>
+    private void RequireFreeSpace()
+    {
+        var directory = _node.Settings.DataDirectory;
+        if (DiskSpace.Of(directory) is not { Free: var free } || free >= _disk.NeededBytes) return;
+        throw new RepairException(new ReplicaRefusal(
+            RefusalReason.ReadOnly,
+            $"the disk of {directory} is nearly full: {free} bytes are free, and {_disk.NeededBytes} are reserved for client writes. " +
+            "Free some space, and the transfer will resume"));
+    }
+
+    private ReplicaRefusal? RefusalOf(RowStreamRequest request)
+    {
+        if (!_disk.Identity.IsConfirmed)
+            return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
+        if (request.FenceEpoch is { } epoch && _disk.Gate.WhyUnverified(new TransferQuery(request.Partition, default, 0, epoch)) is { } why)
+            return why;
+        return _node.Ring is { } ring
+            ? OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Partition, request.FenceEpoch)
+            : new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
+    }
+
+    /// <summary>Counts bytes, and applies both a fixed and an adaptive limit to them.</summary>
+    private sealed class MeteredLimiter(long bytesPerSecond, TimeProvider time, StreamThrottle? throttle, Action<long> count) : IRateLimiter
+    {
+        private readonly RepairRateLimiter _limit = new(bytesPerSecond, time);
+
+        public async ValueTask SpendAsync(long bytes, CancellationToken cancellation)
+        {
+            count(bytes);
+            // The waits overlap, so only the lower rate takes effect.
+            var limited = _limit.SpendAsync(bytes, cancellation);
+            if (throttle is not null) await throttle.SpendAsync(bytes, cancellation).ConfigureAwait(false);
+            await limited.ConfigureAwait(false);
+        }
+    }
+}
