@@ -36,21 +36,22 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>Starts three nodes and waits until they are ready, so that any one of them may be killed.</summary>
     /// <param name="hocon">Additional settings.</param>
     /// <param name="spares">Nodes that may be started later.</param>
-    public static async Task<ProcessCluster> StartAsync(string hocon = "", int spares = 0)
+    /// <param name="hoconOf">Returns additional settings for one node.</param>
+    public static async Task<ProcessCluster> StartAsync(string hocon = "", int spares = 0, Func<int, string>? hoconOf = null)
     {
         var cluster = new ProcessCluster(3 + spares);
-        for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, hocon);
+        for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, $"{hocon}\n{hoconOf?.Invoke(node)}");
         await cluster.StartAsync(0, 1, 2);
         await cluster.UntilReadyAsync(0, 1, 2);
         return cluster;
     }
 
     /// <summary>Starts three nodes of a release (<see cref="ReleasedBuild"/>) and waits until they serve.</summary>
-    public static async Task<ProcessCluster> StartReleasedAsync(string release, string hocon = "")
+    public static async Task<ProcessCluster> StartReleasedAsync(string release, string hocon = "", int spares = 0)
     {
-        var cluster = new ProcessCluster(3);
+        var cluster = new ProcessCluster(3 + spares);
         Array.Fill(cluster._programs, await ReleasedBuild.ProgramAsync(release));
-        for (var node = 0; node < 3; node++) cluster.WriteConfiguration(node, hocon);
+        for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, hocon);
         await cluster.StartAsync(0, 1, 2);
         return cluster;
     }
@@ -63,6 +64,9 @@ internal sealed class ProcessCluster : IAsyncDisposable
         _programs[node] = null;
         await StartAsync(node);
     }
+
+    /// <summary>Makes a node run this build from its next start.</summary>
+    public void UseCurrentBuild(int node) => _programs[node] = null;
 
     public string PathOf(string file) => Path.Combine(_folder, file);
 

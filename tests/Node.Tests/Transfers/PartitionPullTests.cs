@@ -77,11 +77,16 @@ public sealed class PartitionPullTests
         Assert.Equal(_floor, _here.Floor);
     }
 
-    private PartitionPull Pull(PullProgress progress) =>
-        new(progress, AskAsync, _here, _here, new RepairRateLimiter(long.MaxValue, TimeProvider.System), Everything, _kept.Add);
+    private PartitionPull Pull(PullProgress progress)
+    {
+        var unlimited = new RepairRateLimiter(long.MaxValue, TimeProvider.System);
+        var copy = new RangeCopy(new PagedRowSource(AskAsync), AskAsync, _here, _here, unlimited, TimeProvider.System);
+        return new PartitionPull(progress, copy, _here, Everything, _kept.Add);
+    }
 
     private Task<ReplicaReply> AskAsync(ReplicaId source, ReplicaRequest request, CancellationToken cancellation)
     {
+        if (request is TreeQuery) return Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.TreeNotReady, "no tree"));
         if (--_asksLeft < 0) return Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
         var query = (TransferQuery)request;
         Assert.Equal(7, query.RingEpoch);
@@ -95,7 +100,30 @@ public sealed class PartitionPullTests
     private static SortedDictionary<string, string> Rows(string prefix, int count) =>
         new(Enumerable.Range(0, count).ToDictionary(number => $"{prefix}{number}", number => $"value{number}"), StringComparer.Ordinal);
 
-    private sealed class Here : ILocalSide, IRegisterSettler
+    /// <summary>Commits chunks of four rows.</summary>
+    private sealed class Load(Here here) : IBulkLoad
+    {
+        private readonly List<ReplicaRow> _rows = [];
+
+        public bool IsFull => _rows.Count >= 4;
+
+        public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber) =>
+            _rows.Add(new ReplicaRow(rowKey.ToArray(), record.ToArray()));
+
+        public Task<LoadedChunk> CommitAsync(CancellationToken cancellation)
+        {
+            var chunk = new LoadedChunk(
+                _rows[^1].RowKey, _rows.Count, _rows.Sum(row => row.RowKey.Length + row.Record.Length), [.. RegisterCodec.KeysIn(_rows)], null);
+            foreach (var row in _rows) here.Rows[Convert.ToHexString(row.RowKey.Span)] = row.Record.ToArray();
+            (here.Stores, here.Bytes) = (here.Stores + chunk.Rows, here.Bytes + chunk.Bytes);
+            _rows.Clear();
+            return Task.FromResult(chunk);
+        }
+
+        public void Dispose() => _rows.Clear();
+    }
+
+    private sealed class Here : ILocalSide, IRegisterSettler, IBulkLoader
     {
         public RegisterFloor Floor { get; private set; }
 
@@ -106,21 +134,14 @@ public sealed class PartitionPullTests
 
         public Dictionary<string, byte[]> Rows { get; } = [];
 
-        public int Stores { get; private set; }
+        public int Stores { get; set; }
 
-        public long Bytes { get; private set; }
+        public long Bytes { get; set; }
 
-        public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)
-        {
-            foreach (var row in ((RecordPush)request).Rows)
-            {
-                Stores++;
-                Bytes += row.RowKey.Length + row.Record.Length;
-                Rows[Convert.ToHexString(row.RowKey.Span)] = row.Record.ToArray();
-            }
+        public IBulkLoad Begin(TokenRange range, int? store = null) => new Load(this);
 
-            return Task.FromResult<ReplicaReply>(new ReplicaStored());
-        }
+        public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
+            throw new InvalidOperationException("The sources have no Merkle trees.");
 
         public PurgeView PurgeOf(RepairRange range) => default;
 

@@ -1,0 +1,183 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+using Microsoft.Extensions.Time.Testing;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>A stream client and server, connected over loopback.</summary>
+public sealed class RowStreamTests : IDisposable
+{
+    private static readonly ReplicaId Source = new(2);
+    private static readonly LaneHello Hello = new(Guid.Empty, new ReplicaId(1), "n1", Session: 77, RingEpoch: 1, Starts: 1);
+    private static readonly RowStreamRequest Everything = new(new RepairRange(0, 1, 0)) { FrameBytes = 1000 };
+
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly LaneSessions _sessions = new();
+    private readonly PurgeTable _purges = new(_ => { });
+    private readonly SortedRows _rows = new();
+    private readonly StreamServer _server;
+    private readonly StreamClient _client;
+    private Func<ReplicaRefusal?> _check = () => null;
+    private long _corruptAt = -1;
+    private int _connections;
+
+    public RowStreamTests()
+    {
+        _listener.Start();
+        _sessions.Inbound[Hello.Replica] = Hello.Session;
+        _sessions.Outbound[Source] = new LaneRoute("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port, Hello);
+        _server = new StreamServer(_rows, _purges, _sessions, _ => _check(), new RepairRateLimiter(long.MaxValue, TimeProvider.System));
+        _client = new StreamClient(_sessions, ConnectAsync, TimeProvider.System);
+        for (var key = 0; key < 100; key++) _rows.Add($"key-{key}", new byte[key == 50 ? 1 << 20 : 100]);
+    }
+
+    public void Dispose() => _listener.Dispose();
+
+    [Fact]
+    public async Task Stream_should_deliver_every_row_and_resume_after_any_of_them()
+    {
+        var (all, floor) = (_rows.Keys, new RegisterFloor(4, 5, 6));
+        _purges.RaiseFloor(TokenRange.All, floor);
+        Assert.Equal(all, await KeysAsync(Everything));
+        Assert.Equal(all[41..], await KeysAsync(Everything with { After = Convert.FromHexString(all[40]) }));
+        Assert.Empty(await KeysAsync(Everything with { After = Convert.FromHexString(all[^1]) }));
+        Assert.Equal(all[10..20], await KeysAsync(Everything with { From = Convert.FromHexString(all[10]), Until = Convert.FromHexString(all[20]) }));
+
+        var only = Assert.Single(await _client.ReadAsync(Source, Everything with { Filter = RowFilter.None, PurgeNumber = 9 }, default).ToListAsync());
+        Assert.Equal((0, true, 9UL, floor), (only.Rows.Length, only.IsEnd, only.PurgeNumber, only.Floor));
+    }
+
+    [Fact]
+    public async Task Filter_should_select_registers_and_keep_sending_frames_without_them()
+    {
+        _rows.Add("strong", RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(3, 1), new Register())));
+        var request = Everything with { Filter = RowFilter.Registers };
+        Assert.Equal([Convert.ToHexString(RowKey.Of("strong"u8))], await KeysAsync(request));
+        Assert.True(await _client.ReadAsync(Source, request, default).CountAsync() > 5);
+    }
+
+    /// <summary>The offsets cover the first frame, the header of the second one, and its rows.</summary>
+    [Fact]
+    public async Task Corrupt_byte_should_fail_the_stream_and_deliver_no_wrong_row()
+    {
+        foreach (var offset in Enumerable.Range(0, 80).Concat([500, 2000, 600_000]))
+        {
+            _corruptAt = offset;
+            var received = new List<string>();
+            var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything, received));
+            Assert.Contains("corrupted in transit", failure.Message, StringComparison.Ordinal);
+            Assert.Equal(_rows.Keys[..received.Count], received);
+        }
+    }
+
+    [Fact]
+    public async Task Connection_without_an_open_lane_session_should_get_no_rows()
+    {
+        _sessions.Inbound[Hello.Replica] = Hello.Session + 1;
+        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything));
+        Assert.Equal((RefusalReason.Unreachable, 0), (failure.Refusal.Reason, _rows.Scans));
+    }
+
+    [Fact]
+    public async Task Source_that_loses_the_partition_should_not_end_the_stream_normally()
+    {
+        var checks = 0;
+        _check = () => ++checks > 3 ? new ReplicaRefusal(RefusalReason.Rebuilding, "lost") : null;
+        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything));
+        Assert.Equal((RefusalReason.Rebuilding, "lost"), (failure.Refusal.Reason, failure.Refusal.Detail));
+    }
+
+    [Fact]
+    public async Task Invalid_partition_should_be_rejected()
+    {
+        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(new RowStreamRequest(new RepairRange(3, 2, 40))));
+        Assert.Contains("valid partition", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Consecutive_streams_should_share_a_connection()
+    {
+        var client = new StreamClient(_sessions, ConnectAsync, new FakeTimeProvider());
+        for (var turn = 0; turn < 3; turn++) await client.ReadAsync(Source, Everything, default).CountAsync();
+        Assert.Equal(1, _connections);
+    }
+
+    /// <summary>Rows from the old snapshot must keep the old purge number, or they could resurrect a purged key.</summary>
+    [Fact]
+    public void Frames_should_carry_the_purge_number_of_their_snapshot()
+    {
+        for (var key = 100; key < 600; key++) _rows.Add($"key-{key}", new byte[10]);
+        var frames = new List<(int Scan, ReplicaRows Frame)>();
+        foreach (var frame in FrameScan.Frames(_rows, _purges, Everything with { FrameBytes = 1 }))
+        {
+            frames.Add((_rows.Scans, frame));
+            _purges.Adopt(TokenRange.All, (ulong)_rows.Scans);
+        }
+
+        Assert.Equal(3, _rows.Scans);
+        Assert.All(frames, entry => Assert.Equal((ulong)entry.Scan - 1, entry.Frame.PurgeNumber));
+        Assert.Equal(_rows.Keys, frames.SelectMany(entry => entry.Frame.Rows).Select(row => Convert.ToHexString(row.RowKey.Span)));
+    }
+
+    private async Task<List<string>> KeysAsync(RowStreamRequest request, List<string>? keys = null)
+    {
+        keys ??= [];
+        await foreach (var frame in _client.ReadAsync(Source, request, default))
+        {
+            Assert.All(frame.Rows, row => Assert.True(row.Record.Span.SequenceEqual(_rows.Get(row.RowKey)!.Value.Span)));
+            keys.AddRange(frame.Rows.Select(row => Convert.ToHexString(row.RowKey.Span)));
+        }
+
+        return keys;
+    }
+
+    private async Task<Stream> ConnectAsync(LaneRoute route, CancellationToken cancellation)
+    {
+        _connections++;
+        var opening = LaneConnection.OpenStreamAsync(route.Host, route.Port, tls: null, route.Hello, cancellation);
+        var (connection, hello) = await LaneConnection.AcceptAsync(await _listener.AcceptSocketAsync(cancellation), null, null, cancellation);
+        Assert.True(hello.OpensStream);
+        _ = _server.ServeAsync(connection.Detach(), hello, CancellationToken.None);
+        return new CorruptingStream(((NetworkStream)await opening).Socket, _corruptAt);
+    }
+
+    /// <summary>Flips a bit in the received byte at an offset.</summary>
+    private sealed class CorruptingStream(Socket socket, long offset) : NetworkStream(socket, ownsSocket: true)
+    {
+        private long _remaining = offset;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var count = await base.ReadAsync(buffer, cancellationToken);
+            if (_remaining >= 0 && _remaining < count) buffer.Span[(int)_remaining] ^= 0x10;
+            _remaining -= count;
+            return count;
+        }
+    }
+
+    private sealed class SortedRows : IReplicaRows
+    {
+        private readonly SortedDictionary<string, StorageRow> _rows = new(StringComparer.Ordinal);
+
+        public int Scans { get; private set; }
+
+        public List<string> Keys => [.. _rows.Keys];
+
+        public void Add(string key, byte[] record)
+        {
+            var rowKey = RowKey.Of(Encoding.UTF8.GetBytes(key));
+            _rows[Convert.ToHexString(rowKey)] = new StorageRow(rowKey, record);
+        }
+
+        public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+        {
+            Scans++;
+            return [.. _rows.Values.Where(row => row.Key.Span.SequenceCompareTo(from.Span) >= 0 && row.Key.Span.SequenceCompareTo(until.Span) < 0)];
+        }
+
+        public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) => _rows[Convert.ToHexString(rowKey.Span)].Value;
+    }
+}

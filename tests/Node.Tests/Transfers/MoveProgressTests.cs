@@ -1,0 +1,98 @@
+using System.Text;
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>The estimates and the progress of a join that moves 12 of 48 partition replicas.</summary>
+public sealed class MoveProgressTests
+{
+    private static readonly ReplicaId N1 = new(1), N4 = new(4);
+    private static readonly RingDocument Before = Rings.Of(N1, new ReplicaId(2), new ReplicaId(3));
+    private static readonly RingPlan Join = RingPlan.Of(Before, [new JoinEdit(new MemberCard("n4", N4.Value, "127.0.0.1", 4060, "dc1", "r1", 1))]);
+
+    [Fact]
+    public void Time_left_should_follow_the_receivers_rate_and_measured_partition_size()
+    {
+        var receiver = new MovingInfo
+        {
+            Arriving = 12,
+            Pulled = 2,
+            CompletedPartitions = 2,
+            CompletedBytes = 2000,
+            PartialBytes = 500,
+            BytesPerSecond = 100,
+        };
+        var progress = Describe(receiver);
+        Assert.Equal((2, 10, 2500, 9500), (progress.PartitionsDone, progress.PartitionsLeft, progress.BytesDone, progress.BytesLeft));
+        Assert.Equal((100, 95.0, 1), (progress.BytesPerSecond, progress.SecondsLeft, progress.ToHandOff));
+        Assert.Equal(["n1", "n4"], progress.Members.Select(member => member.Name));
+        Assert.Null(Describe(receiver with { Paused = true }).SecondsLeft);
+        Assert.Null(Describe(receiver with { BytesPerSecond = 0 }).SecondsLeft);
+    }
+
+    [Fact]
+    public void Receiver_of_an_older_release_or_without_a_report_should_still_count()
+    {
+        var old = Describe(new MovingInfo { Arriving = 12, Pulled = 3 });
+        Assert.Equal((9, 9 * 700, null), (old.PartitionsLeft, old.BytesLeft, old.SecondsLeft));
+        var silent = Describe(null);
+        Assert.Equal(12, silent.PartitionsLeft);
+        Assert.NotNull(silent.Members[^1].Error);
+    }
+
+    [Fact]
+    public void Estimate_should_use_the_lowest_rate()
+    {
+        var size = new PartitionSize(100_000_000, 100_000);
+        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, double.PositiveInfinity).TotalSeconds, 3, 15);
+        Assert.InRange(MoveEstimate.Of(Join, size, 1_000_000, 10e6).TotalSeconds, 1200, 1205);
+        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, 10e6).TotalSeconds, 120, 125);
+        Assert.Equal(TimeSpan.Zero, MoveEstimate.Of(RingPlan.Of(Before, []), size, 1, 1));
+    }
+
+    [Theory]
+    [InlineData(160)]
+    [InlineData(32_000)]
+    public void Sample_should_estimate_the_mean_partition(int rows)
+    {
+        var size = PartitionSize.Sample(new UniformRows(rows), new Ring(Before), N1);
+        Assert.InRange(size.Rows, 0.9 * rows / 16, 1.1 * rows / 16);
+        Assert.InRange(size.Bytes, 0.9 * 116 * rows / 16, 1.1 * 116 * rows / 16);
+    }
+
+    [Fact]
+    public void Meter_should_ignore_the_wait_for_the_first_byte_and_fall_to_zero_in_a_stall()
+    {
+        var meter = new TransferMeter();
+        var now = 0L;
+        Assert.Equal(0, Run(seconds: 30, bytesPerTick: 0));
+        Assert.Equal(1000, Run(seconds: 2, bytesPerTick: 250));
+        Assert.Equal(0, Run(seconds: 11, bytesPerTick: 0));
+
+        long Run(int seconds, int bytesPerTick) => Enumerable.Range(0, 4 * seconds).Select(_ =>
+        {
+            meter.Add(bytesPerTick);
+            return meter.Sample(now += 250);
+        }).ToList()[^1];
+    }
+
+    private static MoveProgressInfo Describe(MovingInfo? receiver)
+    {
+        var reports = new Dictionary<ReplicaId, MovingInfo> { [N1] = new() { PartitionBytes = 700, ToHandOff = 1 } };
+        if (receiver is not null) reports[N4] = receiver;
+        return MoveProgressDescription.Of(Join.After, reports);
+    }
+
+    private sealed class UniformRows(int count) : IReplicaRows
+    {
+        private readonly List<byte[]> _keys =
+            [.. Enumerable.Range(0, count).Select(key => RowKey.Of(Encoding.UTF8.GetBytes($"{key:D8}"))).OrderBy(key => RowKey.TokenOf(key).Value)];
+
+        public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => _keys
+            .Where(key => key.AsSpan().SequenceCompareTo(from.Span) >= 0 && key.AsSpan().SequenceCompareTo(until.Span) < 0)
+            .Select(key => new StorageRow(key, new byte[100]));
+
+        public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) => throw new NotSupportedException();
+    }
+}
