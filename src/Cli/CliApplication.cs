@@ -60,6 +60,7 @@ internal static class CliApplication
         HintsCommand.Create(terminal),
         EventsCommand.Create(terminal),
         RepairCommand.Create(terminal),
+        CompactCommand.Create(terminal),
         ReadyCommand.Create(terminal),
         ConfigCommand.Create(terminal),
         ClusterCommand.Create(terminal),

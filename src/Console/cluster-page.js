@@ -188,7 +188,7 @@ function verdict({ ring, unresponsiveSince, status }) {
 }
 
 /** Background maintenance across all members. */
-function maintenance({ members, moving }) {
+function maintenance({ members, moving, estimatedKeys }) {
   const reporting = members.filter(member => member.figures?.repair);
   if (reporting.length === 0) return [];
   const compared = Math.max(...reporting.map(({ figures }) => figures.repair.oldestExchangeSeconds));
@@ -200,6 +200,18 @@ function maintenance({ members, moving }) {
     ['Last anti-entropy', reporting.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'disabled'],
     ['Partition moves', partitions === 0 ? 'none' : count(partitions, 'partition')],
     ['Lowest free space', free(fullest) === Infinity ? 'unknown' : `${bytes(free(fullest))} on ${fullest.name}`],
+    ...reclamation(reporting.map(({ figures }) => figures.space), estimatedKeys),
     ['Clock skew', `within ${number(clocks)} ms`],
+  ];
+}
+
+/** Key and garbage estimates. Members that run an older release report none. */
+function reclamation(spaces, estimatedKeys) {
+  if (estimatedKeys === undefined) return [];
+  const blocker = spaces.find(space => space.purgeBlockedBy)?.purgeBlockedBy;
+  return [
+    ['Live keys', `about ${number(estimatedKeys)}`],
+    ['Reclaimable space', bytes(spaces.reduce((sum, space) => sum + (space.reclaimableBytes ?? 0), 0))],
+    ...blocker ? [['Purges blocked', blocker]] : [],
   ];
 }

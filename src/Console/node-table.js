@@ -142,6 +142,7 @@ export class NodeTable {
     const owns = `Owns ${number(all[index])} of ${number(live.ring.partitions)} partitions (${number(first[index])} as first replica).`;
     return h('tr', { class: 'details' }, h('td', { colspan: 7 },
       h('p', {}, `${address.replace(/^.*@/, '')}. ${owns} `, figures?.space && spaceOf(figures.space)),
+      figures?.space?.liveKeys !== undefined && h('p', {}, keysOf(figures.space)),
       state !== 'up' && reason && h('p', {}, `Marked ${state}: ${reason}.`),
       h('p', { class: 'links' },
         h('button', { class: 'plain', type: 'button', 'data-simulate': isSimulated ? '' : name },
@@ -153,3 +154,7 @@ export class NodeTable {
 
 const spaceOf = ({ tableBytes, memtableBytes, freeBytes }) =>
   `${bytes(tableBytes + memtableBytes)} on disk${freeBytes === undefined ? '' : `, ${bytes(freeBytes)} free`}.`;
+
+const keysOf = ({ liveKeys, tombstones, expiredKeys, reclaimableBytes, purgeBlockedBy }) =>
+  `About ${number(liveKeys)} live and ${number(tombstones + expiredKeys)} deleted or expired keys; ${bytes(reclaimableBytes)} reclaimable.`
+  + (purgeBlockedBy ? ` Purges are blocked: ${purgeBlockedBy}.` : '');

@@ -51,7 +51,8 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         Assert.True(Host.IsStarted);
         Assert.Equal(["cluster", "cluster-sharding", "kv"], Host.Palettes.Keys.Order());
         Assert.Equal(
-            ["get", "put", "delete", "explain", "ring", "hints", "repair"], Host.Palettes["kv"].Palette.Commands.Select(command => command.Name));
+            ["get", "put", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],
+            Host.Palettes["kv"].Palette.Commands.Select(command => command.Name));
         Assert.Equal("127.0.0.1", pbm.Node.ActorSystem.Settings.Config.GetString("petabridge.cmd.host"));
     }
 
@@ -73,6 +74,24 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         Assert.Equal(["n1 | 8 partitions | up"], await LinesAsync("ring"));
         Assert.Equal(["no pending hints"], await LinesAsync("hints"));
         Assert.Matches("^every partition was compared within 0 s; 0 comparisons, 0 differences$", Assert.Single(await LinesAsync("repair")));
+    }
+
+    [Fact]
+    public async Task Kv_should_start_and_show_a_compaction()
+    {
+        // A compaction would purge the tombstones of the other tests, so it gets its own node.
+        var other = new PbmNode();
+        await other.InitializeAsync();
+        try
+        {
+            var tests = new PbmHostingTests(other);
+            Assert.Equal(["n1 | idle | 0 keys purged | 0 bytes"], await tests.LinesAsync("compaction"));
+            Assert.Equal(["n1 | purging | 0 keys purged | 0 bytes"], await tests.LinesAsync("compact"));
+        }
+        finally
+        {
+            await other.DisposeAsync();
+        }
     }
 
     [Fact]

@@ -104,6 +104,15 @@ internal static class StatusCommand
             var free = space.FreeBytes is { } bytes ? $", {Units.Bytes(bytes)} free" : "";
             yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} on disk and "
                 + $"{Units.Bytes(space.MemtableBytes)} in memory{free}";
+            if (space.LiveKeys is { } live)
+            {
+                var total = status.EstimatedKeys is { } keys && keys != live ? $" (of {keys:N0} in the cluster)" : "";
+                yield return $"{status.Node} holds about {live:N0} live keys{total} and {space.Tombstones + space.ExpiredKeys:N0} deleted "
+                    + $"or expired keys; {Units.Bytes(space.ReclaimableBytes ?? 0)} is reclaimable";
+            }
+
+            if (space.PurgeBlockedBy is { } blocker)
+                yield return $"[yellow]Purges are blocked:[/] {Markup.Escape(blocker)}";
             var reason = Markup.Escape(space.ReadOnlyBecause ?? "see its log");
             if (space.ReadOnlyStores > 0 && status.AllFindings is null)
                 yield return $"[red]{space.ReadOnlyStores} of its stores are read-only:[/] {reason}";

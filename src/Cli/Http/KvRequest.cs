@@ -115,6 +115,10 @@ internal sealed record KvRequest
     };
 
     /// <summary>Shows repair jobs, or starts, pauses or resumes them.</summary>
+    /// <summary>The node waits up to five seconds for each of two rounds of member responses.</summary>
+    public static KvRequest Compaction(bool starts) =>
+        new() { Method = starts ? HttpMethod.Post : HttpMethod.Get, AttemptLimit = TimeSpan.FromSeconds(30), Target = "/cluster/compact" };
+
     public static KvRequest Repair(string action, int? partition) => new()
     {
         Method = action == "show" ? HttpMethod.Get : HttpMethod.Post,

@@ -48,4 +48,7 @@ public enum NodeFeature
     /// No ring requires this feature.
     /// </summary>
     Gossip = 11,
+
+    /// <summary>Automatic purges and forced compaction (<c>CompactionQuery</c>). No ring requires this feature.</summary>
+    Reclaim = 12,
 }

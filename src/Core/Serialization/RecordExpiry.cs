@@ -29,7 +29,7 @@ public static class RecordExpiry
         return earliest;
     }
 
-    private static bool TryReadField(ref ReadOnlySpan<byte> bytes, out uint tag, out ulong number, out ReadOnlySpan<byte> body)
+    internal static bool TryReadField(ref ReadOnlySpan<byte> bytes, out uint tag, out ulong number, out ReadOnlySpan<byte> body)
     {
         (tag, number) = (0, 0);
         body = default;

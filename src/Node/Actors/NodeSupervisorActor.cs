@@ -30,6 +30,7 @@ namespace AkkaKv.Node;
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
 ///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
+///   reclaim                    ReclaimActor         purges accumulated tombstones, and runs forced compactions
 ///   repair-jobs                RepairStarterActor   starts this node's shard region for repair jobs
 /// /user/akkakv-claimant        FounderActor         cluster singleton: proposes the first ring
 /// /user/akkakv-autoscaler      AutoscalerActor      cluster singleton: adds and removes nodes based on load
@@ -89,6 +90,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, replicaClient), "handoff");
         var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, replicaClient), "repair");
         Context.ActorOf(RepairWorkerActor.Props(administration.OtherExchange ?? repair.Exchange, repair.Purge), "repair-worker");
+        Context.ActorOf(ReclaimActor.Props(parts, repair.Purge), "reclaim");
 
         var streams = new NodeStreams(node, disk, peers, traffic, repair, replicaClient.AskAsync);
         var moves = administration.Moves = new NodeMoves { Throttle = streams.Throttle };

@@ -51,7 +51,11 @@ internal static class PbmHosting
 
         public static readonly CommandDefinition Repair = Plain("repair", "Show this node's anti-entropy status.");
 
-        public static CommandPalette Commands { get; } = new("kv", [Get, Put, Delete, Explain, Ring, Hints, Repair]);
+        public static readonly CommandDefinition Compact = Plain("compact", "Start a purge and compaction on all nodes.");
+
+        public static readonly CommandDefinition Compaction = Plain("compaction", "Show the progress of the latest 'compact'.");
+
+        public static CommandPalette Commands { get; } = new("kv", [Get, Put, Delete, Explain, Ring, Hints, Repair, Compact, Compaction]);
 
         public override Props HandlerProps { get; } = Props.Create(() => new KvHandlerActor(node));
 
@@ -82,6 +86,8 @@ internal static class PbmHosting
             Process(KvPalette.Ring.Name, (_, _) => Respond(() => Task.FromResult(Members())));
             Process(KvPalette.Hints.Name, (_, _) => Respond(() => Task.FromResult(PendingHints())));
             Process(KvPalette.Repair.Name, (_, _) => Respond(() => Task.FromResult(RepairStatus())));
+            Process(KvPalette.Compact.Name, (_, _) => Respond(() => CompactionAsync(start: true)));
+            Process(KvPalette.Compaction.Name, (_, _) => Respond(() => CompactionAsync(start: false)));
         }
 
         private static ReadOnlyMemory<byte> Bytes(CommandArguments arguments, string name) =>
@@ -132,6 +138,16 @@ internal static class PbmHosting
                 Text($"every partition was compared within {repairs.OldestSeconds:0} s; ")
                     + Text($"{repairs.Exchanges} comparisons, {repairs.Totals.Differences} differences"),
             ];
+        }
+
+        private async Task<IEnumerable<string>> CompactionAsync(bool start)
+        {
+            if (_node is not { Administration.Compaction: { } compaction, Context.Ring: { } ring })
+                throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
+            var progress = await (start ? compaction.StartAsync(ring) : compaction.GatherAsync(ring)).ConfigureAwait(false);
+            return progress.Members.Select(member =>
+                Text($"{member.Name} | {member.State} | {member.Removed} keys purged | {member.TableBytes} bytes")
+                + ((member.Error ?? member.BlockedBy) is { } problem ? $" | {problem}" : ""));
         }
 
         private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

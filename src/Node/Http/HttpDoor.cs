@@ -39,6 +39,7 @@ public static class HttpDoor
         EventsEndpoint.Map(own);
         LanesEndpoint.Map(own);
         RepairEndpoints.Map(own);
+        CompactionEndpoints.Map(own);
         ConfigEndpoint.Map(own);
         ExplainEndpoint.Map(own);
         RingEndpoint.Map(own);

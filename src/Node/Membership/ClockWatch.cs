@@ -20,7 +20,7 @@ internal sealed class ClockWatch
     /// <summary>How far a clock may be from the median of its peers.</summary>
     public const long ToleranceMilliseconds = 1000;
 
-    /// <summary>How long after a version expires its value may be dropped.</summary>
+    /// <summary>The default for <see cref="ExpiryDelayMilliseconds"/>.</summary>
     public const long DropAfterMilliseconds = 60 * 60 * 1000;
 
     private const long WindowMilliseconds = 2000;
@@ -47,6 +47,9 @@ internal sealed class ClockWatch
     /// jump of the local clock no further than that.
     /// </summary>
     public HybridLogicalClock Hybrid { get; }
+
+    /// <summary>How long after a version expires its value may be dropped.</summary>
+    public long ExpiryDelayMilliseconds { get; init; } = DropAfterMilliseconds;
 
     /// <summary>The physical clock, in milliseconds since 1970 (UTC).</summary>
     public long PhysicalMilliseconds => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -79,7 +82,7 @@ internal sealed class ClockWatch
             {
                 var recent = _peers.Values.Count(peer => Monotonic.Milliseconds(_time) - peer.At <= RecentMilliseconds);
                 var isChecked = _members > 0 && 2 * (1 + recent) > _members;
-                return isChecked && Math.Abs(Lead(out var now)) <= ToleranceMilliseconds ? now - DropAfterMilliseconds : null;
+                return isChecked && Math.Abs(Lead(out var now)) <= ToleranceMilliseconds ? now - ExpiryDelayMilliseconds : null;
             }
         }
     }

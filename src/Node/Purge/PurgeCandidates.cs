@@ -18,12 +18,12 @@ namespace AkkaKv.Node;
 internal sealed class PurgeCandidates(Func<ulong> newId)
 {
     /// <summary>The maximum number of records per purge. Each takes 16 bytes plus hash set overhead.</summary>
-    public const int RecordsLimit = 1_000_000;
+    public const int RecordsLimit = 250_000;
 
     private const int RunsLimit = 16;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ulong, (ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike)> _runs = [];
+    private readonly Dictionary<ulong, (ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike, ulong? Until)> _runs = [];
     private readonly Queue<ulong> _order = new();
 
     /// <summary>The ID by which members identify a purge; null if this process did not start it.</summary>
@@ -36,11 +36,12 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     /// <summary>Starts a purge. Call this before asking any member to raise the purge number.</summary>
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     /// <param name="alike">The token and hash of each deleted record that all replicas listed with the same hash.</param>
-    public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike)
+    /// <param name="until">The token at which the listing stopped; null if it reached the end of the partition.</param>
+    public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike, ulong? until)
     {
         lock (_gate)
         {
-            _runs[run] = (newId(), alike);
+            _runs[run] = (newId(), alike, until);
             _order.Enqueue(run);
             if (_order.Count > RunsLimit) _runs.Remove(_order.Dequeue());
         }
@@ -58,5 +59,12 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     public IReadOnlySet<(ulong Token, ulong Hash)> AlikeIn(ulong run)
     {
         lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Alike : [];
+    }
+
+    /// <summary>The token at which a purge's listing reached <see cref="RecordsLimit"/>; null if it covered the whole partition.</summary>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
+    public ulong? ListedUntil(ulong run)
+    {
+        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Until : null;
     }
 }

@@ -35,6 +35,9 @@ internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 
     /// <summary>The number of records removed by the replica that removed the most.</summary>
     public long Removed { get; init; }
+
+    /// <summary>After the removal step, the work that needs another purge; null if there is none. Not sent to repair jobs.</summary>
+    public PurgeScope? Remainder { get; init; }
 }
 
 /// <summary>
@@ -60,19 +63,36 @@ internal sealed class PurgeRound(
     RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members,
     PurgeCandidates candidates, SendToReplica ask, Func<ReplicaId, string> nameOf)
 {
-    private const uint CandidatesPerPage = 1000;
+    /// <summary>
+    /// The number of pruned vectors after which a purge stops. The owners keep the pruned entries in their <see cref="PurgeTable"/> until
+    /// the next purge, and rewrite that file for every batch.
+    /// </summary>
+    public const int PrunedVectorsLimit = 1024;
+
+    /// <summary>After pruning this many vectors, another purge follows, so that their entries do not stay in the purge table.</summary>
+    private const int RetainedVectorsLimit = 16;
+
+    private const uint CandidatesPerPage = LeafQuery.MaximumLimit;
+
+    /// <summary>The work to do. Every step of a purge must use the same scope.</summary>
+    public PurgeScope Scope { get; init; } = PurgeScope.All;
 
     private PurgeTicket Ticket => new(run.Number, candidates.TicketOf(run.Id) ?? run.Id, ringEpoch, run.RingDigest);
 
     /// <summary>Runs the next step. This excludes the survey, which involves only this node.</summary>
     /// <param name="own">This node's purge server.</param>
     /// <param name="cancellation">Cancels the step.</param>
-    public Task<PurgeReport> TakeStepAsync(PurgeServer own, CancellationToken cancellation) => run.Phase switch
+    public async Task<PurgeReport> TakeStepAsync(PurgeServer own, CancellationToken cancellation)
     {
-        PurgePhase.Raise => RaiseAsync(cancellation),
-        PurgePhase.Remove => RemoveAndPruneAsync(own, cancellation),
-        _ => CloseAsync(cancellation),
-    };
+        var report = await (run.Phase switch
+        {
+            PurgePhase.Raise => RaiseAsync(cancellation),
+            PurgePhase.Remove => RemoveAndPruneAsync(own, cancellation),
+            _ => CloseAsync(cancellation),
+        }).ConfigureAwait(false);
+        if (report.Outcome == PurgeOutcome.Overtaken) candidates.End(run.Id);
+        return report;
+    }
 
     /// <summary>
     /// Finds the records that may be removed. Then all members raise the number and report whether they hold stray copies.
@@ -98,7 +118,8 @@ internal sealed class PurgeRound(
     {
         Invariant.Assert(run.Phase == PurgePhase.Raise);
         var alike = new HashSet<(ulong Token, ulong Hash)>();
-        for (ulong? from = TokenRange.Of(range).First.Value; from is { } start && alike.Count < PurgeCandidates.RecordsLimit;)
+        var from = StartAt(Scope.RemoveFrom);
+        while (from is { } start && alike.Count < PurgeCandidates.RecordsLimit)
         {
             var ticket = Ticket with { Id = PurgeList.BeforeRaising };
             var (pages, until, failure) = await ListAsync(ticket, start, cancellation).ConfigureAwait(false);
@@ -108,7 +129,7 @@ internal sealed class PurgeRound(
             from = until;
         }
 
-        candidates.Begin(run.Id, alike);
+        candidates.Begin(run.Id, alike, from);
         return null;
     }
 
@@ -117,13 +138,16 @@ internal sealed class PurgeRound(
     {
         // A purge reaches this phase only after all members have raised the number.
         Invariant.Assert(run.Phase == PurgePhase.Remove);
+        var alike = candidates.AlikeIn(run.Id);
+        if (alike.Count == 0) return new PurgeReport(PurgeOutcome.Done);
         var removed = 0L;
-        for (ulong? from = TokenRange.Of(range).First.Value; from is { } start;)
+        var last = alike.Max(entry => entry.Token);
+        for (ulong? from = alike.Min(entry => entry.Token); from is { } start && start <= last;)
         {
             var (pages, until, failure) = await ListAsync(Ticket, start, cancellation).ConfigureAwait(false);
-            if (failure is not null) return failure;
+            if (failure is not null) return failure with { Removed = removed };
             var (common, refusal) = await CommonAsync(pages, until, cancellation).ConfigureAwait(false);
-            if (refusal is not null) return refusal;
+            if (refusal is not null) return refusal with { Removed = removed };
             foreach (var chunk in common.Chunk(PurgeRemove.MaximumRecords))
             {
                 var command = new PurgeRemove(
@@ -145,7 +169,9 @@ internal sealed class PurgeRound(
     private async Task<PurgeReport> PruneAsync(PurgeServer own, CancellationToken cancellation)
     {
         Invariant.Assert(run.Phase == PurgePhase.Remove);
-        for (ulong? from = TokenRange.Of(range).First.Value; from is { } start;)
+        var prunedVectors = 0;
+        var from = StartAt(Scope.PruneFrom);
+        while (from is { } start && prunedVectors < PrunedVectorsLimit)
         {
             var (keys, next) = await own.ToPruneAsync(TokenRange.Of(range), start, cancellation).ConfigureAwait(false);
             from = next;
@@ -159,9 +185,11 @@ internal sealed class PurgeRound(
             if (alike.IsEmpty) continue;
             replies = await BroadcastAsync(owners, new PurgePrune(range, Ticket, alike), cancellation).ConfigureAwait(false);
             if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed;
+            prunedVectors += alike.Count(key => !key.Actors.IsEmpty);
         }
 
-        return new PurgeReport(PurgeOutcome.Done);
+        var remainder = prunedVectors > RetainedVectorsLimit ? PurgeScope.Empty with { PruneFrom = from } : null;
+        return new PurgeReport(PurgeOutcome.Done) { Remainder = remainder };
     }
 
     /// <summary>Removes records and then prunes vectors. If pruning fails, the report still counts the removed records.</summary>
@@ -171,6 +199,7 @@ internal sealed class PurgeRound(
         if (candidates.TicketOf(run.Id) is null) return new PurgeReport(PurgeOutcome.Done);
         var removal = await RemoveAsync(cancellation).ConfigureAwait(false);
         if (removal.Outcome != PurgeOutcome.Done) return removal;
+        if (candidates.ListedUntil(run.Id) is { } until) return removal with { Remainder = Scope with { RemoveFrom = until } };
         var pruning = await PruneAsync(own, cancellation).ConfigureAwait(false);
         return pruning with { Removed = removal.Removed };
     }
@@ -199,6 +228,8 @@ internal sealed class PurgeRound(
             ? (pages, until, null)
             : ([], null, new PurgeReport(PurgeOutcome.Failed, "listing the purge candidates made no progress"));
     }
+
+    private ulong? StartAt(ulong? token) => token is { } first ? Math.Max(first, TokenRange.Of(range).First.Value) : null;
 
     private static IEnumerable<(ulong Token, ulong Hash)> EntriesOf((ReplicaId Member, LeafEntries Entries) page, ulong? until) =>
         page.Entries.Tokens.Zip(page.Entries.Hashes).Where(entry => until is null || entry.First < until);

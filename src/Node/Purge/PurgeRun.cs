@@ -42,7 +42,8 @@ internal sealed record PurgeRun(ulong Number, ulong Id, PurgePhase Phase, long S
     };
 
     /// <summary>
-    /// Runs steps until the purge ends or has failed several times. In the latter case, the partition's next purge completes the work.
+    /// Runs steps until the purge ends or has failed several times. In the latter case, <see cref="BlockedBy"/> has the reason, and the
+    /// partition's next purge completes the work.
     /// </summary>
     /// <param name="step">Runs the next step.</param>
     /// <param name="newId">Generates random IDs.</param>
@@ -57,6 +58,7 @@ internal sealed record PurgeRun(ulong Number, ulong Id, PurgePhase Phase, long S
             var report = await step(run).ConfigureAwait(false);
             if (report.Outcome == PurgeOutcome.Failed) failures++;
             run = run.Stepped(report, newId(), Now());
+            if (failures == MaximumFailures && run.BlockedBy.Length == 0) run = run with { BlockedBy = report.Detail };
         }
 
         return run;

@@ -7,8 +7,10 @@ namespace AkkaKv.Node;
 /// <summary>Gives a purge access to this node's stores. The methods throw only on cancellation.</summary>
 internal interface IPurgeStore
 {
-    /// <summary>Removes a record unless it has changed. Returns <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
-    Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation);
+    /// <summary>
+    /// Removes records unless they have changed. Returns <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/> for each.
+    /// </summary>
+    Task<ReplicaReply[]> RemoveAsync(IReadOnlyList<RemoveRequest> requests, CancellationToken cancellation);
 
     /// <summary>Prunes a record's version vector. Returns <see cref="PurgeApplied"/> or <see cref="ReplicaRefusal"/>.</summary>
     Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation);
@@ -48,7 +50,8 @@ internal sealed class PurgeServer(
     /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
 
-    private const long StrongTombstoneMilliseconds = 10 * 60 * 1000;
+    /// <summary>Reading this many rows in sequence costs about as much as a seek, which reads a block of every sorted run.</summary>
+    private const int RowsPerSeek = 32;
 
     /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
@@ -58,6 +61,12 @@ internal sealed class PurgeServer(
     /// would block every purge of the partition.
     /// </summary>
     public Action<TokenRange> CopiesFound { get; init; } = _ => { };
+
+    /// <summary>
+    /// Called with each record that is about to be removed, to close its dot epoch early. The store would otherwise close it on the event
+    /// loop, which would wait for the syncs.
+    /// </summary>
+    public Action<Token, Record> BeforeRemoving { get; init; } = (_, _) => { };
 
     /// <summary>Executes one step.</summary>
     public async Task<ReplicaReply> HandleAsync(PurgeRequest request, CancellationToken cancellation)
@@ -86,6 +95,8 @@ internal sealed class PurgeServer(
                 return Overtaken(range);
             case PurgeList list:
                 return await ListAsync(range, list.FromToken, list.Limit, cancellation).ConfigureAwait(false);
+            case PurgeRemove remove when remove.Tokens.Zip(remove.Tokens.Skip(1)).Any(pair => pair.First > pair.Second):
+                return new ReplicaRefusal(RefusalReason.NotComparable, "the tokens are not in ascending order");
             case PurgeRemove remove:
                 return await RemoveAsync(remove, cancellation).ConfigureAwait(false);
             case PurgePrune prune:
@@ -104,8 +115,8 @@ internal sealed class PurgeServer(
         foreach (var row in Rows(range, range.First).Where(row => RowKey.IsRecord(row.Key.Span)))
         {
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
-            var record = RecordCodec.Decode(row.Value);
-            if (IsToRemove(row.Value, record, expiredBy) || IsToPrune(row.Value, record)) return true;
+            var outline = RecordOutline.Of(row.Value.Span);
+            if (IsToRemove(row.Value, outline, expiredBy) || ToPrune(row.Value, outline) is not null) return true;
         }
 
         return false;
@@ -123,25 +134,35 @@ internal sealed class PurgeServer(
             var token = RowKey.TokenOf(row.Key.Span).Value;
             if (keys.Count >= PurgePrune.MaximumKeys / 2 && keys[^1].Token != token) return (keys.ToImmutable(), token);
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
-            var record = RecordCodec.Decode(row.Value);
-            if (IsToPrune(row.Value, record))
+            if (ToPrune(row.Value, RecordOutline.Of(row.Value.Span)) is { } record)
                 keys.Add(new PrunedKey(token, record.Hash(RowKey.KeyOf(row.Key).Span), Pruning.PrunableOf(record)));
         }
 
         return (keys.ToImmutable(), null);
     }
 
-    /// <summary>
-    /// True if a purge could remove a record. A strong key's record is kept for ten minutes after its deletion or expiration, because it
-    /// remembers which writes took effect, so a client that is still retrying one gets the original result.
-    /// </summary>
-    private static bool IsToRemove(ReadOnlyMemory<byte> row, Record record, long? now) =>
-        RegisterCodec.IsRegister(row)
-            ? record.IsGone(now - StrongTombstoneMilliseconds)
-                && record.LatestTimestamp.UnixMilliseconds + StrongTombstoneMilliseconds <= now
-            : record.IsGone(now);
+    /// <summary>True if a purge could remove a record. Only strong keys and records with siblings need to be decoded.</summary>
+    private static bool IsToRemove(ReadOnlyMemory<byte> row, in RecordOutline outline, long? expiredBy)
+    {
+        if (outline.Siblings == 1)
+        {
+            var isGone = outline.Values == 0 || outline.LatestExpiry <= expiredBy;
+            if (!isGone || !outline.IsRegister) return isGone;
+        }
 
-    private static bool IsToPrune(ReadOnlyMemory<byte> row, Record record) => Pruning.IsToPrune(record) && !RegisterCodec.IsRegister(row);
+        var record = RecordCodec.Decode(row);
+        if (!outline.IsRegister) return record.IsGone(expiredBy);
+        var retainedAfter = expiredBy - RecordClassifier.StrongRetentionMilliseconds;
+        return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter;
+    }
+
+    /// <summary>Returns the decoded record if a purge could prune it; otherwise null.</summary>
+    private static Record? ToPrune(ReadOnlyMemory<byte> row, in RecordOutline outline)
+    {
+        if (outline.IsRegister || (outline.VectorEntries < Pruning.PruneFrom && !outline.HasSupersededRetries)) return null;
+        var record = RecordCodec.Decode(row);
+        return Pruning.IsToPrune(record) ? record : null;
+    }
 
     private ReplicaRefusal Overtaken(TokenRange range)
     {
@@ -171,10 +192,13 @@ internal sealed class PurgeServer(
 
             last = token;
             bytes += row.Key.Length + row.Value.Length;
-            var record = RecordCodec.Decode(row.Value);
-            if (!IsToRemove(row.Value, record, expiredBy)) continue;
+            var outline = RecordOutline.Of(row.Value.Span);
+            if (!IsToRemove(row.Value, outline, expiredBy)) continue;
+            var key = RowKey.KeyOf(row.Key);
             tokens.Add(token);
-            hashes.Add(RegisterCodec.PurgeHashOf(row.Value, record, RowKey.KeyOf(row.Key).Span));
+            hashes.Add(outline.IsRegister
+                ? RegisterCodec.PurgeHashOf(row.Value, RecordCodec.Decode(row.Value), key.Span)
+                : RecordHashReader.Hash(row.Value, key.Span));
         }
 
         await disk.SpendAsync(bytes, cancellation).ConfigureAwait(false);
@@ -184,24 +208,46 @@ internal sealed class PurgeServer(
     private async Task<ReplicaReply> RemoveAsync(PurgeRemove remove, CancellationToken cancellation)
     {
         var expiredBy = ExpiredBy();
-        var requests = new List<RemoveRequest>();
-        for (var i = 0; i < remove.Tokens.Length; i++)
+        var requests = new List<RemoveRequest>(remove.Tokens.Length);
+        foreach (var (index, row) in RecordsAt(remove.Tokens))
         {
-            var token = new Token(remove.Tokens[i]);
-            foreach (var row in Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span)))
+            var record = RecordCodec.Decode(row.Value);
+            if (RegisterCodec.PurgeHashOf(row.Value, record, RowKey.KeyOf(row.Key).Span) != remove.Hashes[index]) continue;
+            BeforeRemoving(new Token(remove.Tokens[index]), record);
+            requests.Add(new RemoveRequest(row.Key, remove.Hashes[index])
             {
-                var hash = RegisterCodec.PurgeHashOf(row.Value, RecordCodec.Decode(row.Value), RowKey.KeyOf(row.Key).Span);
-                if (hash != remove.Hashes[i]) continue;
-                requests.Add(new RemoveRequest(row.Key, remove.Hashes[i])
-                {
-                    PurgeNumber = remove.Ticket.Number,
-                    ExpiredBy = expiredBy,
-                    RingEpoch = remove.Ticket.RingEpoch,
-                });
-            }
+                PurgeNumber = remove.Ticket.Number,
+                ExpiredBy = expiredBy,
+                RingEpoch = remove.Ticket.RingEpoch,
+            });
         }
 
-        return Summarize(await Task.WhenAll(requests.Select(request => store.RemoveAsync(request, cancellation))).ConfigureAwait(false));
+        return Summarize(await store.RemoveAsync(requests, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>
+    /// The records with the given ascending tokens, each with the index of its token. Scans while the tokens are dense, and seeks across
+    /// gaps.
+    /// </summary>
+    private IEnumerable<(int Index, StorageRow Row)> RecordsAt(ImmutableArray<ulong> tokens)
+    {
+        for (var next = 0; next < tokens.Length;)
+        {
+            var first = new Token(tokens[next]);
+            var skipped = 0;
+            foreach (var row in Rows(new TokenRange(first, new Token(tokens[^1])), first).Where(row => RowKey.IsRecord(row.Key.Span)))
+            {
+                var token = RowKey.TokenOf(row.Key.Span).Value;
+                while (tokens[next] < token) next++;
+                skipped = tokens[next] == token ? 0 : skipped + 1;
+                if (skipped > RowsPerSeek) break;
+
+                // Different keys can share a token.
+                for (var index = next; index < tokens.Length && tokens[index] == token; index++) yield return (index, row);
+            }
+
+            if (skipped <= RowsPerSeek) yield break;
+        }
     }
 
     private async Task<ReplicaReply> PruneAsync(TokenRange range, PurgePrune prune, CancellationToken cancellation)

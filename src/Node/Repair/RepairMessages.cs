@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <summary>The kind of command. The numeric values are part of the wire format.</summary>
 internal enum RepairVerb
 {
-    /// <summary>Start the job if it is not running.</summary>
+    /// <summary>Start the job if it is not running, and let it run its first round.</summary>
     Touch = 0,
 
     /// <summary>Respond with a <see cref="RepairShown"/>.</summary>

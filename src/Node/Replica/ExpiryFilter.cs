@@ -8,13 +8,16 @@ namespace AkkaKv.Node;
 /// versions it superseded stay superseded.
 /// </summary>
 /// <remarks>
-/// A value is dropped one hour after it expires, and only if the clock has been verified (<see cref="ClockWatch.DropsBefore"/>). A node
+/// A value is dropped only after the expiry delay, and only if the clock has been verified (<see cref="ClockWatch.DropsBefore"/>). A node
 /// that starts with its clock a year ahead drops nothing.
 /// </remarks>
 internal sealed class ExpiryFilter : ICompactionFilter
 {
     private readonly ClockWatch _clocks;
     private readonly NodeMeters _meters;
+
+    /// <summary>The latest value of <see cref="ClockWatch.DropsBefore"/> that was not null.</summary>
+    private long _verified = long.MinValue;
 
     public ExpiryFilter(ClockWatch clocks, NodeMeters meters)
     {
@@ -26,7 +29,8 @@ internal sealed class ExpiryFilter : ICompactionFilter
     public ReadOnlySpan<byte> Filter(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (key.StartsWith(RowKey.End) || RecordExpiry.EarliestOf(value) is not { } earliest) return value;
-        if (_clocks.DropsBefore is not { } before || earliest > before) return value;
+        var unverified = _clocks.PhysicalMilliseconds - _clocks.ExpiryDelayMilliseconds;
+        if (earliest > unverified || Verify(unverified) is not { } before || earliest > before) return value;
         try
         {
             var bytes = value.ToArray();
@@ -46,5 +50,14 @@ internal sealed class ExpiryFilter : ICompactionFilter
             // Compaction must leave an invalid row untouched. The next read of the row reports it.
             return value;
         }
+    }
+
+    /// <summary>Checks the clock once per millisecond instead of once per row, because the check shares a lock with writes.</summary>
+    private long? Verify(long before)
+    {
+        if (before == Volatile.Read(ref _verified)) return before;
+        if (_clocks.DropsBefore is not { } verified) return null;
+        Volatile.Write(ref _verified, verified);
+        return verified;
     }
 }

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Tracks the partitions in which this node has written keys with long version vectors, which result from frequent replica crashes. These
-/// partitions are purged early, without waiting for a repair job, to shorten the vectors.
+/// Tracks the partitions in which this node has written keys with long version vectors, which result from frequent crashes or purges.
+/// These partitions are pruned early, without waiting for a repair job.
 /// </summary>
 /// <remarks>
 /// <see cref="Note"/> is thread-safe; the other methods allow one caller at a time. Holds at most one entry per partition.
@@ -15,6 +15,7 @@ internal sealed class LongVectors
     private const int MaximumDoublings = 10;
 
     private readonly ConcurrentDictionary<TokenRange, (long NotBefore, int Failures)> _partitions = new();
+    private readonly ConcurrentDictionary<TokenRange, long> _pausedUntil = new();
 
     /// <summary>Records that a key in the partition has a long vector.</summary>
     public void Note(TokenRange partition) => _partitions.TryAdd(partition, default);
@@ -25,14 +26,20 @@ internal sealed class LongVectors
     {
         foreach (var (partition, state) in _partitions)
         {
-            if (state.NotBefore <= now) return partition;
+            if (state.NotBefore <= now && _pausedUntil.GetValueOrDefault(partition) <= now) return partition;
         }
 
         return null;
     }
 
     /// <summary>Removes a partition after a successful purge.</summary>
-    public void Done(TokenRange partition) => _partitions.TryRemove(partition, out _);
+    /// <param name="partition">The partition.</param>
+    /// <param name="pausedUntil">The partition is not due again before this time, in monotonic milliseconds.</param>
+    public void Done(TokenRange partition, long pausedUntil = 0)
+    {
+        _pausedUntil[partition] = pausedUntil;
+        _partitions.TryRemove(partition, out _);
+    }
 
     /// <summary>Schedules a retry with exponential backoff after a failed purge, for example because a member is down.</summary>
     public void Failed(TokenRange partition, long now) => _partitions.AddOrUpdate(

@@ -73,6 +73,7 @@ internal sealed class RecordMerge
         if (request.Seen is not null && CheckPurgeNumber(token, request.SeenPurgeNumber) is { } stale)
             return new WriteOutcome(null, false, stale);
         if (request.Seen is { } seen) stored = Store(token, stored, seen).Record;
+        // Read the epoch once: a purge can close it from another thread, and the dot must be checked against the epoch that it is in.
         var actor = ActorOf(token);
         var written = request.Version(
             new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(stored?.LatestTimestamp ?? default));
@@ -87,7 +88,7 @@ internal sealed class RecordMerge
 
         var causalContext = request.Supersedes;
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
-        if (AdvanceEpochsIfDataLost(token, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
+        if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
@@ -112,7 +113,7 @@ internal sealed class RecordMerge
     /// <summary>Merges a record from another replica.</summary>
     public WriteOutcome Store(Token token, Record? stored, Record incoming)
     {
-        AdvanceEpochsIfDataLost(token, stored, incoming.Vector);
+        AdvanceEpochsIfDataLost(ActorOf(token), stored, incoming.Vector);
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) incoming = incoming.Without(pruned);
         if (stored is null) return new WriteOutcome(incoming, IsChanged: true);
         if (Supersedes(incoming, stored)) return new WriteOutcome(incoming, IsChanged: true);
@@ -162,7 +163,7 @@ internal sealed class RecordMerge
 
     /// <summary>
     /// Call before removing a record. If it has dots from the partition's current dot epoch, this closes the epoch, so that no dot is
-    /// assigned twice.
+    /// assigned twice. Unlike the other methods, this one may be called from any thread.
     /// </summary>
     public void BeforeRemoving(Token token, Record stored)
     {
@@ -229,9 +230,8 @@ internal sealed class RecordMerge
     private VersionActor ActorOf(Token token) => new(_self, _epochs.Of(token));
 
     /// <summary>Advances the store's dot epochs if the vector proves that this replica has lost one of its own dots.</summary>
-    private bool AdvanceEpochsIfDataLost(Token token, Record? stored, VersionVector incoming)
+    private bool AdvanceEpochsIfDataLost(VersionActor actor, Record? stored, VersionVector incoming)
     {
-        var actor = ActorOf(token);
         if (incoming.CounterOf(actor) <= (stored?.Vector.CounterOf(actor) ?? 0)) return false;
         _epochs.AdvanceAllEpochs();
         return true;

@@ -64,6 +64,7 @@ public sealed record NodeSettings
         Hints = HintSettings.Read(read);
         Repair = RepairSettings.Read(read);
         RepairJobs = RepairJobSettings.Read(read);
+        Reclaim = ReclaimSettings.Read(read);
         Disks = DiskSettings.Read(read);
         LogLevel = TelemetrySettings.ReadLogLevel(read);
         _addresses.CheckPorts(read, Telemetry.PrometheusPort);
@@ -215,6 +216,9 @@ public sealed record NodeSettings
 
     /// <summary>Settings for scheduled full repair.</summary>
     public RepairJobSettings RepairJobs { get; }
+
+    /// <summary>Settings for reclaiming the space of deleted and expired keys.</summary>
+    public ReclaimSettings Reclaim { get; }
 
     /// <summary>Settings for streaming partitions to this node.</summary>
     public TransferSettings Transfers { get; }

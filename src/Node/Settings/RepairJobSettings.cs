@@ -6,7 +6,7 @@ public sealed record RepairJobSettings
     /// <summary>False if no repair jobs run. Background anti-entropy is not affected.</summary>
     public required bool IsEnabled { get; init; }
 
-    /// <summary>True if a purge of deleted records follows each full round.</summary>
+    /// <summary>True if tombstones are purged automatically: when they accumulate, and after each full round.</summary>
     public required bool Purges { get; init; }
 
     /// <summary>How often each partition gets a full repair round.</summary>
@@ -15,7 +15,7 @@ public sealed record RepairJobSettings
     /// <summary>The maximum number of partitions repaired concurrently, across the cluster.</summary>
     public required int Places { get; init; }
 
-    /// <summary>How often a job checks for work and renews its lease.</summary>
+    /// <summary>How often a job that has work requests or renews its lease.</summary>
     public required TimeSpan StepInterval { get; init; }
 
     /// <summary>The timeout for one exchange between two replicas.</summary>
@@ -23,6 +23,9 @@ public sealed record RepairJobSettings
 
     /// <summary>How long a lease lasts without renewal: three step intervals.</summary>
     public TimeSpan Lease => 3 * StepInterval;
+
+    /// <summary>How often a job without work checks whether a round is due.</summary>
+    internal TimeSpan IdleInterval => 12 * StepInterval;
 
     internal static RepairJobSettings Read(SettingsReader read) => new()
     {

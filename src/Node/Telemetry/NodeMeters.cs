@@ -102,6 +102,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> VectorRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.purge.vector_refusals", "{write}", "Writes rejected because the key's version vector is full");
 
+    public Counter<long> PurgesCompleted => field ??= _meter.CreateCounter<long>(
+        "akkakv.purge.completed", "{purge}", "Partition purges that this node ran to completion");
+
     public Counter<long> PurgesBlocked => field ??= _meter.CreateCounter<long>(
         "akkakv.purge.blocked", "{purge}", "Purges abandoned because a member was unreachable or held stray copies");
 

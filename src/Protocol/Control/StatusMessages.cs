@@ -12,3 +12,11 @@ public sealed record NodeReportQuery(bool WithHistory) : IControlMessage;
 /// <param name="Json">A JSON object with the same fields as in the status of the member. Later releases add fields.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record NodeReport(ulong Replica, byte[] Json) : IControlMessage;
+
+/// <summary>
+/// Requests the progress of a member's forced compaction. The response is a <see cref="NodeReport"/> with that progress. Requires
+/// <see cref="NodeFeature.Reclaim"/>.
+/// </summary>
+/// <param name="Run">The run to start, if the member is idle and its latest run has a lower number; 0 starts none.</param>
+[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+public sealed record CompactionQuery(long Run) : IControlMessage;

@@ -34,6 +34,7 @@ public sealed class ControlSerializer : Serializer
         typeof(MoveReportQuery), typeof(MoveReport), typeof(JoinRequest),
         typeof(LoadQuery), typeof(LoadReport),
         typeof(NodeReportQuery), typeof(NodeReport),
+        typeof(CompactionQuery),
     ];
 
     private static readonly ControlShape Shape = new(KnownTypes);

@@ -26,6 +26,25 @@ public sealed class StatusCommandTests
         """{"node":"n1","state":"forming","waitingFor":"1 more node","members":[{"name":"n1","state":"up","isSelf":true}]}""";
 
     [Fact]
+    public async Task Status_should_show_key_estimates_and_what_blocks_purges()
+    {
+        const string Estimates = """
+            "estimatedKeys":3000000,"space":{"liveKeys":1500000,"tombstones":4000,"expiredKeys":200,"reclaimableBytes":5242880,
+            "purgeBlockedBy":"[n4] holds stray copies",
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"space\":{", Estimates, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Contains(
+            """
+            n1 holds about 1,500,000 live keys (of 3,000,000 in the cluster) and 4,200 deleted or expired keys; 5.00 MB is reclaimable
+            Purges are blocked: [n4] holds stray copies
+            """,
+            run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_fit_on_one_screen()
     {
         await using var server = await ServerAsync(200, Serving);

@@ -3,7 +3,7 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Sends requests to a running cluster and validates each request and response against the document that the node serves.</summary>
 public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
 {
-    private readonly TestCluster _cluster = new(hocon: "akkakv.repair-jobs.enabled = on\nakkakv.trials.cut-links = on");
+    private readonly TestCluster _cluster = new(hocon: "akkakv.trials.cut-links = on");
     private readonly HashSet<string> _checkedRoutes = [];
     private OpenApiChecker _api = null!;
 
@@ -94,6 +94,9 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
             "a repair round ends");
         await CheckAsync(200, "POST /cluster/repair:pause?partition=0");
         await CheckAsync(200, "POST /cluster/repair:resume?partition=0");
+        await CheckAsync(200, "POST /cluster/compact");
+        await Eventually.HoldsAsync(
+            async () => !(await CheckAsync(200, "GET /cluster/compact")).Json.GetProperty("isRunning").GetBoolean(), "the compaction ends");
     }
 
     private async Task CheckPlansAsync()

@@ -15,7 +15,7 @@ public sealed class RepairClusterTests
 
     private const string Fast = """
         akkakv.cluster.partitions = 8
-        akkakv.repair-jobs { enabled = on, step-interval = 100ms, places = 2, round-interval = 1d, exchange-limit = 10s }
+        akkakv.repair-jobs { enabled = on, step-interval = 100ms, places = 2, round-interval = 365d, exchange-limit = 10s }
         akka.cluster.sharding {
           retry-interval = 200ms
           coordinator-failure-backoff = 200ms
@@ -156,6 +156,10 @@ public sealed class RepairClusterTests
         var cluster = new TestCluster(nodes, Fast + $"\nakkakv.cluster.expect = {nodes}");
         foreach (var node in cluster.Nodes) node.Configure = services => services.AddSingleton(_exchanges.OfANode());
         await cluster.StartAllAsync();
+        // The scheduled first rounds are spread over the year, so request them. Repeating the request could cause second rounds.
+        await Eventually.HoldsAsync(
+            async () => (await cluster.Http.GetAsync("/cluster/repair")).Status == HttpStatusCode.OK, "every job responds");
+        await cluster.Http.PostAsync("/cluster/repair:start", "");
         return cluster;
     }
 

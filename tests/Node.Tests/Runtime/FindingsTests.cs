@@ -15,6 +15,19 @@ public sealed class FindingsTests
     public void Cluster_that_is_healthy_should_have_no_findings() => Assert.Empty(Findings.Of(_healthy));
 
     [Fact]
+    public void Blocked_purges_should_be_reported_after_an_hour()
+    {
+        var (log, view) = (new FindingLog(_time), _healthy with { PurgeBlockedBy = "n4 holds stray copies" });
+        Assert.Empty(log.Take(Findings.Of(view)));
+
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(
+            "Tombstones are accumulating on n1, because purges are blocked: n4 holds stray copies.",
+            Assert.Single(log.Take(Findings.Of(view))).What);
+    }
+
+    [Fact]
     public void Each_finding_should_say_what_is_wrong_and_the_next_step_the_most_urgent_first()
     {
         var hour = Noon - TimeSpan.FromHours(1);

@@ -235,6 +235,7 @@ internal static class Samples
         ["load-report-v1"] = new LoadReport(8, 1234, 5678, 1_000_000, 2_000_000),
         ["node-report-query-v1"] = new NodeReportQuery(WithHistory: true),
         ["node-report-v1"] = new NodeReport(8, "{}"u8.ToArray()),
+        ["compaction-query-v1"] = new CompactionQuery(Run: 3),
     };
 
     public static RingDocument Ring { get; } = new()

@@ -137,6 +137,9 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         return reply.Task;
     }
 
+    public Task<ReplicaReply[]> RemoveAsync(IReadOnlyList<RemoveRequest> requests, CancellationToken cancellation) =>
+        Task.WhenAll(requests.Select(request => RemoveAsync(request, cancellation)));
+
     public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation)
     {
         var row = request.RowKey.ToArray();

@@ -25,10 +25,14 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         (_node, _replicaClient) = (node, replicaClient);
         Reads = new RepairRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
         var rows = new StoreRows(disk.Stores);
+        var merges = disk.Stores
+            .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
+            .ToArray();
         var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, StandingOf)
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
             CopiesFound = copiesFound,
+            BeforeRemoving = (token, record) => merges[StoreIndex.Of(token, merges.Length)].BeforeRemoving(token, record),
         };
         Server = new RepairServer(disk.Leaves.IsEmpty ? null : new MerkleTree(disk.Leaves), rows, this, Reads)
         {
@@ -62,8 +66,8 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         _replicaClient.AskAsync(_node.Self, store, ringEpoch, cancellation);
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation) =>
-        _replicaClient.AskAsync(_node.Self, request, cancellation);
+    public Task<ReplicaReply[]> RemoveAsync(IReadOnlyList<RemoveRequest> requests, CancellationToken cancellation) =>
+        _replicaClient.AskLocalAsync(requests, cancellation);
 
     /// <inheritdoc/>
     public Task<ReplicaReply> PruneAsync(PruneRequest request, CancellationToken cancellation) =>

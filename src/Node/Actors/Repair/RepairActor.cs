@@ -25,6 +25,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 {
     private const int ServingLimit = 8;
 
+    /// <summary>Pruning scans the partition. Without a pause, every key whose vector reaches the threshold would cause a scan.</summary>
+    private const long PruningPauseMilliseconds = 10 * 60 * 1000;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FetchInterval = TimeSpan.FromMilliseconds(100);
 
@@ -218,7 +221,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
             var isDone = false;
             try
             {
-                isDone = await _repair.Purge.RunAsync(partition, stopping).ConfigureAwait(false);
+                var result = await _repair.Purge.RunAsync(partition, PurgeScope.PruneOnly, stopping).ConfigureAwait(false);
+                isDone = result.BlockedBy is null;
             }
             finally
             {
@@ -230,8 +234,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private void OnPruned(Pruned pruned)
     {
         _isPruning = false;
-        if (pruned.IsDone) _disk.Directory.Purges.LongVectors.Done(pruned.Partition);
-        else _disk.Directory.Purges.LongVectors.Failed(pruned.Partition, Monotonic.Milliseconds(_node.Time));
+        var now = Monotonic.Milliseconds(_node.Time);
+        if (pruned.IsDone) _disk.Directory.Purges.LongVectors.Done(pruned.Partition, now + PruningPauseMilliseconds);
+        else _disk.Directory.Purges.LongVectors.Failed(pruned.Partition, now);
     }
 
     private void BeginScrub()

@@ -24,6 +24,12 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 {
+    /// <summary>Jobs use the cluster's own journal, even if an application that embeds the node has another default.</summary>
+    public const string JournalId = "akka.persistence.journal.akkakv";
+
+    /// <inheritdoc cref="JournalId"/>
+    public const string SnapshotStoreId = "akka.persistence.snapshot-store.akkakv";
+
     private const int SnapshotInterval = 50;
     private const int MaximumBackoffSteps = 64;
     private const int MaximumCloseAttempts = 8;
@@ -34,6 +40,9 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _interval;
     private RepairJob _job;
+
+    /// <summary>True once it is this partition's turn for a first round. Merely showing a job does not start one.</summary>
+    private bool _isScheduled;
     private bool _hasSlot;
     private long _slotExpiresAt;
 
@@ -53,6 +62,8 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     public RepairJobActor(int partition, NodeContext node, PeerTable peers, IActorRef budget)
     {
         PersistenceId = $"akkakv-repair-{partition}";
+        JournalPluginId = JournalId;
+        SnapshotPluginId = SnapshotStoreId;
         _node = node;
         _peers = peers;
         _budget = budget;
@@ -92,6 +103,8 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <summary>Unix time in milliseconds, for persisted state.</summary>
     private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    private bool IsDue => _job.IsDue(Now, _isScheduled || _job.LastFullRoundAt > 0 ? _interval : long.MaxValue);
+
     public static Props Props(int partition, NodeContext node, PeerTable peers, IActorRef budget) =>
         Akka.Actor.Props.Create(() => new RepairJobActor(partition, node, peers, budget));
 
@@ -101,7 +114,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         base.PreStart();
         // Hundreds of jobs may be started together, so their first steps are spread over the interval.
         var first = Settings.StepInterval * (_job.Partition % 16) / 16;
-        Timers.StartPeriodicTimer(nameof(Step), Step.Instance, first, Settings.StepInterval);
+        Timers.StartSingleTimer(nameof(Step), Step.Instance, first);
     }
 
     /// <inheritdoc/>
@@ -121,6 +134,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnOrder(RepairOrder order)
     {
+        _isScheduled |= order.Verb == RepairVerb.Touch;
         var changed = order.Verb switch
         {
             RepairVerb.Start => _job.Requested(),
@@ -140,12 +154,13 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnStep()
     {
+        Timers.StartSingleTimer(nameof(Step), Step.Instance, _inFlight is null && !IsDue ? Settings.IdleInterval : Settings.StepInterval);
         if (_inFlight is { } purging && _purging is not null && MonotonicNow > _orderDeadline)
             Fail($"{NameOf(purging.Source)} did not finish a purge step within {Settings.ExchangeLimit}");
         else if (_inFlight is { } pair && MonotonicNow > _orderDeadline)
             Fail($"{NameOf(pair.Source)} did not finish the comparison with {NameOf(pair.Target)} within {Settings.ExchangeLimit}");
         if (_hasSlot && MonotonicNow > _slotExpiresAt) _hasSlot = false;
-        if (_inFlight is null && !_job.IsDue(Now, _interval)) GoIdle("");
+        if (_inFlight is null && !IsDue) GoIdle("");
         else if (_inFlight is null && MonotonicNow < _notBefore) ReleaseSlot();
         else
         {
@@ -164,7 +179,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     /// <summary>Starts the next exchange or purge step, if one is due and this job holds a slot.</summary>
     private void Proceed()
     {
-        if (!_hasSlot || _inFlight is not null || !_job.IsDue(Now, _interval))
+        if (!_hasSlot || _inFlight is not null || !IsDue)
         {
             if (_inFlight is null) GoIdle("");
             return;

@@ -1,51 +1,112 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Starts this node's shard region for repair jobs, and ensures that every partition whose first owner is this node has a job. Cluster
-/// sharding starts a job on its first message, and restarts it wherever its shard moves.
+/// Starts this node's shard region for repair jobs, and schedules the first round of every partition whose first owner is this node
+/// (<see cref="FirstRounds"/>). Cluster sharding starts a job on its first message, and restarts it wherever its shard moves.
 /// </summary>
+/// <remarks>
+/// <para>Sharding writes to the journal, so it starts only at the first tick, when the node has caught up. It also waits until all members
+/// run a release in which jobs are on by default, because its coordinator must run on the oldest member. An operator's request starts it
+/// immediately, on all members.</para>
+/// <code>
+/// Tick                 starts the region, and schedules the jobs whose first round is due
+/// RepairOrder, Touch   from another member: starts the region
+/// RepairOrder          from an operator: forwarded to the job
+/// </code>
+/// </remarks>
 internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
 {
     /// <summary>The type name of the jobs in cluster sharding.</summary>
     public const string TypeName = "akkakv-repair";
 
+    private const string Path = "/user/akkakv/repair-jobs";
+    private const string Role = "akkakv";
+
     private readonly NodeContext _node;
+    private readonly PeerTable _peers;
+    private readonly IActorRef _budget;
+    private readonly long _startedAt;
+    private IActorRef? _region;
+    private long _nextAnnouncement = long.MinValue;
 
     public RepairStarterActor(NodeContext node, PeerTable peers, Administration administration, IActorRef budget)
     {
-        _node = node;
-        var sharding = ClusterSharding.Get(Context.System);
-        var region = sharding.Start(
-            TypeName,
-            entity => RepairJobActor.Props(int.Parse(entity, System.Globalization.CultureInfo.InvariantCulture), node, peers, budget),
-            ClusterShardingSettings.Create(Context.System).WithRememberEntities(true),
-            new RepairExtractor());
-        administration.RepairJobs = region;
-        Receive<Touch>(_ =>
-        {
-            if (node.Ring is not { } ring) return;
-            for (var partition = 0; partition < ring.Document.Partitions.Length; partition++)
-            {
-                if (ring.OwnersOf(partition)[0].ReplicaId == node.Self) region.Tell(new RepairOrder(partition, RepairVerb.Touch));
-            }
-        });
+        (_node, _peers, _budget) = (node, peers, budget);
+        _startedAt = node.Clocks.PhysicalMilliseconds;
+        administration.RepairJobs = Self;
+        Receive<Tick>(_ => OnTick());
+        Receive<RepairOrder>(OnOrder);
     }
 
-    private sealed class Touch
+    private sealed class Tick
     {
-        public static Touch Instance { get; } = new();
+        public static Tick Instance { get; } = new();
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private RepairJobSettings Settings => _node.Settings.RepairJobs;
+
     public static Props Props(NodeContext node, PeerTable peers, Administration administration, IActorRef budget) =>
         Akka.Actor.Props.Create(() => new RepairStarterActor(node, peers, administration, budget));
 
     /// <inheritdoc/>
-    protected override void PreStart() =>
-        Timers.StartPeriodicTimer(nameof(Touch), Touch.Instance, TimeSpan.Zero, 12 * _node.Settings.RepairJobs.StepInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Settings.IdleInterval);
+
+    private void OnTick()
+    {
+        // Without Merkle trees, a round could never finish.
+        if (!_node.Settings.Repair.IsEnabled || !_peers.Features.AllKnow(NodeFeature.Reclaim) || _node.Ring is not { } ring) return;
+        var region = StartRegion();
+        var (interval, now) = ((long)Settings.RoundInterval.TotalMilliseconds, _node.Clocks.PhysicalMilliseconds);
+        foreach (var partition in PurgeScheduler.PartitionsLedBy(_node, ring))
+        {
+            if (FirstRounds.IsDue(partition, ring.Document.Partitions.Length, interval, _startedAt, now))
+                region.Tell(new RepairOrder(partition, RepairVerb.Touch));
+        }
+    }
+
+    private void OnOrder(RepairOrder order)
+    {
+        var region = StartRegion();
+        if (order.Verb == RepairVerb.Touch) return;
+        Announce();
+        region.Forward(order);
+    }
+
+    /// <summary>Tells the other members to start their regions, at most once per step interval.</summary>
+    private void Announce()
+    {
+        var now = Monotonic.Milliseconds(_node.Time);
+        if (now < _nextAnnouncement || _node.Ring is not { } ring) return;
+        _nextAnnouncement = now + (long)Settings.StepInterval.TotalMilliseconds;
+        foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self && _peers.IsReachable(member.ReplicaId)))
+        {
+            var address = _peers.Addresses.Of(member);
+            Context.ActorSelection($"{_node.Settings.AkkaScheme}://{AkkaConfig.SystemName}@{address.Host}:{address.Port}{Path}")
+                .Tell(new RepairOrder(0, RepairVerb.Touch));
+        }
+    }
+
+    /// <summary>An application that embeds the node may configure sharding for its own entities, so the essentials are set here.</summary>
+    private IActorRef StartRegion()
+    {
+        var (node, peers, budget) = (_node, _peers, _budget);
+        return _region ??= ClusterSharding.Get(Context.System).Start(
+            TypeName,
+            entity => RepairJobActor.Props(int.Parse(entity, CultureInfo.InvariantCulture), node, peers, budget),
+            ClusterShardingSettings.Create(Context.System)
+                .WithRole(Role)
+                .WithRememberEntities(true)
+                .WithStateStoreMode(StateStoreMode.Persistence)
+                .WithJournalPluginId(RepairJobActor.JournalId)
+                .WithSnapshotPluginId(RepairJobActor.SnapshotStoreId),
+            new RepairExtractor());
+    }
 }

@@ -23,6 +23,27 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
         AskAsync(new ReplicaClientRequest(replica, request, timeout) { RingEpoch = ringEpoch }, cancellation);
 
+    /// <summary>Sends many requests to this node's stores in one message. Returns the responses in the same order.</summary>
+    public async Task<ReplicaReply[]> AskLocalAsync(IReadOnlyList<ReplicaRequest> requests, CancellationToken cancellation)
+    {
+        if (requests.Count == 0) return [];
+        var batch = new Batch<ReplicaClientRequest>([.. requests.Select(request => new ReplicaClientRequest(node.Self, request, timeout))]);
+        actor.Tell(batch, ActorRefs.NoSender);
+        var replies = new ReplicaReply[requests.Count];
+        try
+        {
+            // The last request usually completes last, so this rarely waits more than once.
+            for (var index = replies.Length - 1; index >= 0; index--)
+                replies[index] = await batch.Items[index].Reply.Task.WaitAsync(2 * timeout, node.Time, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            Array.Fill(replies, new ReplicaRefusal(RefusalReason.Expired, "the request timed out"));
+        }
+
+        return replies;
+    }
+
     /// <summary>Sends a request to all stores of this node.</summary>
     public async Task<ImmutableArray<ReplicaReply>> QueryStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
         [.. await Task.WhenAll(Enumerable.Range(0, stores).Select(store => AskAsync(

@@ -31,7 +31,7 @@ internal sealed record ReplicaClientRequest(ReplicaId Replica, ReplicaRequest Re
 /// <code>
 /// ReplicaClientRequest   -> a store or a lane
 /// WorkResponse           completes the request; a late response is ignored
-/// Batch                  of WorkResponse
+/// Batch                  of ReplicaClientRequest or WorkResponse
 /// PeerLost               fails the requests in flight to that peer
 /// Sweep                  fails requests past their deadline, every second while there are requests
 /// </code>
@@ -53,7 +53,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
     {
         (_node, _mark) = (node, mark);
         _replicas = new ReplicaSender(path, node.Self, Self);
-        Receive<ReplicaClientRequest>(request => OnRequest(request, path));
+        Receive<ReplicaClientRequest>(request => OnRequests([request], path));
+        Receive<Batch<ReplicaClientRequest>>(batch => OnRequests(batch.Items, path));
         Receive<WorkResponse>(OnResponse);
         Receive<Batch<WorkResponse>>(batch =>
         {
@@ -75,15 +76,20 @@ internal sealed class ReplicaClientActor : ReceiveActor
     /// <inheritdoc/>
     protected override void PostStop() => FailAll(_ => true, RefusalReason.Unreachable, "this node is stopping");
 
-    private void OnRequest(ReplicaClientRequest request, RequestPath path)
+    private void OnRequests(IReadOnlyList<ReplicaClientRequest> requests, RequestPath path)
+    {
+        foreach (var request in requests) Enqueue(request, path);
+        _replicas.Flush();
+        _sweeper.Begin(Context);
+    }
+
+    private void Enqueue(ReplicaClientRequest request, RequestPath path)
     {
         var number = _mark | ++_lastNumber;
         var deadline = Now + (long)request.Limit.TotalMilliseconds;
         _inFlight.Add(number, (request, deadline));
         if (request.Store is { } store) path.Stores[store].Tell(new ReplicaWork(number, request.Request, deadline), Self);
         else _replicas.Enqueue(request.Replica, number, request.Request, deadline, request.RingEpoch);
-        _replicas.Flush();
-        _sweeper.Begin(Context);
     }
 
     private void OnResponse(WorkResponse response)

@@ -8,6 +8,9 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/status</c>: this node's view of the cluster's health.</summary>
 internal static class StatusEndpoint
 {
+    /// <summary>How long a request waits for a new space estimate before it uses the previous one.</summary>
+    private static readonly TimeSpan EstimateTimeout = TimeSpan.FromMilliseconds(200);
+
     public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/status", HandleAsync);
 
     private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, async () =>
@@ -15,6 +18,7 @@ internal static class StatusEndpoint
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
+        await node.Space.RefreshAsync().WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
         var reports = figures.Length > 0 && ring is not null && node.Administration.Reports is { } members
             ? await members.GatherAsync(ring, withHistory: figures == "history").ConfigureAwait(false)
@@ -56,6 +60,9 @@ internal static class StatusEndpoint
             Moving = local.Moving,
             Load = local.Load,
             Space = local.Space,
+            EstimatedKeys = ring.PartitionsOf(node.Context.Self) is > 0 and var owned
+                ? local.Space?.LiveKeys * document.Partitions.Length / owned
+                : null,
             Repair = local.Repair,
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,

@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(AkkaEventInfo))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(CommitResponse))]
+[JsonSerializable(typeof(CompactionResponse))]
 [JsonSerializable(typeof(ConfigResponse))]
 [JsonSerializable(typeof(CounterResponse))]
 [JsonSerializable(typeof(CutLinksResponse))]

@@ -58,6 +58,9 @@ internal sealed record ClusterStatus
 
     public SpaceInfo? Space { get; set; }
 
+    [Description("The estimated number of live keys in the cluster, extrapolated from the responding node's partitions.")]
+    public long? EstimatedKeys { get; set; }
+
     public AntiEntropyInfo? Repair { get; set; }
 
     [Description("How many more nodes in this data center can fail before a key becomes unavailable.")]

@@ -175,6 +175,21 @@ internal sealed record SpaceInfo
 
     [Description("Stores that delay writes until compaction catches up.")]
     public int StalledStores { get; set; }
+
+    [Description("The estimated number of keys with values on this node. It includes keys that expired within the expiry delay.")]
+    public long? LiveKeys { get; set; }
+
+    [Description("The estimated number of keys that were deleted, or whose expired values were dropped. A purge removes them.")]
+    public long? Tombstones { get; set; }
+
+    [Description("The estimated number of keys that expired before the expiry delay and are not counted as tombstones yet.")]
+    public long? ExpiredKeys { get; set; }
+
+    [Description("The estimated SSTable bytes that compaction can free: overwritten, deleted and expired values, and purged records.")]
+    public long? ReclaimableBytes { get; set; }
+
+    [Description("Why the node cannot purge tombstones or expired keys. Absent if it can.")]
+    public string? PurgeBlockedBy { get; set; }
 }
 
 [Description("The progress of anti-entropy on the node.")]

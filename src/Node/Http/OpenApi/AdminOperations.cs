@@ -59,6 +59,9 @@ internal static class AdminOperations
         Jobs("POST /cluster/repair:start", "startRepair", "Start a repair round"),
         Jobs("POST /cluster/repair:pause", "pauseRepair", "Pause repair jobs"),
         Jobs("POST /cluster/repair:resume", "resumeRepair", "Resume repair jobs"),
+        Get<CompactionResponse>("/cluster/compact", "compaction", "Get the progress of the latest forced compaction"),
+        Post<CompactionResponse>("/cluster/compact", "compact", "Purge tombstones and then compact, on all members")
+            with { Details = "Returns immediately. If a run is in progress, no new one starts." },
     ];
 
     public static IEnumerable<ApiOperation> RingChanges =>

@@ -41,6 +41,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The pending hints for each reachable member, and when the oldest was created.</summary>
     public ImmutableArray<(string Name, HintTotals Held, DateTimeOffset Oldest)> Hints { get; init; } = [];
 
+    /// <summary>Why the node cannot purge, as a clause; null if it can, or if it has few tombstones or purges are disabled.</summary>
+    public string? PurgeBlockedBy { get; init; }
+
     /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
@@ -86,6 +89,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 .. disk.Hints.Totals.Where(held => held.OldestAt > 0 && peers.IsReachable(held.Target))
                     .Select(held => (ring.NameOf(held.Target), held, DateTimeOffset.FromUnixTimeMilliseconds(held.OldestAt))),
             ],
+            PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Space.Latest is { } space && PurgeSchedule.IsWorthPurging(space)
+                ? PurgeBlockers.Of(node, ring)
+                : null,
             Now = context.Time.GetUtcNow(),
             Moves = node.Administration.Moves?.Figures ?? default,
             IsPaused = node.Administration.Moves?.IsPaused ?? false,

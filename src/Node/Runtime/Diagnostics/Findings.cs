@@ -16,13 +16,16 @@ internal static class Findings
     /// <summary>Moves that make no progress for this long are reported. One large partition can take minutes.</summary>
     public static readonly TimeSpan StalledMoveThreshold = TimeSpan.FromMinutes(10);
 
+    /// <summary>Restarts, upgrades and moves routinely block purges for a while. Purges that stay blocked this long are reported.</summary>
+    public static readonly TimeSpan BlockedPurgeThreshold = TimeSpan.FromHours(1);
+
     /// <summary>How long a rejected disk is reported. The node is often rebuilt before an operator looks.</summary>
     public static readonly TimeSpan OutdatedDiskRetention = TimeSpan.FromHours(1);
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
         .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
-        .. Moves(view), .. Hints(view), .. Waiting(view), .. KeyIndexes(view),
+        .. Moves(view), .. Hints(view), .. Purges(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>
@@ -196,6 +199,17 @@ internal static class Findings
             MinimumDuration = StalledHintThreshold,
             Progress = Text($"{hint.Oldest.UtcTicks}"),
         });
+
+    private static IEnumerable<Finding> Purges(ClusterView view)
+    {
+        if (view.PurgeBlockedBy is not { } reason) yield break;
+        yield return new Finding(
+            "purge-blocked", view.Name, $"Tombstones are accumulating on {view.Name}, because purges are blocked: {reason}.",
+            "Purges resume automatically once the cause is fixed.")
+        {
+            MinimumDuration = BlockedPurgeThreshold,
+        };
+    }
 
     private static IEnumerable<Finding> Waiting(ClusterView view) => view.Waiting.Select(node => new Finding(
         "node-waits", node.Name, $"{node.Name} is waiting to join the ring.", "Stage the join, then commit it.")

@@ -18,6 +18,7 @@ internal static class NodeGauges
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
         ShowMemory(meter, parts.Disk);
+        ShowSpace(meter, parts);
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)
@@ -101,6 +102,30 @@ internal static class NodeGauges
             "By", "The memory budget by consumer");
         meter.CreateObservableGauge(
             "akkakv.memory.cache_used", () => disk.Cache.UsedBytes, "By", "Size of the cached data blocks, indexes and filters");
+    }
+
+    private static void ShowSpace(Meter meter, NodeParts parts)
+    {
+        meter.CreateObservableGauge(
+            "akkakv.space.keys",
+            () => Estimate() is { } space
+                ? [Keys(space.LiveRows, "live"), Keys(space.TombstoneRows, "tombstone"), Keys(space.ExpiredRows, "expired")]
+                : Array.Empty<Measurement<long>>(),
+            "{key}", "Estimated keys on this node, by state (live, tombstone or expired)");
+        meter.CreateObservableGauge(
+            "akkakv.space.reclaimable", () => Estimate()?.ReclaimableBytes ?? 0, "By", "Estimated SSTable bytes that compaction can free");
+        meter.CreateObservableGauge(
+            "akkakv.purge.suspended", () => parts.Context.Ring is { } ring && PurgeBlockers.Of(parts, ring) is not null ? 1 : 0,
+            "1", "1 while something blocks this node's purges, otherwise 0");
+
+        // A scrape does not wait for the disk. It reads the cached estimate and starts the next one.
+        Storage.SpaceEstimate? Estimate()
+        {
+            _ = parts.Space.RefreshAsync();
+            return parts.Space.Latest;
+        }
+
+        static Measurement<long> Keys(long count, string state) => new(count, new KeyValuePair<string, object?>("state", state));
     }
 
     private static KeyValuePair<string, object?> Of(NodeParts parts, string tag, ReplicaId replica) =>

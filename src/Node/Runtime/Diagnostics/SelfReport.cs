@@ -32,7 +32,7 @@ internal static class SelfReport
             },
             Moving = Moves(node, ring),
             Load = Load(node.Traffic),
-            Space = Space(node),
+            Space = Space(node, ring),
             Repair = new AntiEntropyInfo
             {
                 Enabled = node.Context.Settings.Repair.IsEnabled,
@@ -110,8 +110,11 @@ internal static class SelfReport
         P999Milliseconds = Math.Round(load.P999.TotalMilliseconds, 3),
     };
 
-    private static SpaceInfo Space(NodeParts node)
+    private static SpaceInfo Space(NodeParts node, Ring ring)
     {
+        // Report the cached estimate now, and let the next report use the new one.
+        _ = node.Space.RefreshAsync();
+        var estimate = node.Space.Latest;
         var statistics = node.Disk.Stores.Select(store => store.Statistics).ToList();
         return new SpaceInfo
         {
@@ -121,6 +124,11 @@ internal static class SelfReport
             ReadOnlyStores = node.Disk.Stores.Count(store => !store.State.AcceptsCommits),
             ReadOnlyBecause = node.Disk.WhyReadOnly,
             StalledStores = statistics.Count(store => store.Commits.IsStalled),
+            LiveKeys = estimate?.LiveRows,
+            Tombstones = estimate?.TombstoneRows,
+            ExpiredKeys = estimate?.ExpiredRows,
+            ReclaimableBytes = estimate?.ReclaimableBytes,
+            PurgeBlockedBy = PurgeBlockers.Of(node, ring),
         };
     }
 

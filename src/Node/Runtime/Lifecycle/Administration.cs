@@ -31,8 +31,14 @@ internal sealed class Administration(TimeProvider time)
     /// <param name="view">The node's view of the cluster; null if it has no ring yet.</param>
     public ImmutableArray<Finding> CurrentFindings(ClusterView? view) => _findings.Take(view is null ? [] : Findings.Of(view));
 
-    /// <summary>The shard region of the repair jobs.</summary>
+    /// <summary>Forwards each <see cref="RepairOrder"/> to its job.</summary>
     public IActorRef? RepairJobs { get; set; }
+
+    /// <summary>Why this node's latest automatic purge of some partition did not finish, as a clause; null if all did.</summary>
+    public string? PurgeFailure { get; set; }
+
+    /// <summary>Starts and monitors forced compactions.</summary>
+    public ClusterCompaction? Compaction { get; set; }
 
     /// <summary>Reads a key from every replica.</summary>
     public KeyExplainer? Explainer { get; set; }

@@ -102,11 +102,13 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <param name="directory">The directory, which this object closes.</param>
     /// <param name="ring">The ring stored in the directory; null for none.</param>
     /// <param name="expiry">Drops expired rows during compactions.</param>
+    /// <param name="classifier">Identifies tombstones and expiring rows.</param>
     /// <param name="files">The file system.</param>
     /// <param name="time">The clock.</param>
     /// <exception cref="StorageException">A store cannot be opened. Stores that were already open have been closed.</exception>
     public static NodeDisk Open(
-        NodeSettings settings, DataDirectory directory, RingDocument? ring, ICompactionFilter expiry, IFileSystem files, TimeProvider time)
+        NodeSettings settings, DataDirectory directory, RingDocument? ring, ICompactionFilter expiry, IRowClassifier classifier,
+        IFileSystem files, TimeProvider time)
     {
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
         var budget = new MemoryBudget(settings.Memory, settings.Repair, directory.Stores);
@@ -124,6 +126,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             StopTables = 32,
             CompactionDelay = CompactionDelay,
             CompactionFilter = expiry,
+            RowClassifier = classifier,
         };
         var stores = new List<IStorageEngine>();
         var keyIndexes = new KeyIndex?[directory.Stores];

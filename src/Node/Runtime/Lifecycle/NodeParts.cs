@@ -17,6 +17,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Traffic = new Traffic(context, disk);
         Life = new NodeLife(context, disk, Peers);
         Administration = new Administration(context.Time);
+        Space = new SpaceMonitor(disk.Stores, context.Time);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
         disk.Gate.Ring = () => context.Ring;
         NodeGauges.Show(this);
@@ -40,6 +41,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>The state and controls behind the admin API.</summary>
     public Administration Administration { get; }
 
+    /// <summary>Estimates of the keys and reclaimable space in the stores.</summary>
+    public SpaceMonitor Space { get; }
+
     /// <summary>Opens the data directory and its stores.</summary>
     /// <exception cref="NodeStartException">The directory cannot be used.</exception>
     public static NodeParts Open(NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null)
@@ -49,10 +53,11 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         NodeDisk? disk = null;
         try
         {
-            var context = new NodeContext(settings, directory.ReplicaId, new ClockWatch(time), meters, time);
+            var clocks = new ClockWatch(time) { ExpiryDelayMilliseconds = (long)settings.Reclaim.ExpiryDelay.TotalMilliseconds };
+            var context = new NodeContext(settings, directory.ReplicaId, clocks, meters, time);
             var ring = directory.ReadRing();
             if (ring is not null && NodeFeatures.Obstacle(ring) is { } obstacle) throw new NodeStartException(obstacle);
-            disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(context.Clocks, meters), files, time);
+            disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(clocks, meters), new RecordClassifier(clocks), files, time);
             var node = new NodeParts(context, disk, new PeerMemories(files, settings.DataDirectory, time));
             RequireDescriptors(node.Traffic.Descriptors);
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.

@@ -1,0 +1,112 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// <c>/user/akkakv/reclaim</c>: starts automatic purges and forced compactions. Both run on the thread pool, at most one of each at a time.
+/// </summary>
+/// <remarks>
+/// <code>
+/// Tick              runs the purges that are due (PurgeScheduler)
+/// CompactionQuery   -> NodeReport with this node's progress; starts the run if it is new (ForcedCompaction)
+/// </code>
+/// </remarks>
+internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
+{
+    private const string Path = "/user/akkakv/reclaim";
+
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaximumTickInterval = TimeSpan.FromSeconds(30);
+
+    private readonly NodeParts _parts;
+    private readonly NodePurge _purge;
+    private readonly PurgeScheduler _scheduler;
+    private readonly ClusterCompaction _cluster;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private Task _purging = Task.CompletedTask;
+    private ForcedCompaction? _compaction;
+
+    public ReclaimActor(NodeParts parts, NodePurge purge)
+    {
+        (_parts, _purge) = (parts, purge);
+        _scheduler = new PurgeScheduler(parts, purge);
+        var system = Context.System;
+        _cluster = new ClusterCompaction(
+            parts.Context, parts.Peers, (member, query) => AskAsync(system, parts.Peers.Addresses.Of(member), query));
+        parts.Administration.Compaction = _cluster;
+        Receive<Tick>(_ => OnTick());
+        Receive<CompactionQuery>(OnQuery);
+    }
+
+    private sealed class Tick : INoSerializationVerificationNeeded
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(NodeParts parts, NodePurge purge) => Akka.Actor.Props.Create(() => new ReclaimActor(parts, purge));
+
+    /// <summary>Called by Akka after the actor has stopped.</summary>
+    public void Dispose() => _stopping.Dispose();
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        var interval = _parts.Context.Settings.Reclaim.PurgeInterval / 2;
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, interval < MaximumTickInterval ? interval : MaximumTickInterval);
+    }
+
+    /// <inheritdoc/>
+    protected override void PostStop() => _stopping.Cancel();
+
+    private void OnTick()
+    {
+        if (!_purging.IsCompleted || _compaction is { Progress.IsRunning: true }) return;
+        var stopping = _stopping.Token;
+        _purging = Task.Run(async () =>
+        {
+            try
+            {
+                await _scheduler.RunDueAsync(stopping).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                if (!stopping.IsCancellationRequested) _log.Warning("Failed to schedule purges; will retry: {0}", e.Message);
+            }
+        });
+    }
+
+    private void OnQuery(CompactionQuery query)
+    {
+        var progress = _compaction?.Progress ?? new MemberCompactionInfo { TableBytes = _parts.Space.TableBytes };
+        if (query.Run > progress.Run && !progress.IsRunning && _parts.Context.Ring is { } ring)
+        {
+            _log.Info("Starting a forced purge and compaction");
+            var (compaction, stopping) = (new ForcedCompaction(_parts, _purge, _cluster, query.Run), _stopping.Token);
+            (_compaction, progress) = (compaction, compaction.Progress);
+            Task.Run(() => compaction.RunAsync(ring, stopping));
+        }
+
+        Sender.Tell(new NodeReport(_parts.Context.Self.Value, ApiJson.Serialize(progress)));
+    }
+
+    private static async Task<NodeReport?> AskAsync(ActorSystem system, NodeAddress member, CompactionQuery query)
+    {
+        var self = Cluster.Get(system).SelfAddress;
+        var actor = system.ActorSelection(new RootActorPath(new Address(self.Protocol, self.System, member.Host, member.Port)) + Path);
+        try
+        {
+            return await actor.Ask<NodeReport>(query, ResponseTimeout).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
