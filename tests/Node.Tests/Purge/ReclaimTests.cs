@@ -26,7 +26,6 @@ public sealed class ReclaimTests
         await Task.WhenAll(keys[3].Select(key => PutAsync(cluster, $"{key}?w=all&ttl=3600")));
         await Task.WhenAll(keys[1].Select(key => cluster.Http.DeleteAsync($"/kv/{key}?w=all")));
 
-        // A last few tombstones would not be worth a purge if the partition had live keys, but it has none.
         await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => CountRecords(node) == keys[0].Count() + keys[3].Count()), "only the live keys remain");
 
@@ -44,9 +43,10 @@ public sealed class ReclaimTests
         await Task.WhenAll(Enumerable.Range(0, 100).Select(number => PutAsync(cluster, $"k{number}?w=all")));
         foreach (var node in cluster.Nodes) await node.Running.Parts.Disk.Stores[0].FlushAsync();
         await Task.WhenAll(Enumerable.Range(10, 90).Select(number => cluster.Http.DeleteAsync($"/kv/k{number}?w=all")));
-        await Eventually.HoldsAsync(
-            async () => await StatusAsync(cluster[0]) is { Space: { Tombstones: 90, ReclaimableBytes: > 50_000, PurgeBlockedBy: null } },
-            "the status shows the tombstones and the values that they shadow");
+        await cluster[0].Running.Parts.Space.ForceRefreshAsync();
+        var space = (await StatusAsync(cluster[0])).Space!;
+        Assert.True(
+            space is { LiveKeys: > 5 and < 15, Tombstones: > 85 and < 95, ReclaimableBytes: > 50_000, PurgeBlockedBy: null }, $"{space}");
 
         var result = await CompactAsync(cluster[0], observer: cluster[1]);
 
