@@ -71,7 +71,7 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         log.Cost("steady: peak tables over live bytes", peakTables / cluster.LiveBytes, "x");
         log.Cost("steady: peak open files", peakFiles, "files");
 
-        var (seconds, isPartial) = await cluster.SettleAsync(TimeSpan.FromSeconds(options.Seconds));
+        var (seconds, isPartial) = await cluster.SettleAsync(includesDeferred: true);
         log.Cost("steady: time until compaction settles", seconds, "s", isPartial);
         log.Cost("steady: settled tables over live bytes", cluster.TableBytes / cluster.LiveBytes, "x", isPartial);
         log.Cost("steady: settled tables over tables before", cluster.TableBytes / tablesBefore, "x", isPartial);

@@ -142,12 +142,12 @@ internal sealed class LargeCluster : IAsyncDisposable
         return result.Steady;
     }
 
-    /// <summary>Waits until the nodes have stopped writing and have no hints.</summary>
-    /// <param name="quiet">How long the nodes must stay idle. The default is short.</param>
+    /// <summary>Waits until the nodes have stopped writing and compacting, and have no hints.</summary>
+    /// <param name="includesDeferred">Whether to wait for the compactions that only start after a period without writes.</param>
     /// <returns>The time until the last write, and whether the time limit was reached first.</returns>
-    public async Task<(double Seconds, bool IsPartial)> SettleAsync(TimeSpan? quiet = null)
+    public async Task<(double Seconds, bool IsPartial)> SettleAsync(bool includesDeferred = false)
     {
-        var required = quiet ?? TimeSpan.FromSeconds(Math.Min(3, _options.Seconds));
+        var required = TimeSpan.FromSeconds(includesDeferred && !System.IsRelease ? _options.IdleSeconds : Math.Min(3, _options.Seconds));
         var clock = Stopwatch.StartNew();
         var (written, lastWrite) = (Servers.WrittenBytes, TimeSpan.Zero);
         var isSettled = await PollAsync(
@@ -155,8 +155,10 @@ internal sealed class LargeCluster : IAsyncDisposable
             {
                 if (Servers.WrittenBytes - written > IdleWriteBytes)
                     (written, lastWrite) = (Servers.WrittenBytes, clock.Elapsed);
-                return clock.Elapsed - lastWrite >= required
-                    && (await Api.MetricsAsync(Servers.Nodes)).GetValueOrDefault("akkakv_hints_count") == 0;
+                if (clock.Elapsed - lastWrite < required)
+                    return false;
+                var metrics = await Api.MetricsAsync(Servers.Nodes);
+                return metrics.GetValueOrDefault("akkakv_hints_count") + metrics.GetValueOrDefault("akkakv_storage_compaction_active") == 0;
             },
             _options.LimitOf(LargePhase.Settle) + required);
         return (lastWrite.TotalSeconds, !isSettled);

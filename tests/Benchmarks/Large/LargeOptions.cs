@@ -39,8 +39,8 @@ internal sealed record LargeOptions
 {
     public const string Usage = """
         large [--rows N] [--value-bytes N] [--sizes P,Q] [--phases A,B] [--limit [STEP=]SECONDS,...] [--release PATH] [--systems A,B]
-              [--set KEY=VALUE] [--release-set KEY=VALUE] [--seconds N] [--warm-up N] [--concurrency N] [--ttl N] [--ttl-rate N]
-              [--expiry-rows N] [--expiry-delay N] [--quick] [--json FILE] [--directory DIR] [--port N]
+              [--set KEY=VALUE] [--release-set KEY=VALUE] [--seconds N] [--warm-up N] [--idle N] [--concurrency N] [--ttl N]
+              [--ttl-rate N] [--expiry-rows N] [--expiry-delay N] [--quick] [--json FILE] [--directory DIR] [--port N]
           --rows         Number of rows at full size; each of the three nodes stores all of them (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
           --sizes        Percentages of the rows at which the growing cluster is measured; 100 is always included (default 1,10,100)
@@ -58,6 +58,7 @@ internal sealed record LargeOptions
           --release-set  The same, for the release's nodes
           --seconds      Measurement time for reads, overwrites and the latency baseline, with 64 requests in flight (default 10)
           --warm-up      Seconds of unmeasured load before the first figure (default 15)
+          --idle         Seconds without disk writes after which compaction counts as settled, after steady and join (default 45)
           --concurrency  Requests in flight while loading, deleting and verifying (default 1,024)
           --ttl          Time to live in seconds, for the expiry and ttl phases (default 30)
           --ttl-rate     Writes per second in the ttl phase (default 4,000)
@@ -115,6 +116,9 @@ internal sealed record LargeOptions
     public double Seconds { get; init; } = 10;
 
     public double WarmUpSeconds { get; init; } = 15;
+
+    /// <summary>Long enough for the compactions that a store defers until it is idle.</summary>
+    public double IdleSeconds { get; init; } = 45;
 
     public int Concurrency { get; init; } = 1_024;
 
@@ -192,6 +196,7 @@ internal sealed record LargeOptions
                 "--release-set" => options with { ReleaseSettings = [.. options.ReleaseSettings, SettingOf(Next())] },
                 "--seconds" => options with { Seconds = Positive(option, Next()) },
                 "--warm-up" => options with { WarmUpSeconds = Positive(option, Next()) },
+                "--idle" => options with { IdleSeconds = Positive(option, Next()) },
                 "--concurrency" => options with { Concurrency = Integer(1, 10_000) },
                 "--ttl" => options with { TimeToLive = TimeSpan.FromSeconds(Positive(option, Next())) },
                 "--expiry-delay" => options with { ExpiryDelaySeconds = Integer(1, 86_400) },
@@ -224,7 +229,7 @@ internal sealed record LargeOptions
         var options = new LargeOptions { Rows = 20_000, Seconds = 1, WarmUpSeconds = 1, TimeToLive = TimeSpan.FromSeconds(3) };
         var limits = options.LimitSeconds.ToDictionary(limit => limit.Key, limit => Math.Min(20, limit.Value));
         limits[LargePhase.Steady] = 3;
-        return options with { LimitSeconds = limits, TtlWritesPerSecond = 1_000, ExpiryDelaySeconds = 1 };
+        return options with { LimitSeconds = limits, TtlWritesPerSecond = 1_000, ExpiryDelaySeconds = 1, IdleSeconds = 1 };
     }
 
     private static LargeOptions WithLimit(LargeOptions options, string text)

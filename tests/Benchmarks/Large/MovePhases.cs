@@ -169,7 +169,7 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
 
         var isDone = await cluster.PollAsync(IsDoneAsync, options.LimitOf(LargePhase.Settle));
         var doneSeconds = clock.Elapsed.TotalSeconds;
-        var (settleSeconds, isUnsettled) = await cluster.SettleAsync();
+        var (settleSeconds, isUnsettled) = await cluster.SettleAsync(includesDeferred: phase == "join");
         var isPartial = move.IsPartial || !isDone || isUnsettled;
         log.Cost($"{phase}: cleanup and compaction afterward", doneSeconds + settleSeconds, "s", isPartial);
         if (writtenBefore is not null)
