@@ -113,6 +113,17 @@ public interface IStorageEngine : IAsyncDisposable
     Task DropRangeAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ulong upToSequence);
 
     /// <summary>
+    /// Begins a bulk load of sorted rows in [<paramref name="from"/>, <paramref name="until"/>) that bypasses the commit log. An empty
+    /// <paramref name="until"/> means no upper bound.
+    /// </summary>
+    /// <returns>
+    /// Null if the rows must be committed in batches instead: <see cref="StorageOptions.Sharding"/> is not set, or the range overlaps a
+    /// recent range drop whose rows have not been compacted away yet.
+    /// </returns>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
+    IIngestion? TryBeginIngestion(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => null;
+
+    /// <summary>
     /// Returns the existing keys in [<paramref name="from"/>, <paramref name="until"/>) that are readable despite corruption, meaning that
     /// no corrupt block can contain a newer row for them. The keys are in ascending order and come from one snapshot. Reads from disk on
     /// the enumerating thread.

@@ -14,6 +14,7 @@ namespace AkkaKv.Storage;
 /// Flusher               writes immutable memtables to level 0 tables           flush thread
 /// CompactionScheduler   merges tables and removes garbage                      compaction thread
 ///   IdleWatcher         starts work that is due without further writes         timer
+/// Ingestor              writes sorted rows directly to new tables              calling threads
 /// VersionSet            owns the manifest and the current view                 the threads above
 /// StoreReader           reads from the current view                            calling threads, lock-free
 /// </code>
@@ -68,6 +69,7 @@ public sealed class LsmStore : IStorageEngine
         _throttle = new WriteThrottle(options, _health, Versions, _compactions, time);
         _log = new CommitLog(directory, options, _logs, opened.Log, report.LastSequence, time);
         _queue = new CommitQueue(options.CommitQueueLimitBytes);
+        Ingestor = new Ingestor(directory, options, _health, Versions, _queue);
         Recovery = report;
         StorageMeter.Add(this);
 
@@ -81,7 +83,7 @@ public sealed class LsmStore : IStorageEngine
         _health.WritingEnded += failure => _flusher.Fail(new StorageReadOnlyException(failure));
         _health.WritingEnded += failure => _compactions.FailRequests(new StorageReadOnlyException(failure));
 
-        var pipeline = new CommitPipeline(options, _health, Versions, _queue, _log, _throttle, _flusher, _compactions);
+        var pipeline = new CommitPipeline(options, _health, Versions, _queue, _log, _throttle, _flusher, _compactions, Ingestor.Watchers);
         _logThread = StartThread(pipeline.Run, "log");
         _flushThread = StartThread(_flusher.Run, "flush");
         _compactionThread = StartThread(_compactions.Run, "compaction");
@@ -123,6 +125,8 @@ public sealed class LsmStore : IStorageEngine
     internal VersionSet Versions { get; }
 
     internal StoreHealth Health => _health;
+
+    internal Ingestor Ingestor { get; }
 
     /// <summary>
     /// Opens the store in a directory, or creates one if there is none. Returns once recovery has made every acknowledged write readable.
@@ -174,6 +178,9 @@ public sealed class LsmStore : IStorageEngine
         _queue.Enqueue(request);
         return request.Task;
     }
+
+    /// <inheritdoc/>
+    public IIngestion? TryBeginIngestion(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Ingestor.TryBegin(from, until);
 
     /// <inheritdoc/>
     public Task FlushAsync()

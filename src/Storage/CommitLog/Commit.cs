@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A request to the log thread: a batch to commit, a range drop or a flush. It completes once, either through a task that continues on the
-/// thread pool or through a callback on the log thread.
+/// A request to the log thread: a batch to commit, a range drop, an ingestion or a flush. It completes once, either through a task that
+/// continues on the thread pool or through a callback on the log thread.
 /// </summary>
 internal sealed class Commit
 {
@@ -40,7 +40,7 @@ internal sealed class Commit
     /// <summary>The bytes charged against the queue limit. Constant even if the batch changes later.</summary>
     public long QueuedBytes => RequestBytes + _batchBytes + (Drop is { } drop ? drop.From.Length + drop.Until.Length : 0);
 
-    /// <summary>Null for a range drop or a flush.</summary>
+    /// <summary>Null for a range drop, an ingestion or a flush.</summary>
     public WriteBatch? Batch { get; }
 
     /// <summary>The range to drop, or null for other requests.</summary>
@@ -48,6 +48,9 @@ internal sealed class Commit
 
     /// <summary>The highest sequence number to drop. Capped at the synced sequence number when the drop runs.</summary>
     public ulong DropUpTo { get; init; } = ulong.MaxValue;
+
+    /// <summary>The ingestion whose table to add, or null for other requests.</summary>
+    public TableIngestion? Ingestion { get; init; }
 
     /// <summary>Set by the log thread before the batch is written.</summary>
     public ulong LastSequence { get; set; }

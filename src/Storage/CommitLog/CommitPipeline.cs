@@ -19,6 +19,7 @@ namespace AkkaKv.Storage;
 ///     append the group to the log, sync it, and insert its rows into the memtable          CommitLog, Memtable
 ///     pass the notes to the note keeper
 ///     publish the last sequence number, which makes the rows visible                       VersionSet
+///     report the written keys to running ingestions                                        RangeWatchers
 ///     complete the commits
 /// </code>
 /// <para><b>Invariants:</b></para>
@@ -26,7 +27,7 @@ namespace AkkaKv.Storage;
 /// <item>A row is visible only after its record is durable. With <see cref="StorageOptions.SyncInterval"/> it is visible after the append,
 /// and the sync follows. Rows may reach the memtable earlier, but readers skip unpublished sequence numbers.</item>
 /// <item>A memtable holds exactly the rows of one log, so a log is obsolete once its memtable is flushed.</item>
-/// <item>A range drop or a flush runs alone and after a sync. It refers to all earlier rows, so they must be durable first.</item>
+/// <item>Any other request runs alone and after a sync. It refers to all earlier rows, so they must be durable first.</item>
 /// <item>Nothing is written after a failure. Continuing could acknowledge a row that follows a hole in the log.</item>
 /// </list>
 /// <para><b>Why group commit.</b> A sync takes about as long for one batch as for a hundred. With one sync per batch, a disk that syncs in
@@ -45,7 +46,8 @@ internal sealed class CommitPipeline(
     CommitLog log,
     WriteThrottle throttle,
     Flusher flusher,
-    CompactionScheduler compactions)
+    CompactionScheduler compactions,
+    RangeWatchers watchers)
 {
     /// <summary>The group size at which insertion takes long enough to justify a thread handoff.</summary>
     private const int OverlappedGroupBytes = 16 << 10;
@@ -86,6 +88,8 @@ internal sealed class CommitPipeline(
 
         if (group[0].Drop is not null)
             DropRange(group[0]);
+        else if (group[0].Ingestion is not null)
+            Ingest(group[0]);
         else if (group[0].Batch is null)
             Flush(group[0]);
         else
@@ -123,6 +127,7 @@ internal sealed class CommitPipeline(
         }
 
         versions.Publish(sequence);
+        watchers.OnCommitted(group);
         foreach (var commit in group)
             commit.Succeed(commit.LastSequence);
     }
@@ -162,8 +167,17 @@ internal sealed class CommitPipeline(
         Debug.Assert(log.SyncedSequence == versions.VisibleSequence || !health.AcceptsCommits);
         var (from, until) = request.Drop!.Value;
         versions.DropRange(from, until, request.DropUpTo);
+        watchers.Fail(from, until, "its range was dropped");
         compactions.RetryStuckTables();
         request.Succeed(log.SyncedSequence);
+    }
+
+    private void Ingest(Commit request)
+    {
+        if (request.Ingestion!.Install() is { } rejection)
+            request.Fail(rejection);
+        else
+            request.Succeed(log.SyncedSequence);
     }
 
     private void Flush(Commit request)

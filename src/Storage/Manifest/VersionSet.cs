@@ -9,7 +9,8 @@ namespace AkkaKv.Storage;
 /// it together with the unflushed memtables (<see cref="ReadView"/>).
 /// </summary>
 /// <remarks>
-/// <para><b>A new version</b> results from a flush, a compaction, a trivial move or a range drop, and is installed in this order:</para>
+/// <para><b>A new version</b> results from a flush, a compaction, a trivial move, a range drop or an ingestion. It is installed in this
+/// order:</para>
 /// <code>
 /// under the edit lock:
 ///     check that the edit still applies to the current version
@@ -221,6 +222,22 @@ internal sealed class VersionSet : IDisposable
         }
     }
 
+    /// <summary>Adds an ingested table to level 0. Called on the log thread between groups.</summary>
+    /// <exception cref="StorageReadOnlyException">The store is read-only.</exception>
+    public void Ingest(Table table)
+    {
+        lock (_editLock)
+        {
+            _health.ThrowIfReadOnly();
+            Debug.Assert(table.Info.LargestSequence == 0);
+            var edit = new VersionEdit { NextFileNumber = _directory.NextFileNumber, Added = [(0, table.Info)] };
+            Apply(edit, [(0, table)], isIngestion: true);
+        }
+    }
+
+    /// <summary>Whether the row with a visible sequence number is in the active memtable. The result may be stale.</summary>
+    public bool IsInActiveMemtable(ulong sequence) => _current?.Open is { IsEmpty: false } open && sequence >= open.FirstSequence;
+
     /// <summary>
     /// Allocates a table number and returns the drops to apply to the table's rows. The edit lock ensures that these are exactly the drops
     /// with smaller numbers.
@@ -254,14 +271,17 @@ internal sealed class VersionSet : IDisposable
     /// <param name="edit">The edit.</param>
     /// <param name="added">The open tables that it adds.</param>
     /// <param name="flushed">The flushed memtable, if the edit is a flush.</param>
-    private void Apply(VersionEdit edit, IReadOnlyList<(int Level, Table Table)> added, Memtable? flushed = null)
+    /// <param name="isIngestion">True if the edit adds an ingested table.</param>
+    private void Apply(VersionEdit edit, IReadOnlyList<(int Level, Table Table)> added, Memtable? flushed = null, bool isIngestion = false)
     {
         Debug.Assert(Monitor.IsEntered(_editLock) && !Monitor.IsEntered(_gate));
-        var finished = Append(edit);
+        var finished = Append(edit, leavesNoTrace: isIngestion || edit.AddedDrops.Count > 0);
         lock (_gate)
         {
             var old = Current.Levels;
             var drops = edit.AddedDrops.Aggregate(old.Drops, (known, drop) => known.With(drop, _visibleSequence)).Without(finished);
+            if (isIngestion)
+                drops = drops.WithNewHorizon(_visibleSequence);
             var stays = edit.Added.Select(entry => entry.Table.Number).ToHashSet();
             foreach (var table in old.Tables.Where(table => edit.Removed.Contains(table.Info.Number) && !stays.Contains(table.Info.Number)))
                 DeleteWhenUnused(table);
@@ -274,15 +294,15 @@ internal sealed class VersionSet : IDisposable
 
     /// <summary>A failure leaves the manifest's content unknown, so it makes the store read-only.</summary>
     /// <returns>The numbers of the range drops that became obsolete.</returns>
-    private IReadOnlyList<ulong> Append(VersionEdit edit)
+    private IReadOnlyList<ulong> Append(VersionEdit edit, bool leavesNoTrace)
     {
         try
         {
             var finished = _manifest!.Append(edit);
-            if (edit.AddedDrops.Count > 0)
+            if (leavesNoTrace)
             {
                 // A corrupt last edit looks like a torn one. The loss of other edits is detectable from the files that they created or
-                // deleted, but a drop leaves no other trace, so it must never be the last edit.
+                // deleted, but a drop or an ingestion leaves no such trace, so it must never be the last edit.
                 _manifest.Append(new VersionEdit());
             }
 

@@ -38,6 +38,13 @@ internal sealed class RangeDrops
         return new RangeDrops(_drops.Add(drop), new HorizonEnd());
     }
 
+    /// <summary>Returns the same drops, and caps the horizon of the existing views, which lack a newly ingested table.</summary>
+    public RangeDrops WithNewHorizon(ulong horizon)
+    {
+        Volatile.Write(ref _end.Sequence, horizon);
+        return new RangeDrops(_drops, new HorizonEnd());
+    }
+
     /// <summary>Returns a set without the given obsolete drops. The horizon remains shared.</summary>
     public RangeDrops Without(IReadOnlyCollection<ulong> numbers) =>
         numbers.Count == 0 ? this : new RangeDrops(_drops.RemoveAll(drop => numbers.Contains(drop.Number)), _end);
