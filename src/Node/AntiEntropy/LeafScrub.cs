@@ -48,7 +48,8 @@ internal sealed class LeafScrub(
                 meters.LeavesCorrected.Add(result.Value.WrongLeaves);
             }
 
-            if (result.Value.WasDoubtful && ++_sinceCheckpoint >= BlocksPerCheckpoint) Checkpoint();
+            // The blocks of a dropped range are cheap to check again, so they do not justify rewriting the whole file.
+            if (result.Value.WasDoubtful && !leaves.IsListed(block) && ++_sinceCheckpoint >= BlocksPerCheckpoint) Checkpoint();
             await disk.SpendAsync(result.Value.BytesRead, cancellation).ConfigureAwait(false);
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
@@ -12,6 +13,9 @@ namespace AkkaKv.Node;
 /// <para>Invariant: a block that is not marked as doubtful exactly matches the rows up to <see cref="Sequence"/>. Anything that may have
 /// changed rows without a note (a corrupt file, a log without notes, a dropped range) marks blocks as doubtful, durably if a restart would
 /// otherwise forget it. <see cref="LeafCheck"/> recomputes those blocks from the rows.</para>
+/// <para>Drops and ingestions are frequent during partition moves, so they do not rewrite the leaves' file. They first add their blocks to
+/// a small list (<see cref="LeafDoubtFile"/>), and those blocks are doubtful after a restart unless the leaves were saved since. An
+/// ingestion then updates the leaves in memory, so its rows are read again only after a crash.</para>
 /// <para>The store's log thread updates the leaves, not the storage actor, because only on that thread do the leaves always match exactly
 /// one sequence number.</para>
 /// <para>Thread-safe. The lock is held while a batch's changes are applied, and while the leaves are copied (8 MiB, 1 to 3 ms) for each
@@ -19,6 +23,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class LeafTable : INoteKeeper
 {
+    /// <summary>The leaves are saved after ingesting this much. It bounds the rows that are read again after a crash.</summary>
+    private const long UnsavedIngestionBytes = 512 << 20;
+
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly Lock _gate = new();
@@ -26,6 +33,14 @@ internal sealed class LeafTable : INoteKeeper
 
     private readonly List<(uint Slice, ulong Delta)> _deltas = [];
     private readonly bool[] _changed;
+
+    /// <summary>The number of ingestions that are being committed in each block.</summary>
+    private readonly int[] _ingestions;
+
+    /// <summary>The blocks in the <see cref="LeafDoubtFile"/>. Replaced under the save lock, and never modified.</summary>
+    private volatile bool[] _listed;
+    private long _ingestedBytes;
+    private bool _isClosed;
     private ulong[] _leaves;
     private bool[] _doubtful;
     private bool _isLoaded;
@@ -48,6 +63,8 @@ internal sealed class LeafTable : INoteKeeper
         _leaves = new ulong[shape.Leaves];
         _doubtful = new bool[shape.Blocks];
         _changed = new bool[shape.Blocks];
+        _ingestions = new int[shape.Blocks];
+        _listed = new bool[shape.Blocks];
     }
 
     /// <summary>How the token space is divided into leaves.</summary>
@@ -65,11 +82,14 @@ internal sealed class LeafTable : INoteKeeper
         }
     }
 
-    /// <summary>True if a block may be wrong until it is checked.</summary>
+    /// <summary>True if a block may be wrong until it is checked, or until an ingestion has ended.</summary>
     public bool IsDoubtful(int block)
     {
-        lock (_gate) return _doubtful[block];
+        lock (_gate) return _doubtful[block] || _ingestions[block] > 0;
     }
+
+    /// <summary>True if a drop or an ingestion has changed a block since the leaves were saved.</summary>
+    public bool IsListed(int block) => _listed[block];
 
     /// <summary>XORs consecutive leaves, starting at <paramref name="from"/>, into <paramref name="sums"/>.</summary>
     public void AddTo(int from, Span<ulong> sums)
@@ -134,6 +154,7 @@ internal sealed class LeafTable : INoteKeeper
     {
         lock (_saveLock)
         {
+            if (_isClosed) return false;
             LeafImage image;
             lock (_gate)
             {
@@ -147,14 +168,17 @@ internal sealed class LeafTable : INoteKeeper
                 if (_isSaved && _savedSequence == Sequence) return true;
                 var copy = ArrayPool<ulong>.Shared.Rent(_leaves.Length);
                 _leaves.CopyTo(copy, 0);
-                image = new LeafImage(Shape, Sequence, _nextCheck, [.. _doubtful], copy);
-                _isSaved = true;
+                bool[] doubtful = [.. _doubtful.Select((isDoubtful, block) => isDoubtful || _ingestions[block] > 0)];
+                image = new LeafImage(Shape, Sequence, _nextCheck, doubtful, copy);
+                (_isSaved, _ingestedBytes) = (true, 0);
             }
 
             try
             {
                 LeafFile.Write(_files, _directory, image);
                 _savedSequence = image.Sequence;
+                if (_listed.Contains(true)) LeafDoubtFile.Delete(_files, _directory);
+                _listed = new bool[Shape.Blocks];
                 return true;
             }
             catch (IOException)
@@ -174,21 +198,81 @@ internal sealed class LeafTable : INoteKeeper
     {
         // Rows that sort after the records, such as hints, belong to no leaf.
         if (from.Span.SequenceCompareTo(RowKey.End) >= 0) return;
+        var (first, last) = (BlockOf(PaddedTokenOf(from.Span)), BlockOf(LastTokenBefore(until.Span)));
         lock (_gate)
         {
-            var first = BlockOf(from.Span, 0);
-            var last = BlockOf(until.Span, Shape.Blocks - 1);
             for (var block = first; block <= last; block++) _doubtful[block] = true;
             (_isDropping, _isSaved, _watch) = (true, false, null);
         }
 
-        if (!TryKeep()) throw new IOException($"The Merkle tree leaves in {_directory} cannot be written.");
+        AddToList(first, last);
     }
 
     /// <inheritdoc/>
     public void Dropped()
     {
         lock (_gate) _isDropping = false;
+    }
+
+    /// <summary>
+    /// Call before committing an ingestion. Unless this throws, call <see cref="Ingested"/> or <see cref="IngestionFailed"/> afterward.
+    /// </summary>
+    /// <exception cref="IOException">The blocks cannot be marked durably.</exception>
+    public void Ingesting(TokenRange tokens)
+    {
+        var (first, last) = (BlockOf(tokens.First), BlockOf(tokens.Last));
+        lock (_gate)
+        {
+            for (var block = first; block <= last; block++) _ingestions[block]++;
+            if (_watch?.Block >= first && _watch.Block <= last) _watch = null;
+            _isSaved = false;
+        }
+
+        try
+        {
+            AddToList(first, last);
+        }
+        catch
+        {
+            lock (_gate) EndIngestion(tokens, isDoubtful: false);
+            throw;
+        }
+    }
+
+    /// <summary>Adds the rows of a committed ingestion. Occasionally saves the leaves on the calling thread.</summary>
+    /// <param name="tokens">The range passed to <see cref="Ingesting"/>.</param>
+    /// <param name="deltas">The hashes of the rows that became visible, by leaf.</param>
+    /// <param name="bytes">The size of the rows.</param>
+    public void Ingested(TokenRange tokens, IEnumerable<(int Leaf, ulong Delta)> deltas, long bytes)
+    {
+        lock (_gate)
+        {
+            foreach (var (leaf, delta) in deltas) Change(leaf, delta);
+            EndIngestion(tokens, isDoubtful: false);
+            _ingestedBytes += bytes;
+            if (_ingestedBytes < UnsavedIngestionBytes) return;
+        }
+
+        TryKeep();
+    }
+
+    /// <summary>Ends an ingestion that may or may not have been committed, but no longer can be.</summary>
+    public void IngestionFailed(TokenRange tokens)
+    {
+        lock (_gate) EndIngestion(tokens, isDoubtful: true);
+    }
+
+    /// <summary>
+    /// Call after the store is closed. Saves the leaves if any block is listed, so that the next start reads no rows, and so that a release
+    /// which ignores the list finds correct leaves.
+    /// </summary>
+    public void Close()
+    {
+        lock (_saveLock)
+        {
+            if (_listed.Contains(true)) TryKeep();
+            _isClosed = true;
+        }
     }
 
     /// <summary>The first doubtful block that the caller does not skip. Null if there is none, or while a range is being dropped.</summary>
@@ -198,7 +282,7 @@ internal sealed class LeafTable : INoteKeeper
         {
             for (var block = 0; block < _doubtful.Length && !_isDropping; block++)
             {
-                if (_doubtful[block] && !isSkipped(block)) return block;
+                if (_doubtful[block] && _ingestions[block] == 0 && !isSkipped(block)) return block;
             }
 
             return null;
@@ -217,13 +301,14 @@ internal sealed class LeafTable : INoteKeeper
     }
 
     /// <summary>
-    /// Starts recording a block's changes, so that it can be checked against its rows. Returns null while a range is being dropped.
+    /// Starts recording a block's changes, so that it can be checked against its rows. Returns null while a range is being dropped, or
+    /// while rows are being ingested into the block.
     /// </summary>
     public LeafWatch? Watch(int block)
     {
         lock (_gate)
         {
-            if (_isDropping) return null;
+            if (_isDropping || _ingestions[block] > 0) return null;
             var leaves = _leaves.AsSpan(block * Shape.BlockLeaves, Shape.BlockLeaves).ToArray();
             return _watch = new LeafWatch(block, block * Shape.BlockLeaves, Sequence, leaves);
         }
@@ -279,11 +364,44 @@ internal sealed class LeafTable : INoteKeeper
     private void Load()
     {
         _isLoaded = true;
-        if (LeafFile.Read(_files, _directory, Shape) is not { } image) return;
-        (_leaves, _doubtful, _nextCheck) = (image.Leaves, image.Doubtful, image.NextCheck);
+        _listed = LeafDoubtFile.Read(_files, _directory, Shape);
+        if (LeafFile.Read(_files, _directory, Shape) is not { } image)
+        {
+            // Ingested tables have no sequence numbers that would reveal a gap in the notes.
+            if (_listed.Contains(true) || _files.ListFiles(_directory).Any(name => name.EndsWith(".sst", StringComparison.Ordinal)))
+                DoubtAll();
+            return;
+        }
+
+        (_leaves, _nextCheck) = (image.Leaves, image.NextCheck);
+        _doubtful = [.. image.Doubtful.Zip(_listed, (isDoubtful, isListed) => isDoubtful || isListed)];
         Array.Fill(_changed, true);
         Sequence = _savedSequence = image.Sequence;
-        _isSaved = true;
+        _isSaved = !_listed.Contains(true);
+    }
+
+    /// <summary>Durably lists blocks. They are already marked in memory, so a concurrent save records them as doubtful.</summary>
+    private void AddToList(int first, int last)
+    {
+        lock (_saveLock)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, this);
+            bool[] listed = [.. _listed.Select((isListed, block) => isListed || (block >= first && block <= last))];
+            if (listed.AsSpan().SequenceEqual(_listed)) return;
+            LeafDoubtFile.Write(_files, _directory, Shape, listed);
+            _listed = listed;
+        }
+    }
+
+    private void EndIngestion(TokenRange tokens, bool isDoubtful)
+    {
+        for (var block = BlockOf(tokens.First); block <= BlockOf(tokens.Last); block++)
+        {
+            _ingestions[block]--;
+            _doubtful[block] |= isDoubtful;
+        }
+
+        _isSaved = false;
     }
 
     private void DoubtAll()
@@ -292,12 +410,21 @@ internal sealed class LeafTable : INoteKeeper
         (_isSaved, _watch) = (false, null);
     }
 
-    private int BlockOf(ReadOnlySpan<byte> rowKey, int ifUnbounded)
+    private int BlockOf(Token token) => Shape.LeafOf(token) / Shape.BlockLeaves;
+
+    /// <summary>The highest token that a record below an exclusive bound can have.</summary>
+    private static Token LastTokenBefore(ReadOnlySpan<byte> until)
     {
-        if (rowKey.IsEmpty) return ifUnbounded;
+        if (until.IsEmpty) return new Token(ulong.MaxValue);
+        var token = PaddedTokenOf(until);
+        return until.Length > RowKey.TokenBytes || token.Value == 0 ? token : new Token(token.Value - 1);
+    }
+
+    private static Token PaddedTokenOf(ReadOnlySpan<byte> rowKey)
+    {
         Span<byte> token = stackalloc byte[RowKey.TokenBytes];
         rowKey[..Math.Min(rowKey.Length, token.Length)].CopyTo(token);
-        return Shape.LeafOf(RowKey.TokenOf(token)) / Shape.BlockLeaves;
+        return RowKey.TokenOf(token);
     }
 }
 

@@ -1,50 +1,98 @@
+using System.Buffers;
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Buffers a chunk of rows and merges them through the ordinary write path.</summary>
-internal sealed class BulkLoad(TokenRange range, int? onlyStore, int stores, IRecordWriter writer, PurgeTable purges) : IBulkLoad
+/// <summary>Validates a source's rows, and distributes each chunk among the stores' tables and the ordinary write path.</summary>
+/// <remarks>
+/// A row goes into a table (<see cref="TableLoad"/>) only if storing it would simply copy its bytes. All other rows are merged by the
+/// store's writer (<see cref="MergeQueue"/>), so the rules for versions, promises and dot epochs exist only there. A chunk is not atomic,
+/// but merging is idempotent, so after a failure or a crash the whole chunk is loaded again.
+/// </remarks>
+internal sealed class BulkLoad(
+    TokenRange range, int? onlyStore, int stores, ImmutableArray<IngestionTarget> targets, LoadLimits limits, MergeQueue merges,
+    PurgeTable purges) : IBulkLoad
 {
-    private const int ConcurrentWrites = 512;
-    private const int LimitBytes = 4 << 20;
-
-    private readonly List<ReplicaStore> _writes = [];
-    private byte[] _lastKey = [];
+    private readonly TableLoad?[] _tables = new TableLoad?[targets.Length];
+    private readonly ArrayBufferWriter<byte> _lastKey = new();
+    private List<ReadOnlyMemory<byte>> _strongKeys = [];
+    private int _rows;
     private long _bytes;
 
     /// <inheritdoc/>
-    public bool IsFull => _bytes >= LimitBytes;
+    public bool IsFull =>
+        merges.Bytes >= limits.MergeBytes || _bytes >= limits.TableBytes * stores || Array.Exists(_tables, table => table?.IsFull == true);
 
     /// <inheritdoc/>
     public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
     {
-        if (!RowKey.IsRecord(rowKey) || !range.Contains(RowKey.TokenOf(rowKey)) || rowKey.SequenceCompareTo(_lastKey) <= 0)
-            throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, "the source sent an invalid row"));
-        (_lastKey, _bytes) = (rowKey.ToArray(), _bytes + rowKey.Length + record.Length);
-        purges.Adopt(RowKey.TokenOf(rowKey), purgeNumber);
-        if (onlyStore is null || onlyStore == StoreIndex.Of(RowKey.TokenOf(rowKey), stores))
-            _writes.Add(new ReplicaStore(RowKey.KeyOf(_lastKey), record.ToArray()) { PurgeNumber = purgeNumber });
+        if (Validate(rowKey) is { } error) throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, error));
+        _lastKey.ResetWrittenCount();
+        _lastKey.Write(rowKey);
+        _bytes += rowKey.Length + record.Length;
+        var token = RowKey.TokenOf(rowKey);
+        var store = StoreIndex.Of(token, stores);
+        if (onlyStore is { } only && store != only) return;
+
+        _rows++;
+        try
+        {
+            // A node that receives a partition adopts its purge number with the first rows.
+            purges.Adopt(token, purgeNumber);
+            if (RegisterCodec.IsRegister(record)) _strongKeys.Add(rowKey[RowKey.TokenBytes..].ToArray());
+            else if (TableOf(store)?.TryAdd(rowKey, record, purgeNumber) == true) return;
+            merges.Add(rowKey.ToArray(), record.ToArray(), purgeNumber);
+        }
+        catch (Exception e) when (IsDiskFailure(e))
+        {
+            throw DiskFailure(e);
+        }
     }
 
     /// <inheritdoc/>
     public async Task<LoadedChunk> CommitAsync(CancellationToken cancellation)
     {
-        ReplicaRefusal? rejection = null;
-        foreach (var writes in _writes.Chunk(ConcurrentWrites))
+        try
         {
-            var replies = await Task.WhenAll(writes.Select(write => writer.StoreAsync(write, long.MaxValue, cancellation)))
-                .ConfigureAwait(false);
-            foreach (var refusal in replies.OfType<ReplicaRefusal>().Where(refusal => refusal.Reason != RefusalReason.Changed))
-                rejection = RowDelivery.IsContentError(refusal) ? rejection ?? refusal : throw new RepairException(refusal);
+            foreach (var table in _tables.OfType<TableLoad>()) await table.CommitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsDiskFailure(e))
+        {
+            throw DiskFailure(e);
+        }
+        finally
+        {
+            DisposeTables();
         }
 
-        var strong = _writes.Where(write => RegisterCodec.IsRegister(write.Record)).Select(write => write.Key);
-        var chunk = new LoadedChunk(_lastKey, _writes.Count, _bytes, [.. strong], rejection);
-        _writes.Clear();
-        _bytes = 0;
+        var rejection = await merges.FlushAsync(cancellation).ConfigureAwait(false);
+        var chunk = new LoadedChunk(_lastKey.WrittenSpan.ToArray(), _rows, _bytes, _strongKeys, rejection);
+        (_rows, _bytes, _strongKeys) = (0, 0, []);
         return chunk;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _writes.Clear();
+    public void Dispose() => DisposeTables();
+
+    private string? Validate(ReadOnlySpan<byte> rowKey) =>
+        rowKey.Length > WriteBatch.KeyLimitBytes || !RowKey.IsRecord(rowKey) ? "the source sent a row that is not a record"
+        : !range.Contains(RowKey.TokenOf(rowKey)) ? "the source sent a row outside the requested range"
+        : rowKey.SequenceCompareTo(_lastKey.WrittenSpan) <= 0 ? "the source sent rows out of order"
+        : null;
+
+    private TableLoad? TableOf(int store) =>
+        targets.IsEmpty ? null : _tables[store] ??= new TableLoad(targets[store], range, limits, merges);
+
+    private void DisposeTables()
+    {
+        foreach (var table in _tables) table?.Dispose();
+        Array.Clear(_tables);
+    }
+
+    private static bool IsDiskFailure(Exception e) => e is IOException or StorageException or ObjectDisposedException;
+
+    private static RepairException DiskFailure(Exception e) => new(new ReplicaRefusal(
+        RefusalReason.ReadOnly, $"the received rows cannot be written; check this node's disk and its free space: {e.Message}"));
 }

@@ -22,6 +22,9 @@ internal interface IStorePort
     /// <summary>Drops a range of rows, then calls <see cref="StoreReplica.OnCommitCompleted"/>.</summary>
     void Drop(RangeDropRequest drop);
 
+    /// <summary>Commits a finished ingestion, then calls <see cref="StoreReplica.OnIngested"/>.</summary>
+    void Ingest(IIngestion ingestion);
+
     /// <summary>Reads a row that a write needs from disk, then calls <see cref="StoreReplica.OnRowsFetched"/>.</summary>
     void Fetch(byte[] rowKey);
 

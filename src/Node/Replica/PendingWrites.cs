@@ -32,6 +32,9 @@ internal sealed class PendingWrites
     /// <summary>Writes whose row has arrived from disk, and later writes to the same keys. They precede <see cref="_waiting"/>.</summary>
     private readonly Queue<PendingWrite> _ready = new();
     private readonly Dictionary<byte[], Queue<PendingWrite>> _parked = new(RowKeyComparer.Instance);
+
+    /// <summary>The keys of parked writes whose disk read may return an outdated row.</summary>
+    private readonly HashSet<byte[]> _outdated = new(RowKeyComparer.Instance);
     private int _parkedCount;
 
     /// <summary>True if no more writes may be added.</summary>
@@ -68,12 +71,27 @@ internal sealed class PendingWrites
         if (!TryRemove(row.RowKey, out var writes)) return;
 
         // The fetched row is valid only for the first write. Each later write starts from the previous one's result.
-        _ready.Enqueue(writes.Dequeue() with { Fetched = row });
+        _ready.Enqueue(writes.Dequeue() with { Fetched = _outdated.Remove(row.RowKey) ? null : row });
         while (writes.TryDequeue(out var write)) _ready.Enqueue(write);
     }
 
     /// <summary>Removes and returns the writes that were waiting for a row that could not be read.</summary>
-    public IReadOnlyCollection<PendingWrite> Abandon(byte[] rowKey) => TryRemove(rowKey, out var writes) ? writes : [];
+    public IReadOnlyCollection<PendingWrite> Abandon(byte[] rowKey)
+    {
+        _outdated.Remove(rowKey);
+        return TryRemove(rowKey, out var writes) ? writes : [];
+    }
+
+    /// <summary>Makes the writes in a range look up their rows again, because the rows may have changed since they were read.</summary>
+    public void DiscardFetchedRows(TokenRange tokens)
+    {
+        _outdated.UnionWith(_parked.Keys.Where(rowKey => tokens.Contains(RowKey.TokenOf(rowKey))));
+        for (var left = _ready.Count; left > 0; left--)
+        {
+            var write = _ready.Dequeue();
+            _ready.Enqueue(tokens.Contains(RowKey.TokenOf(write.RowKey)) ? write with { Fetched = null } : write);
+        }
+    }
 
     private bool TryRemove(byte[] rowKey, out Queue<PendingWrite> writes)
     {

@@ -48,6 +48,7 @@ internal sealed class RingFence
         ReplicaStore store => One(store.Key),
         AssignDotRequest dotRequest => One(dotRequest.Key),
         RegisterRequest register => One(register.Key),
+        IngestRequest ingest => ingest.Tokens,
         ReplicaScan { From.Length: >= RowKey.TokenBytes } scan => new TokenRange(RowKey.TokenOf(scan.From.Span), LastOf(scan)),
         ReplicaKeyScan => new TokenRange(default, new Token(ulong.MaxValue)),
         _ => null,

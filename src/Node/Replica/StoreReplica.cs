@@ -26,7 +26,9 @@ namespace AkkaKv.Node;
 /// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
 /// RewriteRequest                       -> ReplicaStored; the node sends this to itself after losing rows
 /// RangeWatchRequest, RangeDropRequest  -> ReplicaStored
+/// IngestRequest                        -> ReplicaStored when the table is durable
 /// </code>
+/// <para>A range drop or an ingestion is exclusive: it runs between two rounds, and no write is applied meanwhile. Reads continue.</para>
 /// <para>After a failed commit, the store rejects all writes. The batch may or may not be on disk, and other nodes have already seen its
 /// dots (version IDs), so the next write to one of its keys could reuse a dot.</para>
 /// <para>With one batch in flight, <see cref="CommitQueueFullException"/> cannot occur. Writes beyond <see cref="PendingWrites.Limit"/> are
@@ -45,7 +47,7 @@ internal sealed class StoreReplica
     private readonly ReadGroup _reads;
     private readonly RingFence _fence = new();
     private readonly RangeWatch _watch = new();
-    private readonly Queue<(object Caller, ulong Number, RangeDropRequest Drop)> _drops = new();
+    private readonly Queue<(object Caller, ReplicaWork Work)> _exclusives = new();
     private readonly Action<ulong, ReplicaRead, byte[], MemoryRow, Exception?> _onLookedUp;
 
     /// <summary>The sender of the reads in <see cref="_reads"/>, which all arrived in one message.</summary>
@@ -59,8 +61,11 @@ internal sealed class StoreReplica
     /// <summary>The round that is being committed, if <see cref="_isCommitting"/>.</summary>
     private CommitRound _current;
     private bool _isCommitting;
-    private bool _isDropping;
+    private bool _isExclusive;
     private bool _isDrainScheduled;
+
+    /// <summary>The ingestion that is being committed, if any.</summary>
+    private (object Caller, ulong Number, TokenRange Tokens)? _ingesting;
 
     /// <summary>Creates the replica for one store.</summary>
     /// <param name="port">Sends responses, commits batches and reads from disk.</param>
@@ -141,14 +146,14 @@ internal sealed class StoreReplica
     public void Drain()
     {
         _isDrainScheduled = false;
-        // OnCommitCompleted schedules another drain when the drop finishes.
-        if (_isDropping) return;
+        // OnCommitCompleted schedules another drain when the exclusive request finishes.
+        if (_isExclusive) return;
         if (WhyReadOnly is { } why)
         {
             var refusal = new ReplicaRefusal(RefusalReason.ReadOnly, why);
             while (_pending.TryTake(out var write)) _port.Respond(write.Caller, new WorkResponse(write.Work.Number, refusal));
         }
-        else if (_drops.Count == 0)
+        else if (_exclusives.Count == 0)
         {
             if (_next.IsEmpty) _next.RingEpoch = _fence.Ring?.Epoch ?? 0;
             _writer.Fill(_next, _isCommitting ? _current : null);
@@ -160,7 +165,7 @@ internal sealed class StoreReplica
     /// <summary>Called when the in-flight commit or range drop has completed or failed.</summary>
     public void OnCommitCompleted(Exception? failure)
     {
-        _isCommitting = _isDropping = false;
+        _isCommitting = _isExclusive = false;
         if (failure is not null)
         {
             _failure = failure;
@@ -174,8 +179,20 @@ internal sealed class StoreReplica
         // The next round builds on rows from the failed batch, which may be missing from the commit log.
         if (refusal is not null) _next.End(_port, refusal);
         ReportRing();
-        while (!_isCommitting && _next.IsEmpty && _drops.TryDequeue(out var drop)) Drop(drop.Caller, drop.Number, drop.Drop);
+        while (!_isCommitting && _next.IsEmpty && _exclusives.TryDequeue(out var next)) RunExclusive(next.Caller, next.Work);
         ScheduleDrain();
+    }
+
+    /// <summary>Called when the in-flight ingestion has completed or failed. A conflict does not affect other writes.</summary>
+    public void OnIngested(Exception? failure)
+    {
+        var (caller, number, tokens) = _ingesting!.Value;
+        _ingesting = null;
+        // A write that read its row before the ingestion would replace the ingested record instead of merging with it.
+        _pending.DiscardFetchedRows(tokens);
+        if (failure is null) _port.Respond(caller, new WorkResponse(number, Stored));
+        else Reject(caller, number, failure is StorageReadOnlyException ? RefusalReason.ReadOnly : RefusalReason.Changed, failure.Message);
+        OnCommitCompleted(null);
     }
 
     /// <summary>
@@ -281,8 +298,8 @@ internal sealed class StoreReplica
                 _watch.Begin(watch);
                 Enqueue(caller, work, StoreBarrier.RowKey);
                 break;
-            case RangeDropRequest drop:
-                Drop(caller, work.Number, drop);
+            case RangeDropRequest or IngestRequest:
+                RunExclusive(caller, work);
                 break;
             case RemoveRequest remove:
                 Enqueue(caller, work, remove.RowKey.ToArray());
@@ -364,7 +381,7 @@ internal sealed class StoreReplica
 
     private void ScheduleDrain()
     {
-        if (_isDropping || _isDrainScheduled) return;
+        if (_isExclusive || _isDrainScheduled) return;
         if (_isCommitting ? _pending.IsEmpty || _next.IsFull : _pending.IsEmpty && _next.IsEmpty) return;
         _isDrainScheduled = true;
         _port.DrainSoon();
@@ -393,23 +410,40 @@ internal sealed class StoreReplica
         if (!_isCommitting && _fence.Ring is { } ring) OnRingApplied?.Invoke(_next.IsEmpty ? ring.Epoch : _next.RingEpoch);
     }
 
+    /// <summary>Starts a range drop or an ingestion, or queues it until all applied writes are durable.</summary>
+    private void RunExclusive(object caller, ReplicaWork work)
+    {
+        if (_isCommitting || !_next.IsEmpty) _exclusives.Enqueue((caller, work));
+        else if (WhyReadOnly is { } why) Reject(caller, work.Number, RefusalReason.ReadOnly, why);
+        else if (work.Request is IngestRequest ingest) Ingest(caller, work, ingest);
+        else Drop(caller, work.Number, (RangeDropRequest)work.Request);
+    }
+
+    /// <summary>
+    /// Commits an ingestion while no commit is in flight. A write to one of its keys therefore either comes first and is reported as
+    /// shadowing the row, or comes afterward and merges with it. A purge's barrier also waits for it.
+    /// </summary>
+    private void Ingest(object caller, ReplicaWork work, IngestRequest ingest)
+    {
+        if ((_fence.Refusal(ingest, work.RingEpoch) ?? ingest.CheckPurges(_merge.Purges)) is { } refusal)
+        {
+            _port.Respond(caller, new WorkResponse(work.Number, refusal));
+            return;
+        }
+
+        _watch.Note(ingest.Tokens);
+        _isCommitting = _isExclusive = true;
+        _ingesting = (caller, work.Number, ingest.Tokens);
+        _port.Ingest(ingest.Ingestion);
+    }
+
     /// <summary>
     /// Drops a range of rows while no commit is in flight. A write to the range therefore either comes first and prevents the drop, or
     /// comes afterward and survives.
     /// </summary>
     private void Drop(object caller, ulong number, RangeDropRequest drop)
     {
-        if (_isCommitting || !_next.IsEmpty)
-        {
-            _drops.Enqueue((caller, number, drop));
-            return;
-        }
-
-        if (WhyReadOnly is { } why)
-        {
-            Reject(caller, number, RefusalReason.ReadOnly, why);
-        }
-        else if (!_watch.IsUnchanged(drop))
+        if (!_watch.IsUnchanged(drop))
         {
             Reject(caller, number, RefusalReason.Changed, "the range was written to in the meantime");
         }
@@ -432,7 +466,7 @@ internal sealed class StoreReplica
             }
 
             Invariant.Assert(_current.IsEmpty);
-            _isCommitting = _isDropping = true;
+            _isCommitting = _isExclusive = true;
             _current.ReplyAfterCommit(caller, number, Stored);
             _port.Drop(drop);
         }

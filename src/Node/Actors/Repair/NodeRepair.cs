@@ -41,7 +41,10 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,
         };
-        Loader = new BulkLoader(this, disk.Directory.Purges, disk.Stores.Length);
+        Loader = new BulkLoader(this, disk.Directory.Purges, disk.Stores.Length)
+        {
+            Targets = [.. disk.Stores.Select((_, store) => IngestionTargetOf(disk, store))],
+        };
         Exchange = new NodeExchange(node, disk, administration, Server, replicaClient.AskAsync);
         Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
     }
@@ -75,6 +78,18 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 
     /// <inheritdoc/>
     public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _replicaClient.SettleStoresAsync(cancellation);
+
+    private IngestionTarget IngestionTargetOf(NodeDisk disk, int store) => new(
+        disk.Stores[store],
+        new RecordMerge(_node.Self, disk.Directory.Epochs.OfStore(store, _node.PartitionAround), _node.Clock)
+        {
+            Purges = disk.Directory.Purges,
+        },
+        (request, ringEpoch, cancellation) => _replicaClient.AskAsync(_node.Self, request, ringEpoch, cancellation),
+        () => _node.Ring?.Epoch ?? 0)
+    {
+        Leaves = disk.Leaves.ElementAtOrDefault(store),
+    };
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
     private PurgeStanding? StandingOf(RepairRange range)

@@ -16,6 +16,7 @@ namespace AkkaKv.Node;
 /// RingChanged                      requests routed with an older ring may be rejected from now on (RingFence)
 /// Drain                            batches the writes of this event loop iteration
 /// Committed, Fetched, ScanDone     a disk operation has finished
+/// Ingested                         a table was added to the store, or rejected
 /// </code>
 /// <para>Responses that become ready together are sent to each caller as one <see cref="Batch{T}"/>.</para>
 /// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans; more are rejected.</para>
@@ -82,6 +83,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     private sealed record Committed(Exception? Failure);
 
+    private sealed record Ingested(Exception? Failure);
+
     private sealed record Fetched(IReadOnlyList<FetchedRow> Rows);
 
     public static Props Props(
@@ -108,6 +111,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);
+                break;
+            case Ingested ingested:
+                _replica.OnIngested(ingested.Failure);
                 break;
             case Fetched fetched:
                 _replica.OnRowsFetched(fetched.Rows);
@@ -139,6 +145,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     void IStorePort.Drop(RangeDropRequest drop) => _engine.DropRangeAsync(drop.From, drop.Until).ContinueWith(
         dropped => _tellCommitted(dropped.Exception?.GetBaseException()), TaskScheduler.Default);
+
+    /// <summary>The commit may throw at once, if the sender has timed out and disposed of the ingestion.</summary>
+    void IStorePort.Ingest(IIngestion ingestion) => Task.Run(ingestion.CommitAsync).ContinueWith(
+        committed => _self.Tell(new Ingested(committed.Exception?.GetBaseException()), _self), TaskScheduler.Default);
 
     void IStorePort.Fetch(byte[] rowKey) => _fetchers.TryRead(rowKey, rowKey);
 

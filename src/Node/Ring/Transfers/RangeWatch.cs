@@ -37,6 +37,14 @@ internal sealed class RangeWatch
             _isChanged = true;
     }
 
+    /// <summary>Notes that any row with one of these tokens may be about to be written.</summary>
+    public void Note(TokenRange tokens)
+    {
+        if (_isWatching && RowKey.EndOf(tokens.Last).AsSpan().SequenceCompareTo(_from.Span) > 0
+            && (_until.IsEmpty || RowKey.First(tokens.First).AsSpan().SequenceCompareTo(_until.Span) < 0))
+            _isChanged = true;
+    }
+
     /// <summary>True if the range is being watched and nothing was written to it.</summary>
     public bool IsUnchanged(RangeDropRequest request) =>
         _isWatching && !_isChanged && _from.Span.SequenceEqual(request.From.Span) && _until.Span.SequenceEqual(request.Until.Span);

@@ -208,6 +208,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         _keyIndexWorker?.Dispose();
         // Older releases cannot read the notes in the commit log, and would otherwise rebuild their Merkle trees after a rollback.
         foreach (var leaves in isClean ? Leaves : []) leaves.Keep();
+        foreach (var leaves in Leaves) leaves.Close();
         return isClean;
     }
 

@@ -1,0 +1,18 @@
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>Sends a request to the local store that holds its row. Throws only on cancellation.</summary>
+internal delegate Task<ReplicaReply> SendToStore(ReplicaRequest request, long ringEpoch, CancellationToken cancellation);
+
+/// <summary>A store that bulk loads write tables for.</summary>
+/// <param name="Engine">The store.</param>
+/// <param name="Merge">Its merge rules. Loads call only <see cref="RecordMerge.IsOverwrite"/>, which is thread-safe.</param>
+/// <param name="Send">Reaches its <see cref="StoreReplica"/>.</param>
+/// <param name="RingEpoch">Returns the node's current ring epoch.</param>
+internal sealed record IngestionTarget(IStorageEngine Engine, RecordMerge Merge, SendToStore Send, Func<long> RingEpoch)
+{
+    /// <summary>The store's Merkle tree leaves; null if it has none.</summary>
+    public LeafTable? Leaves { get; init; }
+}

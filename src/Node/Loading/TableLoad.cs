@@ -1,0 +1,153 @@
+using System.Runtime.InteropServices;
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>One store's share of a bulk load's chunk, which is ingested as one table.</summary>
+/// <remarks>
+/// <para><b>Outline:</b></para>
+/// <code>
+/// buffer rows until there are enough for a table; if there never are, merge them instead
+/// write the rows whose keys the store lacks; skip identical rows, and merge the others
+/// sync the table
+/// durably mark its blocks of Merkle tree leaves as doubtful                    LeafTable
+/// commit it between two of the store's rounds                                  StoreReplica
+/// merge the rows that concurrent writes have shadowed, and add the others to the leaves
+/// </code>
+/// <para>A crash leaves either no table or the whole table, and its leaves are then recomputed from the rows. The caller has not saved its
+/// progress yet, so it loads the chunk again, which merges any shadowed rows.</para>
+/// </remarks>
+/// <param name="target">The store.</param>
+/// <param name="range">The tokens of the load.</param>
+/// <param name="limits">The table's size limits.</param>
+/// <param name="merges">Receives the rows that must be merged after all.</param>
+internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLimits limits, MergeQueue merges) : IDisposable
+{
+    private readonly long _ringEpoch = target.RingEpoch();
+    private readonly TokenMap<PurgeState> _purgesAtStart = target.Merge.Purges.Current;
+    private readonly List<(byte[] RowKey, byte[] Record, ulong Hash)> _buffered = [];
+
+    /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf.</summary>
+    private readonly List<(int Leaf, ulong Delta)> _leafDeltas = [];
+
+    private IIngestion? _ingestion;
+    private bool _isUnavailable;
+    private byte[]? _firstAddedKey;
+    private TokenRange _tokens;
+    private ulong _purgeNumber = ulong.MaxValue;
+    private int _rows;
+    private long _bytes;
+
+    public bool IsFull => _bytes >= limits.TableBytes || _rows >= limits.TableRows;
+
+    /// <summary>Accepts a row that is not a strong key's; false if the caller must merge it.</summary>
+    public bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
+    {
+        if (_isUnavailable || HashIfPlain(rowKey, record) is not { } hash) return false;
+        var token = RowKey.TokenOf(rowKey);
+        _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
+        _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
+        _bytes += rowKey.Length + record.Length;
+        if (_ingestion is not null) return TryIngest(rowKey, record, hash);
+
+        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash));
+        if (_bytes < limits.MinimumTableBytes) return true;
+        _ingestion = target.Engine.TryBeginIngestion(_buffered[0].RowKey, RowKey.EndOf(range.Last));
+        _isUnavailable = _ingestion is null;
+        DrainBuffer();
+        return true;
+    }
+
+    /// <summary>Ingests the table. The chunk is durable once the merge queue has been flushed too.</summary>
+    /// <exception cref="RepairException">The store rejected the table.</exception>
+    public async Task CommitAsync(CancellationToken cancellation)
+    {
+        DrainBuffer();
+        if (_ingestion is null) return;
+
+        // Commit even an empty table: the skipped rows count as stored, so the store must not have dropped them, or be about to.
+        _ingestion.Finish();
+        cancellation.ThrowIfCancellationRequested();
+        await InstallAsync(_ingestion, cancellation).ConfigureAwait(false);
+
+        // Peers recognize a restored backup by its lower sequence number, which only a logged write advances.
+        if (_firstAddedKey is not null) await SendAsync(new RewriteRequest(_firstAddedKey), cancellation).ConfigureAwait(false);
+    }
+
+    public void Dispose() => _ingestion?.Dispose();
+
+    /// <summary>The record's hash, if a store that lacks the key would store the record as it is; otherwise null.</summary>
+    private ulong? HashIfPlain(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record)
+    {
+        try
+        {
+            return target.Merge.IsOverwrite(RowKey.TokenOf(rowKey), stored: null, record) ? HashOf(rowKey, record) : null;
+        }
+        catch (InvalidDataException)
+        {
+            // The ordinary write path rejects the row and reports why.
+            return null;
+        }
+    }
+
+    private void DrainBuffer()
+    {
+        foreach (var (rowKey, record, hash) in _buffered)
+        {
+            if (_ingestion is null || !TryIngest(rowKey, record, hash)) merges.Add(rowKey, record, _purgeNumber);
+        }
+
+        _buffered.Clear();
+    }
+
+    private bool TryIngest(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong hash)
+    {
+        var outcome = _ingestion!.Add(rowKey, record.Span);
+        if (outcome != IngestionOutcome.Added) return outcome == IngestionOutcome.Unchanged;
+        _firstAddedKey ??= rowKey.ToArray();
+        ToggleInLeaves(rowKey, hash);
+        return true;
+    }
+
+    private async Task InstallAsync(IIngestion ingestion, CancellationToken cancellation)
+    {
+        var leaves = _firstAddedKey is null ? null : target.Leaves;
+        leaves?.Ingesting(_tokens);
+        try
+        {
+            await SendAsync(new IngestRequest(ingestion, _tokens, _purgeNumber, _purgesAtStart), cancellation).ConfigureAwait(false);
+            foreach (var row in ingestion.ReadShadowedRows())
+            {
+                ToggleInLeaves(row.Key.Span, HashOf(row.Key.Span, row.Value));
+                merges.Add(row.Key, row.Value, _purgeNumber);
+            }
+        }
+        catch
+        {
+            // After a timeout, the store may still commit the table. Prevent that before the leaves can be recomputed.
+            ingestion.Dispose();
+            leaves?.IngestionFailed(_tokens);
+            throw;
+        }
+
+        leaves?.Ingested(_tokens, _leafDeltas, _bytes);
+    }
+
+    private async Task SendAsync(ReplicaRequest request, CancellationToken cancellation)
+    {
+        if (await target.Send(request, _ringEpoch, cancellation).ConfigureAwait(false) is ReplicaRefusal refusal)
+            throw new RepairException(refusal);
+    }
+
+    /// <summary>Adds a record's hash to its leaf, or removes it again. A leaf is an XOR of hashes, so both are the same.</summary>
+    private void ToggleInLeaves(ReadOnlySpan<byte> rowKey, ulong hash)
+    {
+        if (target.Leaves?.Shape.LeafOf(RowKey.TokenOf(rowKey)) is not { } leaf) return;
+        if (_leafDeltas.Count > 0 && _leafDeltas[^1].Leaf == leaf) CollectionsMarshal.AsSpan(_leafDeltas)[^1].Delta ^= hash;
+        else _leafDeltas.Add((leaf, hash));
+    }
+
+    private static ulong HashOf(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record) =>
+        RecordHashReader.Hash(record, rowKey[RowKey.TokenBytes..]);
+}
