@@ -13,7 +13,7 @@ public sealed class MovingTests(ITestOutputHelper output)
     [Fact]
     public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
         output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
-        "put", "found", "ring changed", "partition pulled", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
+        "put", "found", "ring changed", "partition pulled", "row ingested", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
         "asked by a newer ring", "read begun again", "promised and seen");
 
     /// <summary>The checker rejects any timeout in a run without faults.</summary>

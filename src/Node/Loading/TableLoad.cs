@@ -53,7 +53,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 
         _buffered.Add((rowKey.ToArray(), record.ToArray(), hash));
         if (_bytes < limits.MinimumTableBytes) return true;
-        _ingestion = target.Engine.TryBeginIngestion(_buffered[0].RowKey, RowKey.EndOf(range.Last));
+        _ingestion = target.TryBegin(_buffered[0].RowKey, RowKey.EndOf(range.Last));
         _isUnavailable = _ingestion is null;
         DrainBuffer();
         return true;

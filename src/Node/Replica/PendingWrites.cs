@@ -82,7 +82,7 @@ internal sealed class PendingWrites
         return TryRemove(rowKey, out var writes) ? writes : [];
     }
 
-    /// <summary>Makes the writes in a range look up their rows again, because the rows may have changed since they were read.</summary>
+    /// <summary>Makes the writes in a range look up their rows again, because the rows that they have read are about to change.</summary>
     public void DiscardFetchedRows(TokenRange tokens)
     {
         _outdated.UnionWith(_parked.Keys.Where(rowKey => tokens.Contains(RowKey.TokenOf(rowKey))));

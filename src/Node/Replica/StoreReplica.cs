@@ -65,7 +65,7 @@ internal sealed class StoreReplica
     private bool _isDrainScheduled;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
-    private (object Caller, ulong Number, TokenRange Tokens)? _ingesting;
+    private (object Caller, ulong Number)? _ingesting;
 
     /// <summary>Creates the replica for one store.</summary>
     /// <param name="port">Sends responses, commits batches and reads from disk.</param>
@@ -186,10 +186,8 @@ internal sealed class StoreReplica
     /// <summary>Called when the in-flight ingestion has completed or failed. A conflict does not affect other writes.</summary>
     public void OnIngested(Exception? failure)
     {
-        var (caller, number, tokens) = _ingesting!.Value;
+        var (caller, number) = _ingesting!.Value;
         _ingesting = null;
-        // A write that read its row before the ingestion would replace the ingested record instead of merging with it.
-        _pending.DiscardFetchedRows(tokens);
         if (failure is null) _port.Respond(caller, new WorkResponse(number, Stored));
         else Reject(caller, number, failure is StorageReadOnlyException ? RefusalReason.ReadOnly : RefusalReason.Changed, failure.Message);
         OnCommitCompleted(null);
@@ -432,8 +430,10 @@ internal sealed class StoreReplica
         }
 
         _watch.Note(ingest.Tokens);
+        // A write that has already read its row would replace the ingested record instead of merging with it.
+        _pending.DiscardFetchedRows(ingest.Tokens);
         _isCommitting = _isExclusive = true;
-        _ingesting = (caller, work.Number, ingest.Tokens);
+        _ingesting = (caller, work.Number);
         _port.Ingest(ingest.Ingestion);
     }
 
@@ -466,6 +466,7 @@ internal sealed class StoreReplica
             }
 
             Invariant.Assert(_current.IsEmpty);
+            _pending.DiscardFetchedRows(new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)));
             _isCommitting = _isExclusive = true;
             _current.ReplyAfterCommit(caller, number, Stored);
             _port.Drop(drop);

@@ -11,6 +11,9 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
     private List<(Action Persist, Action Synced)> _waiting = [];
     private List<(Action Persist, Action Synced)> _syncing = [];
 
+    /// <summary>The ingestions that have begun and are not disposed yet.</summary>
+    private readonly List<SimIngestion> _ingestions = [];
+
     public StorageState State => StorageState.Writable;
 
     public RecoveryReport Recovery => throw new NotSupportedException();
@@ -108,6 +111,14 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
         return dropped.Task;
     }
 
+    /// <summary>Begins an ingestion of records that have the given causal history.</summary>
+    public IIngestion BeginIngestion(DotSet known)
+    {
+        var ingestion = new SimIngestion(node, known, Log, Persist, ended => _ingestions.Remove(ended));
+        _ingestions.Add(ingestion);
+        return ingestion;
+    }
+
     public Task FlushAsync() => throw new NotSupportedException();
 
     public Task DropRangeAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ulong upToSequence) => throw new NotSupportedException();
@@ -133,7 +144,11 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
 
     private void Persist(IEnumerable<KeyValuePair<byte[], Row?>> rows)
     {
-        foreach (var (key, row) in rows) node.Disk.Write(key, row);
+        foreach (var (key, row) in rows)
+        {
+            node.Disk.Write(key, row);
+            foreach (var ingestion in _ingestions) ingestion.OnWritten(key, isDelete: row is null);
+        }
     }
 
     private long SyncTime() => Simulation.Chance.Of(Simulation.Faults.SlowSyncChance)

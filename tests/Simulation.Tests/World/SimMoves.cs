@@ -9,8 +9,8 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 /// <remarks>
 /// A ring is committed instantly; <see cref="RingDecisionTests"/> covers the consensus. Each node adopts it after a delay, or when it
-/// receives a message from a node that has it. New owners stream keys one at a time from the real sources over the network, and retry until
-/// they have them all.
+/// receives a message from a node that has it. New owners stream keys one at a time from the real sources over the network, store them with
+/// the real <see cref="BulkLoad"/>, and retry until they have them all.
 /// </remarks>
 internal sealed class SimMoves
 {
@@ -210,13 +210,51 @@ internal sealed class SimMoves
             {
                 if (step == _step) Ask();
             });
-            var store = new ReplicaStore(Encoding.UTF8.GetBytes(key), row!.Value) { PurgeNumber = purgeNumber };
-            node.Replica.Handle(store, null, row.Known, (reply, _) =>
+            Load(key, row!, purgeNumber, step);
+        }
+
+        private async void Load(string key, Row row, ulong purgeNumber, int step)
+        {
+            // The seeds that expose the other planted bugs are rare, and depend on the timing of the ordinary write path.
+            var ingests = Simulation.Bug == PlantedBug.None && !Simulation.IsScripted && Simulation.Chance.Of(0.8);
+            var token = Simulation.TokenOf(key);
+            try
             {
-                if (step != _step || reply is not ReplicaStored) return;
+                using var load = node.Replica.CreateLoader(new Writer(node, row.Known), row.Known, ingests).Begin(new TokenRange(token, token));
+                load.Add(RowKey.Of(Encoding.UTF8.GetBytes(key)), row.Value, purgeNumber);
+                if (ingests) await PauseAsync(Simulation.Chance.Between(0, 20_000));
+                await load.CommitAsync(default);
+                if (step != _step) return;
                 _after = key;
                 Ask();
-            });
+            }
+            catch (RepairException)
+            {
+                // The pending timer retries.
+                Simulation.Checker.Sight("load rejected");
+            }
+            catch (Exception e)
+            {
+                // An exception that is thrown inside an event ends the run.
+                Simulation.Events.After(0, () => throw new SimulationFault(e.Message, e));
+            }
+        }
+
+        private Task PauseAsync(long microseconds)
+        {
+            var pause = new TaskCompletionSource();
+            node.Later(microseconds, pause.SetResult);
+            return pause.Task;
+        }
+    }
+
+    private sealed class Writer(SimNode node, DotSet known) : IRecordWriter
+    {
+        public Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation)
+        {
+            var response = new TaskCompletionSource<ReplicaReply>();
+            node.Replica.Handle(store, null, known, (reply, _) => response.TrySetResult(reply), ringEpoch);
+            return response.Task;
         }
     }
 

@@ -11,6 +11,7 @@ namespace AkkaKv.Simulation.Tests;
 internal class SimStorage : IStorePort, IStoreObserver
 {
     private readonly StoreReplica _replica;
+    private readonly RecordMerge _merge;
     private readonly List<(Ask Ask, ReplicaReply Reply, DotSet? Known)> _answers = [];
 
     /// <summary>The causal histories of records created since the last commit, and of those in the commit in flight.</summary>
@@ -24,9 +25,9 @@ internal class SimStorage : IStorePort, IStoreObserver
         Hints.Load(Engine);
         Purges = new PurgeTable(bytes => node.Disk.Purges = bytes) { PartitionAround = token => node.Ring.RangeOf(node.Ring.PartitionOf(token)) };
         if (node.Disk.Purges is { } kept) Purges.TakeAll(kept);
-        var merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
+        _merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
         (node.Disk.Keys ??= new SimKeyIndex(node)).Start();
-        _replica = new StoreReplica(this, Engine, merge, node.Time, keepsKeys: true)
+        _replica = new StoreReplica(this, Engine, _merge, node.Time, keepsKeys: true)
         {
             Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
             OnRingApplied = epoch => TakenEpoch = epoch,
@@ -91,6 +92,16 @@ internal class SimStorage : IStorePort, IStoreObserver
             }, ringEpoch);
         }
     }
+
+    /// <summary>Creates the real bulk loader. It ingests even a single row, unless told to use the ordinary write path.</summary>
+    /// <param name="writer">The ordinary write path.</param>
+    /// <param name="known">The causal history of the records to load.</param>
+    /// <param name="ingests">False to merge all rows.</param>
+    public BulkLoader CreateLoader(IRecordWriter writer, DotSet known, bool ingests = true) => new(writer, Purges)
+    {
+        Targets = ingests ? [new IngestionTarget((_, _) => Engine.BeginIngestion(known), _merge, SendAsync, () => Node.Ring.Epoch)] : [],
+        Limits = new LoadLimits { MinimumTableBytes = 0 },
+    };
 
     /// <summary>Shuts down cleanly.</summary>
     public void Close()
@@ -161,7 +172,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     void IStorePort.Commit(WriteBatch batch)
     {
         var made = _made;
-        var rows = SimEngine.RowsOf(batch, key => made.GetValueOrDefault(key));
+        var rows = SimEngine.RowsOf(batch, key => made.TryGetValue(key, out var known) ? known : Node.Disk.RowOf(key)?.Known ?? DotSet.Empty);
         Node.Disk.Keys!.Committing(rows, batch.Note);
         (_committing, _made) = (made, new(RowKeyComparer.Instance));
         Write(rows, () =>
@@ -177,6 +188,8 @@ internal class SimStorage : IStorePort, IStoreObserver
     }
 
     void IStorePort.Drop(RangeDropRequest drop) => throw new NotSupportedException();
+
+    void IStorePort.Ingest(IIngestion ingestion) => ((SimIngestion)ingestion).Commit(failure => Step(() => _replica.OnIngested(failure)));
 
     void IStorePort.Fetch(byte[] rowKey) => AfterReading(() =>
     {
@@ -225,6 +238,13 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     /// <summary>Writes one of the replica's batches.</summary>
     protected virtual void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced) => Engine.Write(rows, synced);
+
+    private Task<ReplicaReply> SendAsync(ReplicaRequest request, long ringEpoch, CancellationToken cancellation)
+    {
+        var response = new TaskCompletionSource<ReplicaReply>();
+        Handle(request, null, DotSet.Empty, (reply, _) => response.TrySetResult(reply), ringEpoch);
+        return response.Task;
+    }
 
     private bool IsWriter(Token token) => Node.Ring.WriteOwnerIdsOf(Node.Ring.PartitionOf(token)).Contains(Node.Id);
 

@@ -3,8 +3,9 @@ using System.Collections.Immutable;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// A seeded sequence of operations (single and concurrent commits, flushes, compactions, range drops, clean restarts) and a model of its
-/// effects. After an interrupted run, the recovered store must equal the model at some batch no older than the last acknowledged one.
+/// A seeded sequence of operations (single and concurrent commits, flushes, compactions, range drops, ingestions, clean restarts) and a
+/// model of its effects. After an interrupted run, the recovered store must equal the model at some batch no older than the last
+/// acknowledged one.
 /// </summary>
 internal sealed class CrashScenario
 {
@@ -17,8 +18,8 @@ internal sealed class CrashScenario
     /// <summary>The rows after each submitted batch, by the sequence number of its last row.</summary>
     private readonly Dictionary<ulong, ImmutableSortedDictionary<string, string>> _states = [];
 
-    /// <summary>A submitted but unacknowledged drop, and the rows before it. A drop has no sequence number of its own.</summary>
-    private (ulong Sequence, ImmutableSortedDictionary<string, string> Rows)? _beforeDrop;
+    /// <summary>A submitted but unacknowledged drop or ingestion, and the rows before it. Neither has a sequence number.</summary>
+    private (ulong Sequence, ImmutableSortedDictionary<string, string> Rows)? _beforeChange;
 
     private ulong _handedIn;
     private ulong _acknowledged;
@@ -39,6 +40,9 @@ internal sealed class CrashScenario
             store = Rows.Open(files, _options);
             for (var step = 0; step < Steps; step++)
             {
+                if (_options.Sharding is not null && _random.Next(4) == 0)
+                    await IngestAsync(store);
+
                 switch (_random.Next(12))
                 {
                     case < 5:
@@ -87,7 +91,7 @@ internal sealed class CrashScenario
         Assert.True(sequence >= _acknowledged, $"{context}: acknowledged up to {_acknowledged}, found up to {sequence}");
         Assert.True(_states.TryGetValue(sequence, out var expected), $"{context}: sequence {sequence} is in the middle of a batch");
 
-        if (_beforeDrop is { } before && before.Sequence == sequence && before.Rows.Count == store.ScanAll().Count)
+        if (_beforeChange is { } before && before.Sequence == sequence && before.Rows.Count == store.ScanAll().Count)
             _states[sequence] = expected = before.Rows;
 
         var rows = expected.Select(row => (row.Key, row.Value));
@@ -119,11 +123,48 @@ internal sealed class CrashScenario
     {
         var (from, until) = (KeyName(_random.Next(Keys)), _random.Next(4) == 0 ? "" : KeyName(_random.Next(Keys)));
         var before = _states[_handedIn];
-        _beforeDrop = (_handedIn, before);
+        _beforeChange = (_handedIn, before);
         _states[_handedIn] = before.RemoveRange(before.Keys.Where(key =>
             string.CompareOrdinal(key, from) >= 0 && (until.Length == 0 || string.CompareOrdinal(key, until) < 0)));
         await store.DropRangeAsync(Rows.Bytes(from), Rows.Bytes(until));
-        _beforeDrop = null;
+        _beforeChange = null;
+    }
+
+    /// <summary>Ingests some keys. Commits and flushes may happen between writing the table and adding it.</summary>
+    private async Task IngestAsync(LsmStore store)
+    {
+        using var ingestion = store.TryBeginIngestion([], []);
+        if (ingestion is null)
+            return;
+
+        var added = new Dictionary<string, string>();
+        foreach (var key in Enumerable.Range(0, Keys).Where(_ => _random.Next(3) == 0).Select(KeyName))
+        {
+            var value = $"ingested {_random.Next()}";
+            if (ingestion.Add(Rows.Bytes(key), Rows.Bytes(value)) == IngestionOutcome.Added)
+                added.Add(key, value);
+        }
+
+        Assert.DoesNotContain(added.Keys, _states[_handedIn].ContainsKey);
+        ingestion.Finish();
+        if (_random.Next(2) == 0)
+            await CommitAsync(store, batches: 1);
+        if (_random.Next(4) == 0)
+            await store.FlushAsync();
+
+        var before = _states[_handedIn];
+        _beforeChange = (_handedIn, before);
+        _states[_handedIn] = before.AddRange(added.Where(row => !before.ContainsKey(row.Key)));
+        try
+        {
+            await ingestion.CommitAsync();
+        }
+        catch (IngestionConflictException)
+        {
+            _states[_handedIn] = before;
+        }
+
+        _beforeChange = null;
     }
 
     private (ulong Sequence, Task<ulong> Task) HandIn(LsmStore store)

@@ -4,8 +4,8 @@ using AkkaKv.Testing;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// A seeded sequence of writes, flushes, restarts, snapshots and reads of every kind. Each result is compared with a model and recorded, so
-/// that two runs of one seed can also be compared.
+/// A seeded sequence of writes, ingestions, flushes, restarts, snapshots and reads of every kind. Each result is compared with a model
+/// and recorded, so that two runs of one seed can also be compared.
 /// </summary>
 internal sealed class ReadScenario
 {
@@ -49,6 +49,9 @@ internal sealed class ReadScenario
     {
         switch (_random.Next(20))
         {
+            case 0:
+                await InsertMissingAsync();
+                break;
             case < 8:
                 await CommitAsync();
                 break;
@@ -97,6 +100,30 @@ internal sealed class ReadScenario
         }
 
         await _store.CommitAsync(batch);
+    }
+
+    /// <summary>Inserts the keys that do not exist: by ingestion where the store allows it, and otherwise by a commit.</summary>
+    private async Task InsertMissingAsync()
+    {
+        var rows = Enumerable.Range(0, 20).Select(_ => KeyName()).Distinct().Order(StringComparer.Ordinal)
+            .Select(key => (Key: key, Value: $"ingested {_random.Next()}")).ToList();
+        var batch = new WriteBatch();
+        using var ingestion = _store.TryBeginIngestion([], []);
+        foreach (var (key, value) in rows)
+        {
+            var isAdded = ingestion?.Add(Rows.Bytes(key), Rows.Bytes(value)) == IngestionOutcome.Added;
+            Assert.False(isAdded && _rows.ContainsKey(key), $"{key} exists but was added with {_options}");
+            if (!isAdded && !_rows.ContainsKey(key))
+                batch.Put(key, value);
+        }
+
+        // This snapshot must never show the ingested rows.
+        TakeSnapshot();
+        if (batch.Count > 0)
+            await _store.CommitAsync(batch);
+        ingestion?.Finish();
+        await (ingestion?.CommitAsync() ?? Task.CompletedTask);
+        _rows = _rows.AddRange(rows.Where(row => !_rows.ContainsKey(row.Key)).Select(row => KeyValuePair.Create(row.Key, row.Value)));
     }
 
     private async Task DropRangeAsync()

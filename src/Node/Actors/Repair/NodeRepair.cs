@@ -80,7 +80,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _replicaClient.SettleStoresAsync(cancellation);
 
     private IngestionTarget IngestionTargetOf(NodeDisk disk, int store) => new(
-        disk.Stores[store],
+        disk.Stores[store].TryBeginIngestion,
         new RecordMerge(_node.Self, disk.Directory.Epochs.OfStore(store, _node.PartitionAround), _node.Clock)
         {
             Purges = disk.Directory.Purges,

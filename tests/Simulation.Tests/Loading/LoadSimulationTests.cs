@@ -1,0 +1,20 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary><c>AKKAKV_LOAD_SEEDS=n</c> runs n seeds; <c>AKKAKV_LOAD_SEED=n</c> runs only seed n and prints its trace.</summary>
+public sealed class LoadSimulationTests(ITestOutputHelper output)
+{
+    private const int DefaultSeeds = 100;
+
+    public static TheoryData<string> Bugs => [.. Enum.GetNames<LoadBug>().Where(bug => bug != nameof(LoadBug.None))];
+
+    [Fact]
+    public void Bulk_load_should_lose_and_invent_nothing() => Seeds.Run(
+        output, "AKKAKV_LOAD_SEED", DefaultSeeds, (seed, trace) => LoadRun.Run(seed, trace: trace),
+        "chunk committed", "chunk rejected: StalePurge", "range dropped", "crash");
+
+    [Theory]
+    [MemberData(nameof(Bugs))]
+    public void Checker_should_find(string bug) => Seeds.Find(output, bug, (1, 2_000), seed => LoadRun.Run(seed, Enum.Parse<LoadBug>(bug)));
+}
