@@ -85,7 +85,13 @@ internal sealed class Manifest : IDisposable
         if (finished.Count > 0)
         {
             State.Apply(new VersionEdit { RemovedDrops = finished });
-            edit = edit with { RemovedDrops = finished };
+
+            // Replay applies removals first, so it would restore a drop that the same edit adds, and that drop would hide ingested rows.
+            edit = edit with
+            {
+                AddedDrops = [.. edit.AddedDrops.Where(drop => !finished.Contains(drop.Number))],
+                RemovedDrops = finished,
+            };
         }
 
         _writer.Add(LogRecordKind.Edit, edit.Encode());

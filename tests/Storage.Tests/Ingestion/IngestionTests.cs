@@ -110,6 +110,17 @@ public sealed class IngestionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Drop_that_was_obsolete_at_once_should_not_hide_ingested_rows_after_recovery()
+    {
+        await _store.DropRangeAsync(default, default);
+        using var ingestion = Prepare("a");
+        await ingestion.CommitAsync();
+
+        await using var recovered = Rows.Open(_files.AfterCrash(), Options);
+        Assert.Equal("ingested", recovered.Get("a"));
+    }
+
+    [Fact]
     public async Task View_from_before_an_ingestion_should_not_show_later_writes()
     {
         var lease = _store.Versions.LeaseView();
