@@ -30,6 +30,9 @@ internal sealed record LoadLimits
     /// <summary>A chunk is also full when one store's share has this many rows, because each takes memory until the commit.</summary>
     public int TableRows { get; init; } = 250_000;
 
+    /// <summary>The same limit for the size of its keys, which wait in memory for the key index.</summary>
+    public long KeyBytes { get; init; } = 4 << 20;
+
     /// <summary>A chunk is also full when the rows that wait in memory for the ordinary write path reach this size.</summary>
     public long MergeBytes { get; init; } = 4 << 20;
 }

@@ -18,4 +18,7 @@ internal sealed record IngestionTarget(TryBeginIngestion TryBegin, RecordMerge M
 {
     /// <summary>The store's Merkle tree leaves; null if it has none.</summary>
     public LeafTable? Leaves { get; init; }
+
+    /// <summary>The store's key index; null if it has none.</summary>
+    public KeyIndex? Keys { get; init; }
 }

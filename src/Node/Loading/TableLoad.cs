@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 /// buffer rows until there are enough for a table; if there never are, merge them instead
 /// write the rows whose keys the store lacks; skip identical rows, and merge the others
 /// sync the table
+/// durably add its keys to the key index                                        KeyIndex
 /// durably mark its blocks of Merkle tree leaves as doubtful                    LeafTable
 /// commit it between two of the store's rounds                                  StoreReplica
 /// merge the rows that concurrent writes have shadowed, and add the others to the leaves
@@ -31,6 +32,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf.</summary>
     private readonly List<(int Leaf, ulong Delta)> _leafDeltas = [];
 
+    private readonly BulkKeys _keys = new();
     private IIngestion? _ingestion;
     private bool _isUnavailable;
     private byte[]? _firstAddedKey;
@@ -39,7 +41,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     private int _rows;
     private long _bytes;
 
-    public bool IsFull => _bytes >= limits.TableBytes || _rows >= limits.TableRows;
+    public bool IsFull => _bytes >= limits.TableBytes || _rows >= limits.TableRows || _keys.ByteSize >= limits.KeyBytes;
 
     /// <summary>Accepts a row that is not a strong key's; false if the caller must merge it.</summary>
     public bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
@@ -69,7 +71,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
         // Commit even an empty table: the skipped rows count as stored, so the store must not have dropped them, or be about to.
         _ingestion.Finish();
         cancellation.ThrowIfCancellationRequested();
-        await InstallAsync(_ingestion, cancellation).ConfigureAwait(false);
+        using (target.Keys?.AddBulk(_keys)) await InstallAsync(_ingestion, cancellation).ConfigureAwait(false);
 
         // Peers recognize a restored backup by its lower sequence number, which only a logged write advances.
         if (_firstAddedKey is not null) await SendAsync(new RewriteRequest(_firstAddedKey), cancellation).ConfigureAwait(false);
@@ -106,6 +108,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
         var outcome = _ingestion!.Add(rowKey, record.Span);
         if (outcome != IngestionOutcome.Added) return outcome == IngestionOutcome.Unchanged;
         _firstAddedKey ??= rowKey.ToArray();
+        _keys.Add(rowKey, record);
         ToggleInLeaves(rowKey, hash);
         return true;
     }

@@ -34,7 +34,7 @@ public sealed class BulkLoadTests : IDisposable
         var leafWrites = CountLeafFileWrites();
         var before = _files.UsedBytes;
         var chunk = Load(new LoadLimits(), keys, key => records[key]);
-        Assert.InRange(_files.UsedBytes - before, 2_000_000, 1.1 * chunk.Bytes);
+        Assert.InRange(_files.UsedBytes - before, 2_000_000, 1.15 * chunk.Bytes);
         Assert.Equal((1, 1ul, 0, 0), (Tables, _process.Store.SyncedSequence, _process.Leaves.DoubtfulBlocks, leafWrites()));
 
         Load(new LoadLimits(), keys, key => records[key]);

@@ -20,6 +20,9 @@ internal enum LoadBug
     /// <summary>The list of changed Merkle tree blocks does not survive a crash.</summary>
     DoubtsForgotten,
 
+    /// <summary>The keys of an ingested table are not added to the key index.</summary>
+    KeysNotIndexed,
+
     /// <summary>A table is committed although a purge has started since its rows were read.</summary>
     PurgeNumberIgnored,
 

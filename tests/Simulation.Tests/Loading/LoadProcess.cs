@@ -4,7 +4,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One process of a node that receives a partition: the real storage engine, Merkle tree leaves, <see cref="StoreReplica"/> and
+/// One process of a node that receives a partition: the real storage engine, Merkle tree leaves, key index, <see cref="StoreReplica"/> and
 /// <see cref="BulkLoader"/>. Every asynchronous step is an event, and the caller chooses their order.
 /// </summary>
 internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
@@ -33,9 +33,12 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
     {
         _bug = bug;
         Leaves = new LeafTable(files, Directory, Shape);
-        Store = LsmStore.Open(Directory, Options with { NoteKeeper = Leaves }, files);
+        var indexOptions = LsmKeyIndexStore.OptionsFrom(Options, Directory, Options.MemtableLimitBytes);
+        Index = new KeyIndex(new LsmKeyIndexStore(files, LsmKeyIndexStore.DirectoryOf(Directory), indexOptions, TimeProvider.System), storeId: 1);
+        Store = LsmStore.Open(Directory, Options with { NoteKeeper = new StoreNotes(Leaves, Index) }, files);
+        Index.Start(Store.TakeSnapshot);
         _merge = new RecordMerge(Self, new WholeEpoch(1, () => 1), new HybridLogicalClock(TimeProvider.System)) { Purges = purges };
-        _replica = new StoreReplica(this, Store, _merge, TimeProvider.System, keepsLeaves: true);
+        _replica = new StoreReplica(this, Store, _merge, TimeProvider.System, keepsLeaves: true, keepsKeys: true);
     }
 
     public static ReplicaId Self { get; } = new(1);
@@ -46,6 +49,8 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
 
     public LeafTable Leaves { get; }
 
+    public KeyIndex Index { get; }
+
     /// <summary>Called just before a range is dropped.</summary>
     public Action<RangeDropRequest> OnDropping { get; set; } = _ => { };
 
@@ -53,7 +58,14 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
 
     public BulkLoader CreateLoader(LoadLimits limits) => new(this, _merge.Purges)
     {
-        Targets = [new IngestionTarget(BeginIngestion, _merge, SendToStoreAsync, () => 0) { Leaves = Leaves }],
+        Targets =
+        [
+            new IngestionTarget(BeginIngestion, _merge, SendToStoreAsync, () => 0)
+            {
+                Leaves = Leaves,
+                Keys = _bug == LoadBug.KeysNotIndexed ? null : Index,
+            },
+        ],
         Limits = limits,
     };
 
@@ -96,6 +108,7 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
     public void Dispose()
     {
         Store.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        Index.Dispose();
         Leaves.Close();
     }
 
@@ -126,6 +139,8 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) => throw new NotSupportedException();
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => throw new NotSupportedException();
+
+    void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) => throw new NotSupportedException();
 
     void IStorePort.Report(string what, Exception failure) => throw new SimulationFault(what, failure);
 

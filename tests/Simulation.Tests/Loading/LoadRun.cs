@@ -15,6 +15,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <item>A purged version that the store lacked when the purge's barrier passed never appears.</item>
 /// <item>The purge number is at least that of every committed chunk.</item>
 /// <item>Every Merkle tree leaf matches the rows, unless its block is doubtful. Without faults, no block is.</item>
+/// <item>The key index lists every record.</item>
 /// <item>A snapshot never changes.</item>
 /// </list>
 /// A seed fixes the order of all events, but background compactions can shift the I/O call at which the power fails.
@@ -121,6 +122,7 @@ internal sealed class LoadRun
         else if (_chance.Of(0.02)) (_chance.Of(0.7) ? _process.Store.FlushAsync() : _process.Store.CompactAsync()).GetAwaiter().GetResult();
         else if (_chance.Of(0.02)) HoldSnapshot();
         else if (_chance.Of(0.03)) CheckLeaves();
+        else if (_chance.Of(0.03)) _process.Index.Maintain();
         else Advance();
     }
 
@@ -266,9 +268,12 @@ internal sealed class LoadRun
     private void Verify()
     {
         var expected = new ulong[LoadProcess.Shape.Leaves];
+        var indexed = _process.Index.Read(new ReplicaKeyScan(default, default, ReplicaKeyScan.MaximumKeys, ReplicaKeyScan.MaximumBytes));
         for (var key = 0; key < KeyCount; key++)
         {
             var record = Read(key);
+            if (record is not null && indexed is { } page && !page.Keys.Any(listed => listed.Span.SequenceEqual(RowKey.KeyOf(Keys[key]).Span)))
+                throw new SimulationFault($"The key index omits key {key}.");
             foreach (var dot in _required[key].Where(dot => record?.Vector.Covers(dot) != true))
                 throw new SimulationFault($"Key {key} has lost version {dot}: {record}.");
             if (_mustStayPurged.Contains(key) && record?.Vector.Covers(SourceDot) == true)

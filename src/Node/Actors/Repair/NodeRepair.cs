@@ -89,6 +89,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         () => _node.Ring?.Epoch ?? 0)
     {
         Leaves = disk.Leaves.ElementAtOrDefault(store),
+        Keys = disk.KeyIndexes[store],
     };
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
