@@ -18,7 +18,7 @@ internal sealed class IdleCluster : ServerGroup
 
     public IReadOnlyList<int> ProcessIds => _processIds;
 
-    /// <summary>Starts the nodes, and waits until each of them reports all members as up.</summary>
+    /// <summary>Starts the nodes, and waits until each of them serves.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="folder">The parent of the nodes' directories.</param>
     /// <param name="program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable.</param>
@@ -30,7 +30,6 @@ internal sealed class IdleCluster : ServerGroup
         {
             var processes = Enumerable.Range(0, nodes).Select(node => cluster.StartNode(node, folder, program)).ToList();
             for (var node = 0; node < nodes; node++) await processes[node].WaitForLineAsync($"n{node + 1} serves", 2 * StartLimit, stop);
-            await cluster.WaitAsync(() => cluster.AreAllUpAsync(stop), "all members to be up", stop);
         });
         return cluster;
     }
@@ -45,7 +44,8 @@ internal sealed class IdleCluster : ServerGroup
             : lines.Sum(line => double.Parse(line[(line.LastIndexOf('}') + 1)..].Split(' ')[1], CultureInfo.InvariantCulture));
     }
 
-    private async Task<bool> AreAllUpAsync(CancellationToken stop) => (await GetAllAsync("cluster/status", stop)).All(text =>
+    /// <summary>True if every node reports all members as up.</summary>
+    public async Task<bool> AreAllUpAsync(CancellationToken stop) => (await GetAllAsync("cluster/status", stop)).All(text =>
     {
         using var status = JsonDocument.Parse(text);
         var members = status.RootElement.GetProperty("members").EnumerateArray();

@@ -8,7 +8,7 @@ internal sealed record IdleOptions
     public const string Usage = """
         idle [--nodes N,M] [--settle N] [--seconds N] [--rounds N] [--release PATH] [--json FILE] [--directory DIR]
           --nodes      Comma-separated cluster sizes, each at least 3; the others are compared with the first (default 3,12)
-          --settle     Seconds to wait after all members are up, before measuring (default 120)
+          --settle     Seconds to wait after all nodes have started, before measuring (default 120)
           --seconds    Measurement time (default 60)
           --rounds     Number of rounds; each cluster runs once per round (default 1)
           --release    Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv)
@@ -39,7 +39,7 @@ internal sealed record IdleOptions
             options = args[at] switch
             {
                 "--nodes" => options with { Sizes = [.. Next().Split(',').Select(size => Number(size, 3)).Distinct()] },
-                "--settle" => options with { SettleSeconds = Number(Next(), 0) },
+                "--settle" => options with { SettleSeconds = Number(Next(), 1) },
                 "--seconds" => options with { Seconds = Number(Next(), 1) },
                 "--rounds" => options with { Rounds = Number(Next(), 1) },
                 "--release" => options with { ReleaseProgram = ExistingFile(Next()) },

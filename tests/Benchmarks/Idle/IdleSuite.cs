@@ -6,6 +6,7 @@ namespace AkkaKv.Benchmarks;
 internal static class IdleSuite
 {
     private const string Heartbeats = "akkakv_heartbeat_sent";
+    private const string VerdictChanges = "akkakv_liveness_changes";
 
     public static async Task<int> RunAsync(IdleOptions options)
     {
@@ -32,7 +33,8 @@ internal static class IdleSuite
                 foreach (var nodes in options.Sizes)
                 {
                     await Console.Error.WriteLineAsync($"Round {round}: {name}, {nodes} nodes");
-                    var figures = await MeasureAsync(nodes, program, options, stop.Token);
+                    var (figures, wasStable) = await MeasureAsync(nodes, program, options, stop.Token);
+                    if (!wasStable) report.AddFailure(SizeTable(nodes), name, "idle", "members were suspected; the machine may be overloaded");
                     foreach (var figure in figures) report.Add(SizeTable(nodes), name, figure);
                     foreach (var (figure, first) in figures.Zip(baseline ?? []))
                         report.Add(GrowthTable(nodes), name, figure with { Value = figure.Value / first.Value, Unit = "times" });
@@ -43,27 +45,27 @@ internal static class IdleSuite
 
         report.Print(Console.Out);
         if (options.JsonFile is { } file) report.WriteJson(file);
-        return 0;
+        return report.HasFailures ? 1 : 0;
 
         static string SizeTable(int nodes) => $"{nodes} idle nodes";
         string GrowthTable(int nodes) => $"{nodes} nodes / {options.Sizes[0]} nodes";
     }
 
-    private static async Task<List<Figure>> MeasureAsync(int nodes, string program, IdleOptions options, CancellationToken stop)
+    private static async Task<(List<Figure> Figures, bool WasStable)> MeasureAsync(
+        int nodes, string program, IdleOptions options, CancellationToken stop)
     {
         var folder = Directory.CreateDirectory(Path.Combine(options.Directory, $"akkakv-idle-{Guid.NewGuid():N}"));
         try
         {
             await using var cluster = await IdleCluster.StartAsync(nodes, folder.FullName, program, stop);
-            // The first scrape compiles the exporter, which must not count as idle CPU time.
-            await cluster.CounterAsync(Heartbeats, stop);
-            await Task.Delay(TimeSpan.FromSeconds(options.SettleSeconds), stop);
+            await PassAsync(options.SettleSeconds, stop);
 
+            var changesBefore = await cluster.CounterAsync(VerdictChanges, stop);
             var heartbeatsBefore = await cluster.CounterAsync(Heartbeats, stop);
             var sinceScrape = Stopwatch.StartNew();
             var socketsBefore = await SocketCounters.ReadAsync(cluster.ProcessIds, stop);
             var (cpuBefore, elapsed) = (cluster.CpuSeconds, Stopwatch.StartNew());
-            await Task.Delay(TimeSpan.FromSeconds(options.Seconds), stop);
+            await PassAsync(options.Seconds, stop);
             cluster.CheckAlive();
             var (cpu, nodeSeconds) = (cluster.CpuSeconds - cpuBefore, nodes * elapsed.Elapsed.TotalSeconds);
             var sockets = await SocketCounters.ReadAsync(cluster.ProcessIds, stop);
@@ -78,11 +80,17 @@ internal static class IdleSuite
 
             if (heartbeats is { } sent)
                 figures.Add(new("heartbeats sent", sent / nodes / sinceScrape.Elapsed.TotalSeconds, "1/s", MoreIsBetter: false));
-            return figures;
+            return (figures, await cluster.CounterAsync(VerdictChanges, stop) == changesBefore && await cluster.AreAllUpAsync(stop));
         }
         finally
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    private static async Task PassAsync(int seconds, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(seconds));
+        await timer.WaitForNextTickAsync(stop);
     }
 }
