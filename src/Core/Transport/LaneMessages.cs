@@ -57,7 +57,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// </summary>
     public string Credentials { get; init; } = "";
 
-    /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of the session's frames.</summary>
+    /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of lane frames.</summary>
     internal bool OpensStream { get; init; }
 }
 

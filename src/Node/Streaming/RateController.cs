@@ -91,7 +91,7 @@ internal sealed class RateController
             for (var bucket = 0; bucket < _counts.Length; bucket++) _counts[bucket] = (_counts[bucket] * Decay) + counts[bucket];
         }
 
-        /// <summary>The share of requests that were much slower than the baseline's 99th percentile; null if there is too little data.</summary>
+        /// <summary>The share of requests that were much slower than the baseline's 99th percentile; null if unknown.</summary>
         public double? SlowShare(long[] counts)
         {
             var (known, total) = (_counts.Sum(), counts.Sum());

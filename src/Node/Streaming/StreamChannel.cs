@@ -21,7 +21,7 @@ internal enum FrameKind : byte
 }
 
 /// <summary>Sends and receives checksummed frames on a connection. src/Core/README.md describes the format.</summary>
-/// <remarks>Only one operation may run at a time, and each overwrites the previous frame. Any exception makes the channel unusable.</remarks>
+/// <remarks>Only one operation may run at a time, and each overwrites the previous frame. An I/O error ends the channel.</remarks>
 /// <param name="connection">The connection, which the channel closes.</param>
 internal sealed class StreamChannel(Stream connection) : IDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class StreamChannel(Stream connection) : IDisposable
     private byte[] _buffer = new byte[256];
     private int _length;
 
-    /// <summary>The number of frames so far, in both directions. It seeds the checksum, which therefore also detects a lost frame.</summary>
+    /// <summary>The number of frames so far, in both directions. It seeds the checksum, which thus detects a lost frame.</summary>
     private long _frames;
 
     /// <summary>Returns the buffer for the body of the frame that <see cref="SendAsync"/> sends next.</summary>

@@ -30,7 +30,8 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
         ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (!sessions.Outbound.TryGetValue(source, out var route)) throw Failure(RefusalReason.Unreachable, "the lane is not open");
-        var channel = TakeIdle(route) ?? await RunAsync(token => OpenAsync(route, token), ConnectTimeout, cancellation).ConfigureAwait(false);
+        var channel = TakeIdle(route)
+            ?? await RunAsync(token => OpenAsync(route, token), ConnectTimeout, cancellation).ConfigureAwait(false);
         var isEnd = false;
         try
         {

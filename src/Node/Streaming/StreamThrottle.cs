@@ -1,8 +1,8 @@
 namespace AkkaKv.Node;
 
-/// <summary>Limits all of a node's incoming and outgoing streams to the rate that a <see cref="RateController"/> chooses. Thread-safe.</summary>
+/// <summary>Limits a node's incoming and outgoing streams to the rate that a <see cref="RateController"/> chooses. Thread-safe.</summary>
 /// <remarks>
-/// <para>The source and the receiver each throttle a stream according to their own clients' latency, so the busier one sets its rate.</para>
+/// <para>The source and the receiver each throttle a stream by their own clients' latency, so the busier one sets its rate.</para>
 /// <para>The workload can change during a long move, so the baseline must be measured again. Busy nodes pause their streams at the start of
 /// every minute. They use the wall clock, so that they all pause together without exchanging messages.</para>
 /// </remarks>

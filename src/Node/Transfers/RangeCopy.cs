@@ -22,7 +22,7 @@ internal sealed class RangeCopy(
     /// <summary>The size of the frames to request.</summary>
     public int FrameBytes { get; init; } = RowStreamRequest.MaximumFrameBytes;
 
-    /// <summary>Streams rows from a source and stores them in chunks. If the source fails, the rows received so far are stored too.</summary>
+    /// <summary>Streams rows from a source and stores them in chunks. If the source fails, the rows received so far are kept.</summary>
     /// <param name="source">The source.</param>
     /// <param name="request">The rows to read.</param>
     /// <param name="store">The only store to load; null for all.</param>

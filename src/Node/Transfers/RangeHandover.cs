@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Hands off a partition that this node no longer owns: sends every owner its missing records, then drops the rows unless the partition was
-/// written to in the meantime. The owners normally have nearly all records already, so it compares Merkle trees instead of reading the rows.
+/// written to in the meantime. The owners normally have nearly all records already, so Merkle trees are compared first.
 /// </summary>
 /// <param name="exchange">Compares this node with the owners.</param>
 /// <param name="queryStores">Sends a request to every store of this node.</param>

@@ -210,6 +210,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         /// <summary>The last durable row key from each owner.</summary>
         public Dictionary<ReplicaId, ReadOnlyMemory<byte>> Cursors { get; } = [];
 
-        public bool IsOf(LostPart other) => part.From.Span.SequenceEqual(other.From.Span) && part.Until.Span.SequenceEqual(other.Until.Span);
+        public bool IsOf(LostPart other) =>
+            part.From.Span.SequenceEqual(other.From.Span) && part.Until.Span.SequenceEqual(other.Until.Span);
     }
 }
