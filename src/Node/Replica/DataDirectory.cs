@@ -91,8 +91,9 @@ internal sealed class DataDirectory : IDisposable
     /// <param name="path">The directory.</param>
     /// <param name="name">The node's name.</param>
     /// <param name="minimumStores">The minimum number of stores for a new directory.</param>
+    /// <param name="storeLimit">A new directory gets a store for every four CPUs, up to this number. The minimum takes precedence.</param>
     /// <exception cref="NodeStartException">The directory belongs to another node, or is in use, corrupt or not writable.</exception>
-    public static DataDirectory Open(IFileSystem files, string path, string name, int minimumStores = 1)
+    public static DataDirectory Open(IFileSystem files, string path, string name, int minimumStores = 1, int storeLimit = MemorySettings.MaximumStores)
     {
         IDisposable? directoryLock = null;
         try
@@ -109,7 +110,7 @@ internal sealed class DataDirectory : IDisposable
                     "Restore the identity file, or move the directory aside and start the node with an empty one.");
             }
 
-            var identity = known ?? NewIdentity(name, minimumStores);
+            var identity = known ?? NewIdentity(name, minimumStores, storeLimit);
             if (identity.Name != name)
             {
                 throw new NodeStartException(
@@ -131,7 +132,7 @@ internal sealed class DataDirectory : IDisposable
             {
                 directory.Retire(corruption);
                 directoryLock.Dispose();
-                return Open(files, path, name, minimumStores);
+                return Open(files, path, name, minimumStores, storeLimit);
             }
 
             return directory;
@@ -306,12 +307,12 @@ internal sealed class DataDirectory : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
 
-    private static Wire.NodeIdentity NewIdentity(string name, int minimumStores) => new()
+    private static Wire.NodeIdentity NewIdentity(string name, int minimumStores, int storeLimit) => new()
     {
         Name = name,
         Replica = ReplicaId.Draw().Value,
         Epoch = 1,
-        Stores = BitOperations.RoundUpToPowerOf2((uint)Math.Max(Math.Clamp(Environment.ProcessorCount / 4, 1, 8), minimumStores)),
+        Stores = BitOperations.RoundUpToPowerOf2((uint)Math.Max(Math.Clamp(Environment.ProcessorCount / 4, 1, storeLimit), minimumStores)),
     };
 
     /// <summary>Allocates an unused dot epoch. Durable on return.</summary>

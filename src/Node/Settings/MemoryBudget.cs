@@ -5,19 +5,18 @@ namespace AkkaKv.Node;
 /// <summary>Divides a node's memory among its consumers. None of the parts depends on the amount of data.</summary>
 /// <remarks>
 /// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
-/// memtables increase write amplification, while the OS page cache makes up for a smaller cache. The cache gets what remains.
+/// memtables increase write amplification, while the OS page cache makes up for a smaller cache. If that is not enough for three memtables
+/// per store, the budget gives up the third before it makes them smaller. The cache gets what remains.
 /// </remarks>
 internal sealed record MemoryBudget
 {
     /// <summary>The code, the JIT compiler's data and the thread stacks of a node under load.</summary>
-    public const long RuntimeBytes = 112 * MiB;
+    public const long RuntimeBytes = 144 * MiB;
 
     private const long MiB = 1 << 20;
+    private const long FullMemtableBytes = 64 * MiB;
     private const long MinimumCacheBytes = 8 * MiB;
     private const int OpenFileLimit = 16_384;
-
-    /// <summary>The active memtable and those that may be waiting to be flushed.</summary>
-    private static readonly int MemtablesPerStore = 1 + new StorageOptions().ImmutableMemtableLimit;
 
     /// <param name="settings">The total and the overrides.</param>
     /// <param name="repair">Determines the size of the Merkle trees.</param>
@@ -25,15 +24,16 @@ internal sealed record MemoryBudget
     public MemoryBudget(MemorySettings settings, RepairSettings repair, int stores)
     {
         Settings = settings;
-        HeapBytes = Math.Clamp(TotalBytes / 8, 48 * MiB, 2048 * MiB);
+        HeapBytes = Math.Min((32 * MiB) + (TotalBytes / 8), 2048 * MiB);
 
         // Each store copies its leaves to save them.
         LeafBytes = repair.IsEnabled ? (2L * sizeof(ulong) * stores) << repair.LeafBits : 0;
         var storage = TotalBytes - RuntimeBytes - HeapBytes - LeafBytes;
-        var memtables = MemtablesPerStore * stores;
-        MemtableBytes = settings.MemtableBytes ?? (int)Math.Clamp((storage * 2 / 3 / memtables) & -MiB, 4 * MiB, 64 * MiB);
+        var perStore = storage * 2 / 3 / stores;
+        MemtablesPerStore = perStore >= 3 * (settings.MemtableBytes ?? FullMemtableBytes) ? 3 : 2;
+        MemtableBytes = settings.MemtableBytes ?? (int)Math.Clamp((perStore / MemtablesPerStore) & -MiB, 4 * MiB, FullMemtableBytes);
         KeyIndexMemtableBytes = (int)Math.Min(Math.Clamp(TotalBytes / 128 / stores, MiB, 16 * MiB), MemtableBytes / 4);
-        AllMemtableBytes = (long)memtables * (MemtableBytes + KeyIndexMemtableBytes);
+        AllMemtableBytes = (long)stores * MemtablesPerStore * (MemtableBytes + KeyIndexMemtableBytes);
 
         var rest = Math.Max(storage - AllMemtableBytes, MinimumCacheBytes);
         CacheBytes = settings.DataBlockBytes is { } blocks ? Math.Max(rest, blocks + Math.Max(rest / 8, MinimumCacheBytes)) : rest;
@@ -47,6 +47,9 @@ internal sealed record MemoryBudget
     public long HeapBytes { get; }
 
     public long LeafBytes { get; }
+
+    /// <summary>The active memtable and those that may wait to be flushed. With only two, each flush slows fast writers.</summary>
+    public int MemtablesPerStore { get; }
 
     /// <summary>The size at which a store's memtable is flushed.</summary>
     public int MemtableBytes { get; }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 
 namespace AkkaKv.Node;
 
@@ -11,8 +12,12 @@ internal sealed record MemorySettings(long TotalBytes, int? MemtableBytes = null
 {
     public const string Key = "akkakv.memory";
     public const long MinimumBytes = 256L << 20;
+    public const int MaximumStores = 8;
 
     private const long MaximumBytes = 1L << 44;
+
+    /// <summary>The most stores that a new data directory should get: a power of two that leaves each its full memtable size.</summary>
+    public int StoreLimit => 1 << BitOperations.Log2((ulong)Math.Clamp(TotalBytes / (512 << 20), 1, MaximumStores));
 
     /// <summary>The container's memory limit, or else the machine's RAM.</summary>
     public static long AvailableBytes

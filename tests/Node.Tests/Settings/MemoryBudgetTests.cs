@@ -15,7 +15,7 @@ public sealed class MemoryBudgetTests
     [Theory]
     [InlineData("256MiB", 1)]
     [InlineData("512MB", 1)]
-    [InlineData("512MiB", 8)]
+    [InlineData("1GiB", 8)]
     [InlineData("4GiB", 16)]
     [InlineData("1TiB", 8)]
     public void Parts_should_add_up_to_the_budget(string total, int stores)
@@ -27,10 +27,27 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
+    [InlineData("4GiB", 8, 3, 64)]
+    [InlineData("1GiB", 1, 3, 64)]
+    [InlineData("512MB", 1, 2, 64)]
+    [InlineData("512MiB", 2, 2, 40)]
+    public void Memtables_should_become_fewer_before_they_become_smaller(string total, int stores, int count, long size)
+    {
+        var budget = Budget($"memory = {total}", stores);
+
+        Assert.Equal((count, size * MiB), (budget.MemtablesPerStore, budget.MemtableBytes));
+    }
+
+    [Theory]
     [InlineData("512MB", 1)]
-    [InlineData("4GiB", 8)]
-    public void Memtables_should_have_their_full_size_where_the_budget_allows(string total, int stores) =>
-        Assert.Equal(64 * MiB, Budget($"memory = {total}", stores).MemtableBytes);
+    [InlineData("1GiB", 2)]
+    [InlineData("3GiB", 4)]
+    [InlineData("1TiB", 8)]
+    public void New_directory_should_get_only_as_many_stores_as_have_full_memtables(string total, int limit)
+    {
+        Assert.Equal(limit, Settings($"memory = {total}").Memory.StoreLimit);
+        Assert.Equal(64 * MiB, Budget($"memory = {total}", limit).MemtableBytes);
+    }
 
     [Fact]
     public void Percentage_should_be_of_the_available_memory()

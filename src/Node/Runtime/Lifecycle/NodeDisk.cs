@@ -116,6 +116,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         var options = new StorageOptions
         {
             MemtableLimitBytes = budget.MemtableBytes,
+            ImmutableMemtableLimit = budget.MemtablesPerStore - 1,
             BlockBytes = settings.BlockBytes,
             Cache = cache,
             LastLevelCompression = settings.LastLevelCompression,

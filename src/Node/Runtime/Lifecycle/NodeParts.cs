@@ -49,7 +49,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public static NodeParts Open(NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null)
     {
         meters ??= new NodeMeters(settings.Name);
-        var directory = DataDirectory.Open(files, settings.DataDirectory, settings.Name, settings.Loops);
+        var directory = DataDirectory.Open(files, settings.DataDirectory, settings.Name, settings.Loops, settings.Memory.StoreLimit);
         NodeDisk? disk = null;
         try
         {
