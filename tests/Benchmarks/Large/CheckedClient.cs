@@ -59,11 +59,26 @@ internal sealed class CheckedClient(AkkaKvDriver driver, LargeRows rows, Cancell
         return failure;
     }
 
-    /// <summary>Reads a row from all of its replicas.</summary>
+    /// <summary>Reads a row from all of its replicas, and retries if the request fails.</summary>
     /// <param name="row">The row.</param>
     /// <param name="mustAgree">Whether it is an error if a replica is outdated or lacks the row.</param>
-    public ValueTask<string?> VerifyAsync(int row, bool mustAgree) =>
-        ReadAsync(row, new Get(LargeRows.Key(row)) { R = Consistency.All, IsStrict = true }, mustAgree);
+    public async ValueTask<string?> VerifyAsync(int row, bool mustAgree)
+    {
+        var get = new Get(LargeRows.Key(row)) { R = Consistency.All, IsStrict = true };
+        for (var attempt = 1; ; attempt++)
+        {
+            var failure = await ReadAsync(row, get, mustAgree).ConfigureAwait(false);
+            if (failure is null or WrongValue || attempt == AttemptsLimit || stop.IsCancellationRequested)
+                return failure;
+            await BackOffAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static async Task BackOffAsync()
+    {
+        using var timer = new PeriodicTimer(RetryDelay);
+        await timer.WaitForNextTickAsync().ConfigureAwait(false);
+    }
 
     private async ValueTask<string?> ReadAsync(int row, Get get, bool mustAgree)
     {
@@ -104,8 +119,7 @@ internal sealed class CheckedClient(AkkaKvDriver driver, LargeRows rows, Cancell
             if (attempt == AttemptsLimit || !failure.IsTransient || stop.IsCancellationRequested)
                 return failure.GetType().Name;
             _retries.AddOrUpdate(failure.GetType().Name, 1, (_, count) => count + 1);
-            using var delay = new PeriodicTimer(RetryDelay);
-            await delay.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false);
+            await BackOffAsync().ConfigureAwait(false);
         }
     }
 }

@@ -172,10 +172,7 @@ internal sealed class LargeCluster : IAsyncDisposable
         var (count, first, wrong) = (Client.Count, Random.Shared.Next(Client.Count), 0);
         var sweep = await SweepAsync(count, _options.LimitOf(LargePhase.Verify), async number =>
         {
-            var row = (first + number) % count;
-            var failure = await Client.VerifyAsync(row, isSettled);
-            for (var attempt = 1; failure is not (null or CheckedClient.WrongValue) && attempt < 5; attempt++)
-                failure = await Client.VerifyAsync(row, isSettled);
+            var failure = await Client.VerifyAsync((first + number) % count, mustAgree: isSettled);
             if (failure != CheckedClient.WrongValue)
                 return failure;
             Interlocked.Increment(ref wrong);
