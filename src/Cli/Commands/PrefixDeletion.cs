@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary><c>delete --prefix</c> and <c>delete --all</c>: lists the keys, asks for confirmation, and deletes exactly what it listed.</summary>
+/// <summary><c>delete --prefix</c> and <c>delete --all</c>: lists the keys, asks for confirmation, and deletes what it listed.</summary>
 /// <remarks>
 /// Each delete is conditional on the ETag from the listing, so a key that was written since is kept, as is any new key. A context alone
 /// would not do: under last-write-wins, a delete supersedes every earlier write.
