@@ -289,7 +289,9 @@ public sealed class LsmStore : IStorageEngine
         _directory.Dispose();
     }
 
-    /// <summary>A failure needs no handling: a full queue is retried at the next tick, and other errors show in <see cref="State"/>.</summary>
+    /// <summary>
+    /// A failure needs no handling: a full queue is retried at the next tick, and other errors show in <see cref="State"/>.
+    /// </summary>
     private void FlushInBackground() => _queue.Enqueue(new Commit(batch: null, static _ => { }));
 
     private void ValidateBatch(WriteBatch batch)

@@ -192,7 +192,8 @@ public sealed record StorageOptions
         if (Sharding is not { } sharding)
             return;
 
-        Require(int.IsPow2(sharding.Partitions) && sharding.Partitions <= 1 << 16, nameof(sharding.Partitions), "a power of two up to 65,536");
+        var partitions = sharding.Partitions;
+        Require(int.IsPow2(partitions) && partitions <= 1 << 16, nameof(sharding.Partitions), "a power of two up to 65,536");
         Require(sharding.MinimumTableBytes >= 1, nameof(sharding.MinimumTableBytes), "at least 1");
         Require(sharding.GarbageLimit is >= 0.1 and <= 10, nameof(sharding.GarbageLimit), "0.1 to 10");
     }

@@ -11,7 +11,9 @@ internal sealed record CompactionPick(ImmutableArray<(int Level, TableInfo Table
     /// <summary>Outputs are cut wherever this many leading key bits change. Null to cut by size alone.</summary>
     public int? ShardBits { get; init; }
 
-    /// <summary>The outputs will be the oldest tables in their range, so <see cref="StorageOptions.LastLevelCompression"/> applies.</summary>
+    /// <summary>
+    /// The outputs will be the oldest tables in their range, so <see cref="StorageOptions.LastLevelCompression"/> applies.
+    /// </summary>
     public bool IsLast { get; init; }
 
     public long InputBytes => Inputs.Sum(input => input.Table.FileBytes);

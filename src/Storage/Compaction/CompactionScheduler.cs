@@ -85,7 +85,8 @@ internal sealed class CompactionScheduler(
     }
 
     /// <summary>The overlapping tables that wait for compaction, which is what throttles writers. The caller holds the gate.</summary>
-    public long Backlog => options.Sharding is null ? versions.Current.Levels[0].Length : _backlog.Runs + flusher.Flushes - _backlog.Flushes;
+    public long Backlog =>
+        options.Sharding is null ? versions.Current.Levels[0].Length : _backlog.Runs + flusher.Flushes - _backlog.Flushes;
 
     /// <summary>The rows in all tables, as of the last plan. Guarded by the gate.</summary>
     public long TableRows { get; private set; }

@@ -1,6 +1,8 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Starts the work that becomes due through the passage of time alone, so that space is reclaimed without further writes.</summary>
+/// <summary>
+/// Starts the work that becomes due through the passage of time alone, so that space is reclaimed without further writes.
+/// </summary>
 /// <remarks>
 /// On a timer, it tells the scheduler when commits and range drops have stopped and when values have expired. It also flushes a memtable
 /// that has been open for a minute and is large relative to the tables, because compaction cannot see the rows that it deletes.

@@ -45,7 +45,9 @@ internal sealed class SortedRun
             covered.Fill(runOf[index] + 1);
         }
 
-        return byKey.GroupBy(index => runOf[index], index => tables[index]).OrderBy(run => run.Key).Select(run => new SortedRun(0, [.. run]));
+        return byKey.GroupBy(index => runOf[index], index => tables[index])
+            .OrderBy(run => run.Key)
+            .Select(run => new SortedRun(0, [.. run]));
     }
 
     /// <summary>The table whose key range includes the key, if any.</summary>

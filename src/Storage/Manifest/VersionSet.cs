@@ -276,17 +276,19 @@ internal sealed class VersionSet : IDisposable
     {
         Debug.Assert(Monitor.IsEntered(_editLock) && !Monitor.IsEntered(_gate));
         var finished = Append(edit, leavesNoTrace: isIngestion || edit.AddedDrops.Count > 0);
+
+        // The tables change only under the edit lock. Building a version of many tables takes milliseconds, so it happens outside the gate.
+        var old = Current.Levels;
+        var drops = edit.AddedDrops.Aggregate(old.Drops, (known, drop) => known.With(drop, _visibleSequence)).Without(finished);
+        if (isIngestion)
+            drops = drops.WithNewHorizon(_visibleSequence);
+        var obsolete = edit.Removed.Except(edit.Added.Select(entry => entry.Table.Number)).ToHashSet();
+        foreach (var table in old.Tables.Where(table => obsolete.Contains(table.Info.Number)))
+            DeleteWhenUnused(table);
+
+        var levels = old.With([.. edit.Removed], added, drops);
         lock (_gate)
         {
-            var old = Current.Levels;
-            var drops = edit.AddedDrops.Aggregate(old.Drops, (known, drop) => known.With(drop, _visibleSequence)).Without(finished);
-            if (isIngestion)
-                drops = drops.WithNewHorizon(_visibleSequence);
-            var stays = edit.Added.Select(entry => entry.Table.Number).ToHashSet();
-            foreach (var table in old.Tables.Where(table => edit.Removed.Contains(table.Info.Number) && !stays.Contains(table.Info.Number)))
-                DeleteWhenUnused(table);
-
-            var levels = old.With([.. edit.Removed], added, drops);
             ReplaceView(Current.Open, flushed is null ? Current.Immutable : Current.Immutable.Remove(flushed), levels);
             levels.Release();
         }

@@ -2,7 +2,8 @@ namespace AkkaKv.Storage;
 
 /// <summary>
 /// Tells the store what the application's rows mean: which are deletion markers, and when values expire. The store records a summary in
-/// each table, and uses it for <see cref="IStorageEngine.EstimateSpace"/> and to compact expired values. It never removes a row because of it.
+/// each table, and uses it for <see cref="IStorageEngine.EstimateSpace"/> and to compact expired values. It never removes a row because of
+/// it.
 /// </summary>
 /// <remarks>Must be thread-safe and must not throw. Times may be in any unit, as long as both members use the same one.</remarks>
 public interface IRowClassifier

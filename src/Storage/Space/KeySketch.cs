@@ -21,7 +21,9 @@ internal sealed class KeySketch
 
     /// <exception cref="InvalidDataException">The length is wrong.</exception>
     public KeySketch(ReadOnlySpan<byte> registers) =>
-        _registers = registers.Length == Bytes ? registers.ToArray() : throw new InvalidDataException("the key sketch has the wrong length");
+        _registers = registers.Length == Bytes
+            ? registers.ToArray()
+            : throw new InvalidDataException("the key sketch has the wrong length");
 
     public ReadOnlySpan<byte> Registers => _registers;
 

@@ -1,12 +1,15 @@
 namespace AkkaKv.Storage;
 
-/// <summary>An inclusive range of key prefixes (<see cref="KeyOrder.PrefixOf"/>). With hashed keys, its width is proportional to its rows.</summary>
+/// <summary>
+/// An inclusive range of key prefixes (<see cref="KeyOrder.PrefixOf"/>). With hashed keys, its width is proportional to its rows.
+/// </summary>
 internal readonly record struct PrefixRange(ulong First, ulong Last)
 {
     /// <summary>The range's share of all prefixes.</summary>
     public double Width => Math.ScaleB((double)(Last - First) + 1, -64);
 
-    public static PrefixRange Of(TableInfo table) => new(KeyOrder.PrefixOf(table.SmallestKey.Span), KeyOrder.PrefixOf(table.LargestKey.Span));
+    public static PrefixRange Of(TableInfo table) =>
+        new(KeyOrder.PrefixOf(table.SmallestKey.Span), KeyOrder.PrefixOf(table.LargestKey.Span));
 
     /// <summary>The prefixes of [from, until). An empty upper bound means unbounded.</summary>
     public static PrefixRange Of(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>

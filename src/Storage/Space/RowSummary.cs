@@ -28,7 +28,8 @@ internal sealed record RowSummary(
     }
 
     /// <summary>The first time after the given one at which <see cref="ExpiredBy"/> reports more bytes, if any.</summary>
-    public long? NextExpiryAfter(long? time) => Expiry.Where(bucket => bucket.Bytes > 0 && !(bucket.Latest <= time)).Min(bucket => (long?)bucket.Latest);
+    public long? NextExpiryAfter(long? time) =>
+        Expiry.Where(bucket => bucket.Bytes > 0 && !(bucket.Latest <= time)).Min(bucket => (long?)bucket.Latest);
 
     public byte[] Encode()
     {

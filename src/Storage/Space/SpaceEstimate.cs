@@ -18,6 +18,8 @@ public sealed record SpaceEstimate
     /// <summary>The size of the tables.</summary>
     public long TableBytes { get; init; }
 
-    /// <summary>The part of <see cref="TableBytes"/> that compaction can free: overwritten, deleted and dropped rows, and expired values.</summary>
+    /// <summary>
+    /// The part of <see cref="TableBytes"/> that compaction can free: overwritten, deleted and dropped rows, and expired values.
+    /// </summary>
     public long ReclaimableBytes { get; init; }
 }

@@ -5,7 +5,8 @@ namespace AkkaKv.Storage;
 /// <para>The sources are added from newest to oldest. The growth of the union of their key sketches is the number of rows that no newer
 /// source shadows, and shadowed rows are assumed to be typical of their table.</para>
 /// <para>A sketch's error depends only on the set of keys, so it would bias the estimate permanently. The error is therefore measured where
-/// the answer is known, on the oldest tables with disjoint key ranges, and subtracted. The estimate for a single sorted run is exact.</para>
+/// the answer is known, on the oldest tables with disjoint key ranges, and subtracted. The estimate for a single sorted run is
+/// exact.</para>
 /// </remarks>
 /// <param name="drops">The pending range drops.</param>
 /// <param name="expiredBefore">See <see cref="IRowClassifier.ExpiredBefore"/>.</param>
@@ -68,7 +69,8 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
                 live += visible * (rows.Rows - rows.Deletes - rows.Tombstones - expiredRows);
                 tombstones += visible * rows.Tombstones;
                 expired += visible * expiredRows;
-                liveBytes += visible * (rows.Bytes - expiredBytes - (keepsDeletes ? 0 : rows.DeleteBytes)) / rows.Bytes * (table?.FileBytes ?? 0);
+                var keptBytes = rows.Bytes - expiredBytes - (keepsDeletes ? 0 : rows.DeleteBytes);
+                liveBytes += visible * keptBytes / rows.Bytes * (table?.FileBytes ?? 0);
             }
         }
 
@@ -84,7 +86,9 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
         static long Round(double number) => Math.Max(0, (long)Math.Round(number));
     }
 
-    /// <summary>The rows of each source that no newer source shadows. Individual values are noisy, but their errors cancel in a sum.</summary>
+    /// <summary>
+    /// The rows of each source that no newer source shadows. Individual values are noisy, but their errors cancel in a sum.
+    /// </summary>
     private static double[] VisibleRows(List<Source> sources)
     {
         var visible = sources.Select(source => (double)(source.Rows?.Rows ?? 0)).ToArray();

@@ -79,7 +79,9 @@ public sealed record CompactionStatistics
     /// <summary>Bytes written by compactions.</summary>
     public long BytesWritten { get; init; }
 
-    /// <summary>Whether a compaction is running or about to be planned. False once compaction has settled, and while it is paused.</summary>
+    /// <summary>
+    /// Whether a compaction is running or about to be planned. False once compaction has settled, and while it is paused.
+    /// </summary>
     public bool IsActive { get; init; }
 
     /// <summary>

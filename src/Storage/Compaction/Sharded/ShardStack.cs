@@ -66,7 +66,9 @@ internal sealed record ShardStack(Shard Shard, ImmutableArray<ShardRun> Runs, bo
         var runs = new List<ShardRun>();
 
         // A level other than 0 can join level 0 only if its sequence numbers would not make the outputs look newer than they are.
-        var oldestInLevelZero = overlapping.FindLast(table => table.Level == 0)?.Info.LargestSequence ?? ulong.MaxValue;
+        // Ingested tables, whose sequence number is 0, do not matter: they have no key in common with those levels.
+        var oldestInLevelZero =
+            overlapping.FindLast(table => table is { Level: 0, Info.LargestSequence: > 0 })?.Info.LargestSequence ?? ulong.MaxValue;
         var areLevelsApart = overlapping.Exists(table => table.Level > 0 && table.Info.LargestSequence >= oldestInLevelZero);
 
         foreach (var sameAge in overlapping.GroupBy(table => table.Age))

@@ -46,7 +46,9 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         {
             other = state.Manual is { } manual
                 ? PickManual(tables, manual, space)
-                : PickForDrops(tables, state, space) ?? PickForGarbage(tables, stacks, state, space) ?? PickUnconverted(tables, state, space);
+                : PickForDrops(tables, state, space)
+                    ?? PickForGarbage(tables, stacks, state, space)
+                    ?? PickUnconverted(tables, state, space);
             if (other is null && state.Manual is not null)
                 return new CompactionPlan(null, IsManualDone: true, backlog);
         }

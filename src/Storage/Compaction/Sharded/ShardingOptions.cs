@@ -2,14 +2,14 @@ namespace AkkaKv.Storage;
 
 /// <summary>
 /// Selects sharded compaction, for keys that start with a uniformly distributed hash of eight bytes. Tables are cut at power-of-two
-/// boundaries of the hash and tiered within each range. It writes less than leveled compaction, and dropping an aligned range mostly deletes
-/// whole files. In return, a lookup checks more Bloom filters. Other keys remain correct, but are compacted less efficiently.
+/// boundaries of the hash and tiered within each range. It writes less than leveled compaction, and dropping an aligned range mostly
+/// deletes whole files. In return, a lookup checks more Bloom filters. Other keys remain correct, but are compacted less efficiently.
 /// </summary>
 public sealed record ShardingOptions
 {
     /// <summary>
-    /// The number of ranges that the application drops as units, a power of two from 1 to 65,536. Tables are cut at their boundaries as soon
-    /// as the pieces would reach <see cref="MinimumTableBytes"/>. Default 256.
+    /// The number of ranges that the application drops as units, a power of two from 1 to 65,536. Tables are cut at their boundaries as
+    /// soon as the pieces would reach <see cref="MinimumTableBytes"/>. Default 256.
     /// </summary>
     public int Partitions { get; init; } = 256;
 
