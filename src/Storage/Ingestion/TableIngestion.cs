@@ -83,6 +83,7 @@ internal sealed class TableIngestion : IIngestion
     public void Finish()
     {
         Expect(Phase.Adding);
+        _existing?.Close();
         _existing = null;
         _snapshot.Dispose();
         if (_writer is not null)

@@ -59,7 +59,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         try
         {
             SendToReplica send = (source, query, _) => AskAsync(node, Simulation.NodeOf(source), (RepairRequest)query);
-            var loader = new BulkLoader(new Writer(node, bug), node.Replica.Purges);
+            var loader = node.Replica.CreateLoader(new Writer(node, bug), DotSet.Empty);
             var pull = new PartitionPull(
                 _kept.GetValueOrDefault(move) ?? PullProgress.Begin(partition, epoch),
                 new RangeCopy(new PagedRowSource(send), send, ServerOf(node), loader, this, node.Time),
