@@ -30,6 +30,9 @@ internal interface IKeyIndexStore
     /// <summary>Discards the removed entries in a sparse range, so that scans no longer read them.</summary>
     void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
+    /// <summary>Frees the space of all removed entries. May be called at any time, from any thread.</summary>
+    Task CompactAllAsync() => Task.CompletedTask;
+
     /// <summary>Closes the store if it is open, and deletes it. Durable on return.</summary>
     void Delete();
 

@@ -193,6 +193,13 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         }
     }
 
+    /// <summary>Applies the backlog on the calling thread, and then frees the space of all removed entries.</summary>
+    public Task CompactAsync()
+    {
+        Apply();
+        return entries.CompactAllAsync();
+    }
+
     /// <summary>Runs one bounded step of reopening, building, compacting or sweeping the index.</summary>
     public MaintenanceResult Maintain()
     {

@@ -115,6 +115,9 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     }
 
     /// <inheritdoc/>
+    public Task CompactAllAsync() => _engine is { State.AcceptsCommits: true } engine ? engine.CompactAsync() : Task.CompletedTask;
+
+    /// <inheritdoc/>
     public void Delete()
     {
         Close();

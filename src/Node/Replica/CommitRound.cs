@@ -169,8 +169,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     {
         Invariant.Assert(row.LookupResult == MemoryLookup.Found);
         Batch.Delete(row.Key);
-        // A purge also removes the entry of a tombstone, in case an abandoned bulk load has left one.
-        var before = DigestOf(row) with { IsIndexed = true };
+        var before = DigestOf(row);
         row.Set((Record?)null);
         NoteChange(row, before);
     }

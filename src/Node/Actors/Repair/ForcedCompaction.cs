@@ -49,6 +49,7 @@ internal sealed class ForcedCompaction(NodeParts parts, NodePurge purge, Cluster
 
             _progress = _progress with { State = MemberCompactionInfo.Compacting };
             foreach (var store in parts.Disk.Stores) await store.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            foreach (var index in parts.Disk.KeyIndexes) await index.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
             await parts.Space.ForceRefreshAsync().ConfigureAwait(false);
             _progress = _progress with
             {
