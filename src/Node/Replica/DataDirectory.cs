@@ -93,7 +93,8 @@ internal sealed class DataDirectory : IDisposable
     /// <param name="minimumStores">The minimum number of stores for a new directory.</param>
     /// <param name="storeLimit">A new directory gets a store for every four CPUs, up to this number. The minimum takes precedence.</param>
     /// <exception cref="NodeStartException">The directory belongs to another node, or is in use, corrupt or not writable.</exception>
-    public static DataDirectory Open(IFileSystem files, string path, string name, int minimumStores = 1, int storeLimit = MemorySettings.MaximumStores)
+    public static DataDirectory Open(
+        IFileSystem files, string path, string name, int minimumStores = 1, int storeLimit = MemorySettings.MaximumStores)
     {
         IDisposable? directoryLock = null;
         try

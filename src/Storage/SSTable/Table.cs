@@ -13,7 +13,7 @@ internal sealed class Table : RefCounted
     /// <summary>The number of corrupt blocks reported individually. Beyond this, the whole table is reported.</summary>
     public const int DamagedBlockLimit = 64;
 
-    /// <summary><see cref="TryGetCached"/> leaves larger blocks to a blocking read, because verifying them would delay its caller.</summary>
+    /// <summary><see cref="TryGetCached"/> leaves larger blocks to a blocking read, because verifying them takes too long.</summary>
     public const int CachedReadLimitBytes = 128 << 10;
 
     private readonly long _id;

@@ -14,7 +14,8 @@ public sealed class StorageCacheTests
     public async Task Stores_should_share_the_limits_and_not_each_others_blocks()
     {
         var cache = new StorageCache(capacityBytes: 2_000, openFileLimit: 3);
-        var stores = new[] { "/one", "/two" }.Select(path => LsmStore.Open(path, Manual with { Cache = cache }, _files)).ToList();
+        var options = Manual with { Cache = cache };
+        List<LsmStore> stores = [LsmStore.Open("/one", options, _files), LsmStore.Open("/two", options, _files)];
         foreach (var store in stores)
             await FillAsync(store, tables: 10, prefix: store.Label);
 
