@@ -66,15 +66,16 @@ internal sealed class ReclaimPhases(LargeCluster cluster, LargeOptions options, 
         var length = new LoadLength(TimeSpan.Zero, duration, int.MaxValue);
         var workload = new Load(inserts, cluster.Servers)
             .RunPacedAsync(ClusterWorkloads.SyncedWrites(1), options.TtlWritesPerSecond, length, cluster.Stop);
-        var window = await cluster.MeasureAsync("ttl", workload, () =>
+        await cluster.MeasureAsync("ttl", workload, () =>
         {
             quarters[Math.Min(3, (int)(4 * clock.Elapsed / duration))].Add(cluster.TableBytes);
             peakDirectory = Math.Max(peakDirectory, cluster.DirectoryBytes);
         });
 
-        log.Rate("ttl: writes", window.DonePerSecond, "ops/s");
-        log.Rate("ttl: written per node", window.Done * cluster.Rows.RowBytes / 1e6, "MB");
-        log.Rate("ttl: live per node", window.DonePerSecond * options.TimeToLive.TotalSeconds * cluster.Rows.RowBytes / 1e6, "MB");
+        var rate = inserts.Started / clock.Elapsed.TotalSeconds;
+        log.Rate("ttl: writes", rate, "ops/s");
+        log.Rate("ttl: written per node", (double)inserts.Started * cluster.Rows.RowBytes / 1e6, "MB");
+        log.Rate("ttl: live per node", rate * options.TimeToLive.TotalSeconds * cluster.Rows.RowBytes / 1e6, "MB");
         var means = quarters.Select(samples => samples.Sum() / samples.Count).ToList();
         for (var quarter = 0; quarter < means.Count; quarter++)
             log.Cost($"ttl: mean tables per node, quarter {quarter + 1}", means[quarter] / 1e6, "MB");
@@ -120,6 +121,8 @@ internal sealed class ReclaimPhases(LargeCluster cluster, LargeOptions options, 
         private int _taken;
 
         public int Count => rows;
+
+        public int Started => Math.Min(rows, Volatile.Read(ref _taken));
 
         public ValueTask<string?> OperateAsync(ClusterWorkload workload, int lane, int row, bool isWrite) =>
             Interlocked.Increment(ref _taken) - 1 is var next && next < rows ? client.InsertAsync(next, timeToLive) : default;
