@@ -30,6 +30,21 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Move_progress_should_show_the_rate_the_time_left_and_errors_as_text()
+    {
+        await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");
+        Assert.Equal("|1 of 4 replicas, 1.0 KB of 4.0 KB|100 B/s, about 31 s left|n4: <b>full</b>", await page.Tab.EvaluateAsync<string>(
+            """
+            async () => {
+              const { moveProgress } = await import('./console/plan-figures.js');
+              const totals = { partitionsDone: 1, partitionsLeft: 3, bytesDone: 1024, bytesLeft: 3072, bytesPerSecond: 100, secondsLeft: 31 };
+              const members = [{ name: 'n1', paused: false }, { name: 'n4', paused: false, error: '<b>full</b>' }];
+              return moveProgress({ ...totals, members }).flat().map(element => element.textContent).join('|');
+            }
+            """));
+    }
+
+    [BrowserFact]
     public async Task Siblings_written_through_one_node_should_each_have_their_own_time()
     {
         await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");

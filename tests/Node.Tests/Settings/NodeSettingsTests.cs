@@ -42,6 +42,8 @@ public sealed class NodeSettingsTests
     [InlineData("cluster.read-quorum", "4", "from 1 to 3")]
     [InlineData("repair.enabled", "maybe", "on or off")]
     [InlineData("repair.interval", "10", "from 100 to")]
+    [InlineData("transfer.bytes-per-second", "fast", "from 65536")]
+    [InlineData("transfer.adaptive", "maybe", "on or off")]
     [InlineData("repair.bytes-per-second", "0", "from 1024")]
     [InlineData("repair.read-bytes-per-second", "1024", "from 65536")]
     [InlineData("repair.scrub-interval", "soon", "a duration")]
@@ -192,6 +194,16 @@ public sealed class NodeSettingsTests
         Assert.Equal(["a:1", "[::1]:65535"], settings.Cluster.SeedNodes.ToArray());
         Assert.Equal((5, 1024, 5, 3, 1), ClusterOf(settings));
         Assert.Equal((1000, TimeSpan.FromMinutes(1)), (settings.ValueBytesLimit, settings.RequestTimeout));
+    }
+
+    [Fact]
+    public void Transfers_should_adapt_and_have_a_fixed_limit_only_if_one_is_set()
+    {
+        var settings = NodeSettings.FromHocon("akkakv.node.name = n1");
+        Assert.True(settings.Transfers.IsAdaptive);
+        Assert.Equal((long.MaxValue, long.MaxValue), (settings.Transfers.BytesPerSecond, settings.Disks.RebuildBytesPerSecond));
+        var limited = NodeSettings.FromHocon("akkakv { node.name = n1, transfer.bytes-per-second = 50MiB }").Transfers;
+        Assert.Equal((50 << 20, true), (limited.BytesPerSecond, limited.IsAdaptive));
     }
 
     [Fact]
