@@ -145,7 +145,8 @@ public static class AkkaKvHosting
         {
             builder.WithSingleton<RepairBudgetActor>(
                 "akkakv-repair-budget", (_, _, _) => RepairBudgetActor.Props(node.Context),
-                new ClusterSingletonOptions { Role = Role }, createProxyToo: true);
+                // The proxy would warn at every start, and throughout a rolling upgrade. 'akkakv repair' shows jobs that wait for it.
+                new ClusterSingletonOptions { Role = Role, LogSingletonIdentificationFailure = false }, createProxyToo: true);
         }
 
         if (settings.Autoscale.Mode != AutoscaleMode.Off)
