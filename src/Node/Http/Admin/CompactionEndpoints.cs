@@ -5,20 +5,23 @@ internal static class CompactionEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/cluster/compact", http => HandleAsync(http, (compaction, ring) => compaction.GatherAsync(ring)));
-        routes.MapPost("/cluster/compact", http => HandleAsync(http, (compaction, ring) => compaction.StartAsync(ring)));
+        routes.MapGet("/cluster/compact", http => HandleAsync(http, start: false));
+        routes.MapPost("/cluster/compact", http => HandleAsync(http, start: true));
     }
 
-    private static Task HandleAsync(HttpContext http, Func<ClusterCompaction, Ring, Task<CompactionResponse>> action) =>
-        HttpDoor.GuardAsync(http, async () =>
+    private static Task HandleAsync(HttpContext http, bool start) => HttpDoor.GuardAsync(http, async () =>
+    {
+        // Ignoring a parameter such as node=n1 would compact the whole cluster by surprise.
+        if (start && http.Request.Query.Keys.FirstOrDefault() is { } name)
+            throw new BadHttpInput($"Unknown parameter '{name}'. This route takes no parameters, and compacts all members.");
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        if (node is not { Context.Ring: { } ring, Administration.Compaction: { } compaction })
         {
-            // Ignoring a parameter such as node=n1 would compact the whole cluster by surprise.
-            if (HttpMethods.IsPost(http.Request.Method) && http.Request.Query.Keys.FirstOrDefault() is { } name)
-                throw new BadHttpInput($"Unknown parameter '{name}'. This route takes no parameters, and compacts all members.");
-            var node = http.RequestServices.GetRequiredService<NodeParts>();
-            if (node is { Context.Ring: { } ring, Administration.Compaction: { } compaction })
-                await HttpDoor.OkAsync(http, await action(compaction, ring).ConfigureAwait(false)).ConfigureAwait(false);
-            else
-                await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-        });
+            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
+            return;
+        }
+
+        var progress = await (start ? compaction.StartAsync(ring) : compaction.GatherAsync(ring)).ConfigureAwait(false);
+        await HttpDoor.OkAsync(http, progress).ConfigureAwait(false);
+    });
 }
