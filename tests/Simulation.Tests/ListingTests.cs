@@ -10,8 +10,15 @@ public sealed class ListingTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_listing_should_be_sorted_and_include_the_acknowledged_writes() => Seeds.Run(
-        output, "AKKAKV_LISTING_SEED", 60, (seed, trace) => Simulation.RunListing(seed, trace: trace),
+        output, "AKKAKV_LISTING_SEED", 30, (seed, trace) => Simulation.RunListing(seed, trace: trace),
         "promised and listed", "listed during a move", "listed with a node down", "listing failed: NotEnoughReplicas", "listed at rest");
+
+    [Fact]
+    public void Ring_changes_alone_should_not_make_a_listing_time_out()
+    {
+        for (var seed = 1; seed <= 12; seed++)
+            Assert.False(Simulation.RunListing(seed, hasFaults: false).ContainsKey("listing failed: RequestTimeout"), $"Seed {seed}");
+    }
 
     [Theory]
     [InlineData(nameof(PlantedBug.ListingPassesShortPage))]

@@ -172,11 +172,12 @@ internal sealed class Simulation
     }
 
     /// <summary>Runs a seed with more keys, which are listed throughout. In half of the seeds, members join and leave; N=3, W=2, R=2.</summary>
-    public static IReadOnlyDictionary<string, int> RunListing(int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null)
+    public static IReadOnlyDictionary<string, int> RunListing(
+        int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null, bool hasFaults = true)
     {
         var shape = new Chance(seed ^ 0x5eed);
         var spares = shape.OneOf([0, 0, 1, 2]);
-        var faults = Faults.Draw(new Chance(seed)) with { RingChangeEveryMilliseconds = spares > 0 ? shape.Between(60, 400) : 0 };
+        var faults = (hasFaults ? Faults.Draw(new Chance(seed)) : Faults.None) with { RingChangeEveryMilliseconds = spares > 0 ? shape.Between(60, 400) : 0 };
         var simulation = With(faults, seed, shape.Between(3, 6), bug: bug, isTraced: trace is not null, spares: spares);
         simulation._isListing = true;
         return Run(simulation, trace);
