@@ -35,6 +35,7 @@ public sealed class LivenessActorTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Cluster_without_a_full_mesh_should_idle_its_lanes_and_spread_a_failure_to_all_nodes()
     {
         await using var cluster = await TestCluster.StartAsync(

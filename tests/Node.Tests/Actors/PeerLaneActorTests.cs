@@ -269,7 +269,7 @@ public sealed class PeerLaneActorTests : TestKit
         OpenIdle();
         _node.Time.Advance(TimeSpan.FromSeconds(20));
         using var elsewhere = ActorSystem.Create("elsewhere", "akka.loglevel = OFF");
-        var second = new TestKit(elsewhere).CreateTestProbe();
+        var second = CreateTestProbe(elsewhere, "second");
         var hello = GossipHello() with { Session = 78, Starts = 2, Process = 2 };
 
         _lane.Tell(hello, second);
