@@ -7,9 +7,9 @@ public sealed class KeyIndexBugTests(ITestOutputHelper output)
 {
     [Fact]
     public void Checker_should_find_a_key_index_that_ignores_a_gap_in_the_log() =>
-        Seeds.Find(output, nameof(PlantedBug.KeyIndexGapIgnored), (1, 2_000), seed => Simulation.Run(seed, PlantedBug.KeyIndexGapIgnored));
+        Seeds.Find(output, nameof(PlantedBug.KeyIndexGapIgnored), (1, 200), seed => Simulation.Run(seed, PlantedBug.KeyIndexGapIgnored));
 
     [Fact]
     public void Checker_should_find_a_key_index_that_misses_a_bulk_load() => Seeds.Find(
-        output, nameof(PlantedBug.KeyIndexMissesBulkLoad), (1, 2_000), seed => Simulation.RunMoving(seed, PlantedBug.KeyIndexMissesBulkLoad));
+        output, nameof(PlantedBug.KeyIndexMissesBulkLoad), (1, 200), seed => Simulation.RunMoving(seed, PlantedBug.KeyIndexMissesBulkLoad));
 }

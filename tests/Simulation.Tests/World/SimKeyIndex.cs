@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// Runs the real <see cref="KeyIndex"/> beside a <see cref="SimDisk"/>, and checks that a complete index lists every record with a value.
-/// It models the notes in the commit log, and flushes, applies, builds, sweeps, fails and corrupts the index at random.
+/// It models the notes in the commit log, and flushes, applies, builds, sweeps, fails, corrupts and restores the index at random.
 /// </summary>
 /// <remarks>
 /// A row that reaches the disk outside of a replica's batch counts as a bulk load, or as a range drop if it is removed. While the node is
@@ -46,6 +46,7 @@ internal sealed class SimKeyIndex(SimNode node)
     {
         _committing.Clear();
         _entries.Close();
+        RestoreOldCopy();
         _index = new KeyIndex(_entries, StoreId) { Steps = new KeyIndexSteps(rowLimit: 1 + _random.Next(3)), BacklogLimitBytes = 32 };
         _notes = new StoreNotes(leaves: null, _index);
         _notes.Begin(Simulation.Bug == PlantedBug.KeyIndexGapIgnored ? 0 : _flushed);
@@ -101,6 +102,18 @@ internal sealed class SimKeyIndex(SimNode node)
         return new KeyScan([_index], [], scan).Read();
     }
 
+    /// <summary>Sometimes replaces the index with the one from the first start, which ends before the log begins.</summary>
+    private void RestoreOldCopy()
+    {
+        if (_flushed == 0 || _random.Next(4) > 0) return;
+        _entries.IsFailing = false;
+        _entries.Delete();
+        _entries.Open();
+        _entries.Commit([], new KeyIndexState(StoreId, Sequence: 0));
+        _entries.Close();
+        Simulation.Checker.Sight("key index restored");
+    }
+
     private void Log(byte[] note) => _log.Add((++_sequence, note));
 
     private void Load(byte[] rowKey, Row row)
@@ -150,6 +163,11 @@ internal sealed class SimKeyIndex(SimNode node)
             case 70:
                 _entries.Corrupt();
                 Simulation.Checker.Sight("key index corrupt");
+                break;
+            case 71 or 72:
+                // A drop of rows that have all been rewritten, as after corruption. The sweep must keep every key.
+                _notes.Dropping(default, default);
+                _notes.Dropped();
                 break;
         }
     }

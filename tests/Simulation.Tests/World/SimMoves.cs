@@ -216,7 +216,7 @@ internal sealed class SimMoves
         private async void Load(string key, Row row, ulong purgeNumber, int step)
         {
             // The seeds that expose the other planted bugs are rare, and depend on the timing of the ordinary write path.
-            var ingests = Simulation.Bug == PlantedBug.None && !Simulation.IsScripted && Simulation.Chance.Of(0.8);
+            var ingests = Simulation.Bug is PlantedBug.None or PlantedBug.KeyIndexMissesBulkLoad && !Simulation.IsScripted && Simulation.Chance.Of(0.8);
             var token = Simulation.TokenOf(key);
             try
             {
