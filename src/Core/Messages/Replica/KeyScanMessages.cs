@@ -27,7 +27,7 @@ internal sealed record ReplicaKeyScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<
 /// <param name="IsEnd">True if the range has no further keys. Otherwise the page is complete up to its last key.</param>
 internal sealed record ReplicaKeys(ImmutableArray<ReadOnlyMemory<byte>> Keys, bool IsEnd) : ReplicaReply
 {
-    /// <summary>The tokens whose rows the node has lost. The page does not count toward the quorum of the partitions they overlap.</summary>
+    /// <summary>The tokens whose rows the node has lost. The page does not count toward their partitions' quorums.</summary>
     public ImmutableArray<LostTokens> Lost { get; init; } = [];
 }
 
