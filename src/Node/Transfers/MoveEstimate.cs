@@ -9,7 +9,7 @@ internal static class MoveEstimate
 
     /// <summary>The syncs that end the transfer and the handoff of each partition.</summary>
     private const double SecondsPerPartition = 0.005;
-    private const double SecondsPerRow = 1e-6;
+    private const double SecondsPerRow = 2.5e-6;
     private const double IdleBytesPerSecond = 200e6;
 
     private static readonly TimeSpan Longest = TimeSpan.FromDays(3650);
