@@ -10,9 +10,9 @@ internal readonly record struct RowRead<TState>(TState Asked, ReadOnlyMemory<byt
 
 /// <summary>A queue of reads that may touch the disk, drained by a few thread pool workers.</summary>
 /// <remarks>
-/// <para>While the queue is short, a reader takes one row at a time, so a slow read does not block others. When the queue is long, a reader
-/// takes its share, up to <see cref="GroupLimit"/>: rows in the same block are then read together, and their responses share a message. An
-/// unreadable row does not affect the others.</para>
+/// <para>A reader takes up to <see cref="GroupLimit"/> rows, so that they share a thread wake-up and their responses share a message. On
+/// Linux, the failed page cache lookups have already started their disk reads, which therefore run in parallel. A row never waits for a
+/// reader that is busy with an earlier group, and an unreadable row does not affect the others.</para>
 /// <para>Runs at most <see cref="ReaderLimit"/> readers. Thread-safe.</para>
 /// </remarks>
 /// <param name="engine">The store to read from.</param>
@@ -24,9 +24,14 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
     private const int ReaderLimit = 8;
     private const int GroupLimit = 16;
 
-    /// <summary>Also the lock that guards the queue and <see cref="_readers"/>.</summary>
+    /// <summary>Also the lock that guards the queue and the counts.</summary>
     private readonly Queue<(byte[] RowKey, TState State)> _waiting = new();
     private int _readers;
+
+    /// <summary>The readers that are scheduled but have not taken their rows yet.</summary>
+    private int _starting;
+
+    private bool NeedsReader => _waiting.Count > _starting * GroupLimit;
 
     /// <summary>Queues a read; false if the queue is full.</summary>
     public bool TryRead(byte[] rowKey, TState state)
@@ -35,8 +40,9 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
         {
             if (_waiting.Count >= limit) return false;
             _waiting.Enqueue((rowKey, state));
-            if (_readers == ReaderLimit) return true;
+            if (_readers == ReaderLimit || !NeedsReader) return true;
             _readers++;
+            _starting++;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -50,11 +56,13 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
         if (group.Count > 0) onRead(Read(group));
         lock (_waiting)
         {
-            if (_waiting.Count == 0)
+            if (!NeedsReader)
             {
                 _readers--;
                 return;
             }
+
+            _starting++;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -64,7 +72,8 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
     {
         lock (_waiting)
         {
-            var group = new List<(byte[] RowKey, TState State)>(Math.Clamp(_waiting.Count / ReaderLimit, 1, GroupLimit));
+            _starting--;
+            var group = new List<(byte[] RowKey, TState State)>(Math.Min(_waiting.Count, GroupLimit));
             while (group.Count < group.Capacity && _waiting.TryDequeue(out var next)) group.Add(next);
             return group;
         }

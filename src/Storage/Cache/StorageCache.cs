@@ -16,6 +16,12 @@ public sealed class StorageCache
     /// <summary>The default for <see cref="OpenFileLimit"/>.</summary>
     public const int DefaultOpenFileLimit = 4096;
 
+    /// <summary>
+    /// Enough for the hot blocks. A hit in the OS page cache costs little more than one here, so a larger cache would mostly hold second
+    /// copies of its pages and displace others.
+    /// </summary>
+    private const long HotBlockBytes = 256 << 20;
+
     /// <summary>Guards the table count.</summary>
     private readonly Lock _gate = new();
 
@@ -27,8 +33,8 @@ public sealed class StorageCache
     /// <param name="capacityBytes">The limit for data blocks, indexes and filters together.</param>
     /// <param name="openFileLimit">The number of table files that stay open, at least 1.</param>
     /// <param name="dataBlockBytes">
-    /// A fixed part of the capacity for data blocks, which leaves the rest to indexes and filters. By default, data blocks use all the
-    /// space that indexes and filters do not need.
+    /// A fixed part of the capacity for data blocks, which leaves the rest to indexes and filters. By default, data blocks use the
+    /// space that indexes and filters do not need, up to 256 MiB or an eighth of the capacity, whichever is more.
     /// </param>
     public StorageCache(long capacityBytes, int openFileLimit = DefaultOpenFileLimit, long? dataBlockBytes = null)
         : this(capacityBytes, openFileLimit, dataBlockBytes, blockSize: 4 << 10)
@@ -43,7 +49,7 @@ public sealed class StorageCache
             throw new ArgumentOutOfRangeException(nameof(dataBlockBytes), dataBlockBytes, "The size must be from 0 to the capacity.");
 
         CapacityBytes = capacityBytes;
-        Blocks = new BlockCache(dataBlockBytes ?? capacityBytes, blockSize);
+        Blocks = new BlockCache(dataBlockBytes ?? Math.Max(capacityBytes / 8, Math.Min(capacityBytes, HotBlockBytes)), blockSize);
         Metadata = new ClockCache(capacityBytes - (dataBlockBytes ?? capacityBytes / 8));
         Files = new ClockCache(openFileLimit);
     }
