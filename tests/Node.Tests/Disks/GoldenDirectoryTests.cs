@@ -22,6 +22,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("72dfee1")]
     [InlineData("3e6d0d7")]
     [InlineData("4834dae")]
+    [InlineData("a532346")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -42,6 +43,9 @@ public sealed class GoldenDirectoryTests
                 break;
             case "4834dae":
                 await CheckRecoveredRingAsync(kv);
+                break;
+            case "a532346":
+                Assert.Equal(43, await kv.AddAsync("strong/counter"));
                 break;
         }
 

@@ -20,7 +20,9 @@ namespace AkkaKv.Simulation.Tests;
 /// </list>
 /// A seed fixes the order of all events, but background compactions can shift the I/O call at which the power fails.
 /// </remarks>
+#pragma warning disable CA1001 // Run stops the last process.
 internal sealed class LoadRun
+#pragma warning restore CA1001
 {
     private const int Steps = 400;
     private const int KeyCount = 24;

@@ -138,9 +138,9 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
     }
 
     public Task<ReplicaReply[]> RemoveAsync(IReadOnlyList<RemoveRequest> requests, CancellationToken cancellation) =>
-        Task.WhenAll(requests.Select(request => RemoveAsync(request, cancellation)));
+        Task.WhenAll(requests.Select(request => RemoveAsync(request)));
 
-    public Task<ReplicaReply> RemoveAsync(RemoveRequest request, CancellationToken cancellation)
+    private Task<ReplicaReply> RemoveAsync(RemoveRequest request)
     {
         var row = request.RowKey.ToArray();
         var held = Held(Encoding.UTF8.GetString(row.AsSpan(RowKey.TokenBytes)));

@@ -13,7 +13,9 @@ namespace AkkaKv.Simulation.Tests;
 /// down, it counts as a write by an older release. The random choices have their own generator and schedule no events, so the index does
 /// not change the rest of a seed's run.
 /// </remarks>
+#pragma warning disable CA1001 // A crash abandons the index, which holds only managed memory.
 internal sealed class SimKeyIndex(SimNode node)
+#pragma warning restore CA1001
 {
     private const ulong StoreId = 1;
 
