@@ -33,7 +33,7 @@ internal static class RingChangeCommands
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
-        Simple(terminal, "moves", "Show the progress, rate and time left of partition moves.", HttpMethod.Get, "/cluster/moves"),
+        Simple(terminal, "moves", "Show the progress and time left of partition moves.", HttpMethod.Get, "/cluster/moves"),
         Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
         Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
         Simple(
