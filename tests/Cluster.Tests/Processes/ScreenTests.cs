@@ -83,6 +83,7 @@ public sealed partial class ScreenTests
               Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace n2 NODE --lost.
             Another node failure would make some keys unwritable. Since TIME UTC.
               Restart n2.
+            Purges are blocked: n2 is unreachable
             n0 has pending hints: n2 SOME
             No partitions are moving
             ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
@@ -188,6 +189,6 @@ public sealed partial class ScreenTests
     [GeneratedRegex(@"n2 \d+ keys \(.*\)")]
     private static partial Regex Held();
 
-    [GeneratedRegex("^n0 (coordinates|holds) |^Every partition of n0 was compared")]
+    [GeneratedRegex("^n0 (coordinates|holds) |^Every partition of n0 was compared|^Purges are blocked: a majority has not confirmed")]
     private static partial Regex Condition();
 }

@@ -126,6 +126,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
 
     /// <summary>Narrow and wide flushes interleave, so that merges must respect the tables that they leave behind.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Store_should_match_its_model_under_skewed_writes_drops_and_changes_of_strategy()
     {
         for (var seed = Settings.Seed; seed < Settings.Seed + Settings.CrashPoints / 200; seed++)

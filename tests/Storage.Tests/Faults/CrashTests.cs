@@ -41,6 +41,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         CrashEverywhereAsync(Overlapping);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_sharded_compactions() =>
         CrashEverywhereAsync(Overlapping with { Sharding = new ShardingOptions { Partitions = 4, MinimumTableBytes = 200 } });
 
