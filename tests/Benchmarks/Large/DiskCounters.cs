@@ -16,13 +16,13 @@ internal readonly record struct DiskCounters(double Written, double Read, double
     /// <summary>Records the write amplification of a phase.</summary>
     /// <param name="log">Receives the figures.</param>
     /// <param name="phase">The prefix of the figures' names.</param>
-    /// <param name="clientBytes">The size of the keys and values that the client wrote.</param>
+    /// <param name="replicatedBytes">The size of the keys and values that the client wrote, times the number of replicas.</param>
     /// <param name="isPartial">Whether compaction was still running.</param>
-    public void Record(FigureLog log, string phase, double clientBytes, bool isPartial)
+    public void Record(FigureLog log, string phase, double replicatedBytes, bool isPartial)
     {
         log.Cost($"{phase}: bytes written per byte logged (kernel)", Written / Logged, "x", isPartial);
         log.Cost($"{phase}: bytes written per byte logged (engine)", (Logged + TablesWritten) / Logged, "x", isPartial);
-        log.Cost($"{phase}: bytes written per client byte and replica", Written / AkkaKvServers.Replicas / clientBytes, "x", isPartial);
+        log.Cost($"{phase}: bytes written per client byte and replica", Written / replicatedBytes, "x", isPartial);
         log.Cost($"{phase}: disk reads", Read / 1e6, "MB", isPartial);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
 
         var (seconds, isPartial) = await cluster.SettleAsync();
         log.Cost("load: time until compaction settles", seconds, "s", isPartial);
-        (await cluster.CountersAsync() - before).Record(log, "load", (double)sweep.Done * cluster.Rows.RowBytes, isPartial);
+        (await cluster.CountersAsync() - before).Record(log, "load", ReplicatedBytes(sweep.Done), isPartial);
         log.Cost("load: table size per node", cluster.TableBytes / 1e6, "MB", isPartial);
         log.Cost("load: tables over live bytes", cluster.TableBytes / cluster.LiveBytes, "x", isPartial);
     }
@@ -75,7 +75,7 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         log.Cost("steady: time until compaction settles", seconds, "s", isPartial);
         log.Cost("steady: settled tables over live bytes", cluster.TableBytes / cluster.LiveBytes, "x", isPartial);
         log.Cost("steady: settled tables over tables before", cluster.TableBytes / tablesBefore, "x", isPartial);
-        (await cluster.CountersAsync() - before).Record(log, "steady", (double)window.Done * cluster.Rows.RowBytes, isPartial);
+        (await cluster.CountersAsync() - before).Record(log, "steady", ReplicatedBytes(window.Done), isPartial);
         cluster.RecordResources("steady");
     }
 
@@ -110,7 +110,7 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         {
             var keys = Enumerable.Range(times.Count * LargeRows.KeysPerPrefix, LargeRows.KeysPerPrefix)
                 .Select(row => Encoding.ASCII.GetString(LargeRows.Key(row))).ToList();
-            var node = cluster.Servers.Nodes[times.Count % AkkaKvServers.Replicas];
+            var node = cluster.Servers.Nodes[times.Count % cluster.Servers.Replicas];
             var query = $"prefix={keys[0][..^1]}&values=false{(isOrdered ? "&order=key" : "")}";
             var started = clock.Elapsed;
             var (found, cursor) = await cluster.Api.ListAsync(node, query);
@@ -136,6 +136,8 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         log.Cost($"{name}: slowest", times[^1], "ms");
         log.Cost($"{name}: HTTP requests", (double)requests / times.Count, "requests");
     }
+
+    private double ReplicatedBytes(long writes) => (double)writes * cluster.Rows.RowBytes * cluster.Servers.Replicas;
 
     private async Task<Sweep> InsertAsync(int rows)
     {

@@ -50,10 +50,10 @@ internal sealed class LargeCluster : IAsyncDisposable
     public double LiveBytes => (double)Client.Count * Rows.RowBytes;
 
     /// <summary>The size of the table files, for one replica.</summary>
-    public double TableBytes => (double)Servers.Nodes.Sum(node => FileBytes(node, "*.sst")) / AkkaKvServers.Replicas;
+    public double TableBytes => (double)Servers.Nodes.Sum(node => FileBytes(node, "*.sst")) / Servers.Replicas;
 
     /// <summary>The size of the data directories, for one replica.</summary>
-    public double DirectoryBytes => (double)Servers.Nodes.Sum(node => FileBytes(node, "*")) / AkkaKvServers.Replicas;
+    public double DirectoryBytes => (double)Servers.Nodes.Sum(node => FileBytes(node, "*")) / Servers.Replicas;
 
     public IEnumerable<ServerProcess> Processes => Servers.Running;
 

@@ -40,13 +40,13 @@ internal sealed record LargeOptions
     public const string Usage = """
         large [--rows N] [--value-bytes N] [--sizes P,Q] [--phases A,B] [--limit [STEP=]SECONDS,...] [--release PATH] [--systems A,B]
               [--set KEY=VALUE] [--release-set KEY=VALUE] [--seconds N] [--warm-up N] [--idle N] [--concurrency N] [--ttl N]
-              [--ttl-rate N] [--expiry-rows N] [--expiry-delay N] [--quick] [--json FILE] [--directory DIR] [--port N]
+              [--ttl-rate N] [--expiry-rows N] [--expiry-delay N] [--single-node] [--quick] [--json FILE] [--directory DIR] [--port N]
           --rows         Number of rows at full size; each of the three nodes stores all of them (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
           --sizes        Percentages of the rows at which the growing cluster is measured; 100 is always included (default 1,10,100)
           --phases       Comma-separated phases to run (default: all). Time limits in seconds are in parentheses.
                            At each size: load (1,800; implied by the phases up to delete), read, overwrite, list (60)
-                           At full size: steady (overwrites for 120), restart (120), join (600), move (client latency during a move; 120),
+                           At full size: steady (overwrites for 120), restart (120), join (600), move (latency before and during a move; 60 each),
                                          rebuild (600), delete (90% of the keys; 900)
                            In a new cluster: expiry (90% of the keys; 900), ttl (steady writes with a TTL for 300)
           --limit        Time limit for one step, as in join=120, or for all of them. A step that reaches its limit reports partial
@@ -56,7 +56,7 @@ internal sealed record LargeOptions
           --systems      current, release or both, in the order in which they run (default: both if --release is given)
           --set          A setting for this build's nodes, such as storage.memtable-bytes=4MiB; can be repeated
           --release-set  The same, for the release's nodes
-          --seconds      Measurement time for reads, overwrites and the latency baseline, with 64 requests in flight (default 10)
+          --seconds      Measurement time for reads and overwrites, with 64 requests in flight (default 10)
           --warm-up      Seconds of unmeasured load before the first figure (default 15)
           --idle         Seconds without disk writes after which compaction counts as settled, after steady and join (default 45)
           --concurrency  Requests in flight while loading, deleting and verifying (default 1,024)
@@ -65,6 +65,7 @@ internal sealed record LargeOptions
           --expiry-rows  Number of rows in the expiry phase (default: a tenth of the rows)
           --expiry-delay Seconds for which this build keeps expired values, in the expiry and ttl phases (default 10). The reported time
                          includes it. A release keeps them for an hour.
+          --single-node  Use one node instead of three, to measure a node's memory and disk use sooner. Skips join, move and rebuild.
           --quick        Smoke test: 20,000 rows, one second per measurement, and limits of at most 20 seconds
           --json         Also write the results to a JSON file, which is updated after each figure
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
@@ -78,6 +79,8 @@ internal sealed record LargeOptions
     private const int RowOverheadBytes = 100;
 
     private static readonly LargePhase[] Selectable = [.. Enum.GetValues<LargePhase>().Where(phase => phase < LargePhase.Settle)];
+
+    public int Nodes { get; init; } = 3;
 
     public int Rows { get; init; } = 4_000_000;
 
@@ -94,7 +97,7 @@ internal sealed record LargeOptions
         [LargePhase.Steady] = 120,
         [LargePhase.Restart] = 120,
         [LargePhase.Join] = 600,
-        [LargePhase.Move] = 120,
+        [LargePhase.Move] = 60,
         [LargePhase.Rebuild] = 600,
         [LargePhase.Delete] = 900,
         [LargePhase.Expiry] = 900,
@@ -147,8 +150,8 @@ internal sealed record LargeOptions
     public IReadOnlyList<LargeSystem> Systems =>
     [
         .. (Names.Count > 0 ? Names : ReleaseProgram is null ? ["current"] : ["current", "release"]).Select(name => name == "current"
-            ? new LargeSystem("AkkaKv", new NodeLaunch(null, string.Join('\n', Settings), FirstPort))
-            : new LargeSystem("AkkaKv release", new NodeLaunch(ReleaseProgram, string.Join('\n', ReleaseSettings), FirstPort))),
+            ? new LargeSystem("AkkaKv", LaunchOf(null, Settings))
+            : new LargeSystem("AkkaKv release", LaunchOf(ReleaseProgram, ReleaseSettings))),
     ];
 
     /// <summary>Whether any selected phase uses the cluster that grows to full size.</summary>
@@ -162,14 +165,15 @@ internal sealed record LargeOptions
     {
         get
         {
-            var copies = (AkkaKvServers.Replicas * 1.3) + (Runs(LargePhase.Steady) ? 1 : 0)
+            var copies = (Nodes * 1.3) + (Runs(LargePhase.Steady) ? 1 : 0)
                 + (Runs(LargePhase.Join) || Runs(LargePhase.Move) ? 1 : 0);
             var rows = new[] { LoadsFullSize ? Rows : 0, Runs(LargePhase.Expiry) ? ExpiryRows : 0, Runs(LargePhase.Ttl) ? TtlRows : 0 };
             return (long)(copies * rows.Max() * (LargeRows.KeyBytes + ValueBytes + RowOverheadBytes)) + (2L << 30);
         }
     }
 
-    public bool Runs(LargePhase phase) => Phases.Contains(phase);
+    public bool Runs(LargePhase phase) =>
+        Phases.Contains(phase) && (Nodes > 1 || phase is not (LargePhase.Join or LargePhase.Move or LargePhase.Rebuild));
 
     public TimeSpan LimitOf(LargePhase phase) => TimeSpan.FromSeconds(LimitSeconds[phase]);
 
@@ -185,6 +189,7 @@ internal sealed record LargeOptions
             options = option switch
             {
                 "--quick" => options,
+                "--single-node" => options with { Nodes = 1 },
                 "--rows" => options with { Rows = Integer(MinimumRows, 1_000_000_000) },
                 "--value-bytes" => options with { ValueBytes = Integer(LargeRows.MinimumValueBytes, MaximumValueBytes) },
                 "--sizes" => options with { Percentages = [.. Items().Select(percent => Positive(option, percent, 100))] },
@@ -223,6 +228,9 @@ internal sealed record LargeOptions
             throw new ArgumentException("Pass the release's program with --release PATH.");
         return options;
     }
+
+    private NodeLaunch LaunchOf(string? program, IReadOnlyList<string> settings) =>
+        new(program, string.Join('\n', settings), FirstPort) { Replicas = Nodes };
 
     private static LargeOptions Quick()
     {

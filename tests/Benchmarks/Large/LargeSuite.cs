@@ -126,7 +126,7 @@ internal sealed class LargeSuite(LargeOptions options, LargeSystem system, Figur
     private async Task WithClusterAsync(LargePhase first, string table, int rows, Func<LargeCluster, Task> runAsync)
     {
         (log.Table, _phase) = (table, first);
-        log.Progress("starting three nodes");
+        log.Progress("starting the cluster");
         LargeCluster? cluster = null;
         try
         {

@@ -44,7 +44,7 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
     /// </summary>
     public async Task MoveUnderLoadAsync()
     {
-        var hasJoined = cluster.Servers.Nodes.Count > AkkaKvServers.Replicas;
+        var hasJoined = cluster.Servers.Nodes.Count > cluster.Servers.Replicas;
         var receiver = hasJoined ? cluster.Servers.Nodes[^1] : await StartFourthNodeAsync();
         if (hasJoined && PartitionsOf(await cluster.Api.GetAsync(Admin, "cluster/plan"), receiver) == 0)
         {
@@ -59,11 +59,13 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
             "move", cluster.Load.RunClosedAsync(Mixed, Mixed.Concurrency, length with { WarmUp = duration }, cluster.Stop));
         var rate = Math.Max(2, peak.DonePerSecond / 2);
         log.Rate("move: half load, 50% writes", rate, "ops/s");
+        // Both windows are equally long. A short baseline would miss the flushes and compactions, which determine the p99.
+        var limit = options.LimitOf(LargePhase.Move);
+        length = length with { Duration = limit };
         var baseline = await cluster.MeasureAsync("move", cluster.Load.RunPacedAsync(Mixed, rate, length, cluster.Stop));
         log.Cost("move: p99 before", baseline.Latencies.MillisecondsAt(0.99), "ms");
 
         var change = hasJoined ? $"weight?node={receiver.Name}&weight=2" : $"join?node={receiver.Name}";
-        var limit = options.LimitOf(LargePhase.Move);
         var moving = CommitAsync(await cluster.Api.PostAsync(Admin, $"cluster/plan:{change}"), limit);
         length = new LoadLength(TimeSpan.Zero, limit, int.MaxValue) { Until = moving };
         var during = await cluster.MeasureAsync("move", cluster.Load.RunPacedAsync(Mixed, rate, length, cluster.Stop));

@@ -17,6 +17,9 @@ internal enum LoadBug
     /// <summary>A table is ingested although an earlier range drop hides its sequence number.</summary>
     EarlierDropIgnored,
 
+    /// <summary>A snapshot is only a sequence number, so it sees the tables that are ingested later, whose number is 0.</summary>
+    SnapshotNotPinned,
+
     /// <summary>The list of changed Merkle tree blocks does not survive a crash.</summary>
     DoubtsForgotten,
 

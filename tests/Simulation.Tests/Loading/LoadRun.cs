@@ -293,7 +293,9 @@ internal sealed class LoadRun
         }
 
         if (_purges.NumberOf(default) < _loadedPurgeNumber) throw new SimulationFault($"Purge number {_loadedPurgeNumber} was lost.");
-        if (_held is var (snapshot, rows) && Describe(snapshot) != rows) throw new SimulationFault("A snapshot has changed.");
+        if (_held is not var (snapshot, rows)) return;
+        using var unpinned = _bug == LoadBug.SnapshotNotPinned ? new Snapshot(_process.Store.Versions.Lease(out _), snapshot.Sequence) : null;
+        if (Describe(unpinned ?? snapshot) != rows) throw new SimulationFault("A snapshot has changed.");
     }
 
     private Record? Read(int key) => _process.Store.Get(Keys[key]) is { } bytes ? RecordCodec.Decode(bytes) : null;

@@ -8,7 +8,11 @@ namespace AkkaKv.Benchmarks;
 /// <param name="Program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable, or null for this build.</param>
 /// <param name="Settings">HOCON lines under <c>akkakv</c>, or empty for none.</param>
 /// <param name="FirstPort">The first of two consecutive ports per node, or null to choose free ports.</param>
-internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPort = null);
+internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPort = null)
+{
+    /// <summary>The number of nodes that form the cluster. Each of them stores every key.</summary>
+    public int Replicas { get; init; } = 3;
+}
 
 /// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
 internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string Folder)
@@ -20,11 +24,9 @@ internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string 
     public string DataDirectory => Path.Combine(Folder, "data");
 }
 
-/// <summary>Three <c>akkakv node</c> processes with default settings (N=3, synced writes) and optional overrides.</summary>
+/// <summary>A cluster of <c>akkakv node</c> processes with default settings (N=3, synced writes) and optional overrides.</summary>
 internal sealed class AkkaKvServers : ServerGroup
 {
-    public const int Replicas = 3;
-
     private readonly List<NodeSlot> _nodes = [];
     private readonly Dictionary<NodeSlot, ServerProcess> _running = [];
     private readonly NodeLaunch _launch;
@@ -32,11 +34,14 @@ internal sealed class AkkaKvServers : ServerGroup
 
     private AkkaKvServers(NodeLaunch launch, string folder) => (_launch, _folder) = (launch, folder);
 
+    /// <inheritdoc cref="NodeLaunch.Replicas"/>
+    public int Replicas => _launch.Replicas;
+
     public IReadOnlyList<NodeSlot> Nodes => _nodes;
 
     public IEnumerable<ServerProcess> Running => _running.Values;
 
-    /// <summary>The first three nodes' Akka addresses, which are the seed nodes and the client's contact points.</summary>
+    /// <summary>The founding nodes' Akka addresses, which are the seed nodes and the client's contact points.</summary>
     public IReadOnlyList<string> Contacts => [.. _nodes.Take(Replicas).Select(node => node.Contact)];
 
     public IReadOnlyList<Uri> HttpAddresses => [.. _nodes.Select(node => node.HttpAddress)];
@@ -104,6 +109,7 @@ internal sealed class AkkaKvServers : ServerGroup
               remote.port = {{node.AkkaPort}}
               http.port = {{node.HttpPort}}
               cluster.seed-nodes = [{{string.Join(", ", Contacts.Select(contact => $"\"{contact}\""))}}]
+              {{(Replicas == 1 ? "cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
               log-level = warning
               {{_launch.Settings}}
             }
