@@ -7,7 +7,7 @@ internal struct PooledArray
 {
     private byte[]? _array;
 
-    /// <summary>Returns uninitialized bytes, and invalidates those returned earlier.</summary>
+    /// <summary>Returns the start of the array. Its content is preserved unless the array must grow.</summary>
     public ArraySegment<byte> Reserve(int bytes)
     {
         if (_array is null || _array.Length < bytes)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 
@@ -17,10 +16,13 @@ internal sealed class TableWriter : IDisposable
     private readonly StorageOptions _options;
     private readonly ulong _number;
     private readonly ulong _smallestSequence;
-    private readonly ArrayBufferWriter<byte> _buffer = new(BufferBytes);
     private readonly BlockBuilder _block;
     private readonly BlockBuilder _index = new(restartInterval: 1);
     private readonly List<ulong> _hashes = [];
+
+    /// <summary>Pooled, because one compaction can write hundreds of tables, and the buffer is on the large object heap.</summary>
+    private PooledArray _buffer;
+    private int _buffered;
     private byte[] _smallestKey = [];
     private byte[] _separator = [];
     private RowSummaryBuilder? _summary;
@@ -56,7 +58,7 @@ internal sealed class TableWriter : IDisposable
     /// <summary>Bytes of the blocks so far.</summary>
     public long Bytes => Offset;
 
-    private long Offset => _file.Length + _buffer.WrittenCount;
+    private long Offset => _file.Length + _buffered;
 
     public void Add(ReadOnlySpan<byte> key, ulong sequence, RowKind kind, ReadOnlySpan<byte> value)
     {
@@ -96,8 +98,8 @@ internal sealed class TableWriter : IDisposable
             Index = WriteBlock(_index.Finish(), _options.Compression),
             Properties = WriteBlock(Properties(), BlockCompression.None),
         };
-        footer.Write(_buffer.GetSpan(TableFooter.Bytes), Offset);
-        _buffer.Advance(TableFooter.Bytes);
+        footer.Write(Reserve(TableFooter.Bytes), Offset);
+        _buffered += TableFooter.Bytes;
         FlushBuffer();
         _file.Sync();
 
@@ -112,28 +114,38 @@ internal sealed class TableWriter : IDisposable
         };
     }
 
-    public void Dispose() => _file.Dispose();
+    public void Dispose()
+    {
+        _buffer.Return();
+        _file.Dispose();
+    }
 
     private void FinishDataBlock()
     {
         TableIndex.Add(_index, _separator, WriteBlock(_block.Finish(), _options.Compression));
         _block.Clear();
-        if (_buffer.WrittenCount >= BufferBytes)
-            FlushBuffer();
     }
 
     private BlockHandle WriteBlock(ReadOnlySpan<byte> content, BlockCompression compression)
     {
-        var target = _buffer.GetSpan(content.Length + BlockIO.TrailerBytes);
+        var target = Reserve(content.Length + BlockIO.TrailerBytes);
         var handle = new BlockHandle(Offset, BlockIO.Write(target, content, Offset, compression, _options.ZstdLevel));
-        _buffer.Advance(handle.TotalBytes);
+        _buffered += handle.TotalBytes;
         return handle;
+    }
+
+    /// <summary>Returns space after the buffered bytes. The buffer grows only while it is empty, because growing discards it.</summary>
+    private Span<byte> Reserve(int bytes)
+    {
+        if (_buffered > 0 && _buffered + bytes > BufferBytes)
+            FlushBuffer();
+        return _buffer.Reserve(Math.Max(bytes, BufferBytes)).AsSpan(_buffered, bytes);
     }
 
     private void FlushBuffer()
     {
-        _file.Append(_buffer.WrittenSpan);
-        _buffer.ResetWrittenCount();
+        _file.Append(_buffer.Reserve(_buffered));
+        _buffered = 0;
     }
 
     private ReadOnlySpan<byte> Properties()
