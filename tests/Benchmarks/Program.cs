@@ -9,6 +9,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
 {
+    [not "large", .., "--help"] => Usage(),
     ["storage", .. var rest] => StorageSuite.Run(SuiteOptions.Parse(rest)),
     [ChildRequest.Verb, .. var rest] => await StorageChild.RunAsync(ChildRequest.Parse(rest)),
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),

@@ -7,8 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="IsEnd">True if the range has no further keys.</param>
 internal sealed record KeyIndexPage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, bool IsEnd)
 {
-    private static readonly Comparer<ReadOnlyMemory<byte>> ByBytes =
-        Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
+    private static readonly Comparer<ReadOnlyMemory<byte>> ByBytes = Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare);
 
     /// <summary>Takes ascending keys up to the limits of a request, and skips duplicates.</summary>
     public static KeyIndexPage Of(IEnumerable<ReadOnlyMemory<byte>> ascending, ReplicaKeyScan scan)
@@ -31,8 +30,7 @@ internal sealed record KeyIndexPage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, bo
     /// <summary>Adds keys in any order to the page. Keys outside of the range that the page covers are ignored.</summary>
     public KeyIndexPage With(IEnumerable<ReadOnlyMemory<byte>> keys, ReplicaKeyScan scan)
     {
-        var end = EndIn(scan);
-        var added = keys.Where(key => ByBytes.Compare(key, scan.From) >= 0 && (end.IsEmpty || ByBytes.Compare(key, end) < 0)).ToList();
+        var added = keys.Where(new KeyBounds(scan.From, EndIn(scan)).Contains).ToList();
         if (added.Count == 0) return this;
         var page = Of(Keys.Concat(added).Order(ByBytes), scan);
         return page with { IsEnd = page.IsEnd && IsEnd };
@@ -46,5 +44,5 @@ internal sealed record KeyIndexPage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, bo
     }
 
     /// <summary>The exclusive end of the range that the page covers; empty for no bound.</summary>
-    public ReadOnlyMemory<byte> EndIn(ReplicaKeyScan scan) => IsEnd ? scan.Until : RowKey.After(Keys[^1].Span);
+    public ReadOnlyMemory<byte> EndIn(ReplicaKeyScan scan) => IsEnd ? scan.Until : KeyBounds.After(Keys[^1].Span);
 }

@@ -37,7 +37,7 @@ internal static class RowKey
     public static byte[] EndOf(Token token) => token.Value == ulong.MaxValue ? End : First(new Token(token.Value + 1));
 
     /// <summary>The immediate successor of a row key.</summary>
-    public static byte[] After(ReadOnlySpan<byte> row) => [.. row, 0];
+    public static byte[] After(ReadOnlySpan<byte> row) => KeyBounds.After(row);
 
     /// <summary>True if a row holds a record: its token is the hash of its key. False for the store's other rows.</summary>
     public static bool IsRecord(ReadOnlySpan<byte> row) => row.Length > TokenBytes && Token.Of(row[TokenBytes..]) == TokenOf(row);

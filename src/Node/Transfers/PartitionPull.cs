@@ -108,7 +108,7 @@ internal sealed class PartitionPull(
     private async Task AdvanceAsync(LoadedChunk chunk, bool isLast, CancellationToken cancellation)
     {
         var rowKeys = chunk.StrongKeys.Select(key => RowKey.Of(key.Span)).ToList();
-        rowKeys.Sort((left, right) => left.AsSpan().SequenceCompareTo(right));
+        rowKeys.Sort((left, right) => KeyBounds.Compare(left, right));
         foreach (var batch in rowKeys.Chunk(SettleBatch))
         {
             await settler.SettleAsync([.. batch.Select(rowKey => RowKey.KeyOf(rowKey))], cancellation).ConfigureAwait(false);

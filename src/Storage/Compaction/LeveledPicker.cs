@@ -209,9 +209,8 @@ internal sealed class LeveledPicker(StorageOptions options) : ICompactionPicker
 
     private static CompactionPick NewPick(ImmutableArray<(int Level, TableInfo Table)> inputs, int outputLevel)
     {
-        var byKey = inputs.Select(input => input.Table).OrderBy(table => table.SmallestKey, KeyOrder.Instance).ToList();
-        var apart = byKey.Zip(byKey.Skip(1)).All(pair => !pair.First.Overlaps(pair.Second));
-        return new CompactionPick(inputs, outputLevel, IsMove: apart && inputs.All(input => input.Level != outputLevel));
+        var isMove = inputs.All(input => input.Level != outputLevel) && TableInfo.AreDisjoint(inputs.Select(input => input.Table));
+        return new CompactionPick(inputs, outputLevel, isMove);
     }
 
     /// <summary>A synthetic table that spans the combined key range of the given tables.</summary>

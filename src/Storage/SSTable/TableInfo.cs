@@ -33,4 +33,11 @@ internal sealed record TableInfo
     /// <summary>Whether the table's key range overlaps [from, until). An empty bound means unbounded.</summary>
     public bool Overlaps(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
         LargestKey.Span.SequenceCompareTo(from) >= 0 && (until.IsEmpty || SmallestKey.Span.SequenceCompareTo(until) < 0);
+
+    /// <summary>True if the key ranges of no two tables overlap.</summary>
+    internal static bool AreDisjoint(IEnumerable<TableInfo> tables)
+    {
+        var byKey = tables.OrderBy(table => table.SmallestKey, KeyOrder.Instance).ToList();
+        return !byKey.Zip(byKey.Skip(1)).Any(pair => pair.First.Overlaps(pair.Second));
+    }
 }

@@ -64,7 +64,8 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
     private CompactionPick? PickManual(List<ShardedTable> tables, ManualCompaction manual, SpaceEstimator space)
     {
         var stack = ShardStack.Of(tables, table => table.SmallestSequence > manual.Sequence).Find(stack =>
-            stack.Tables.Any(table => table.Info.Number < manual.NextFileNumber) || HasOverlap(stack));
+            stack.Tables.Any(table => table.Info.Number < manual.NextFileNumber)
+            || !TableInfo.AreDisjoint(stack.Tables.Select(table => table.Info)));
         return stack is null ? null : MergeOrSplit(stack, space);
     }
 
@@ -158,11 +159,5 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         if (bytesIfUnbounded / sharding.Partitions >= sharding.MinimumTableBytes)
             bits = Math.Max(bits, BitOperations.Log2((uint)sharding.Partitions));
         return Math.Min(bits, Shard.MaximumBits);
-    }
-
-    private static bool HasOverlap(ShardStack stack)
-    {
-        var byKey = stack.Tables.Select(table => table.Info).OrderBy(table => table.SmallestKey, KeyOrder.Instance).ToList();
-        return byKey.Zip(byKey.Skip(1)).Any(pair => pair.First.Overlaps(pair.Second));
     }
 }
