@@ -39,6 +39,9 @@ internal sealed class LeafTable : INoteKeeper
 
     /// <summary>The blocks in the <see cref="LeafDoubtFile"/>. Replaced under the save lock, and never modified.</summary>
     private volatile bool[] _listed;
+
+    /// <summary>True if the saved leaves mark a block as doubtful only because rows were being ingested into it.</summary>
+    private bool _wasSavedDuringIngestion;
     private long _ingestedBytes;
     private bool _isClosed;
     private ulong[] _leaves;
@@ -171,6 +174,7 @@ internal sealed class LeafTable : INoteKeeper
                 bool[] doubtful = [.. _doubtful.Select((isDoubtful, block) => isDoubtful || _ingestions[block] > 0)];
                 image = new LeafImage(Shape, Sequence, _nextCheck, doubtful, copy);
                 (_isSaved, _ingestedBytes) = (true, 0);
+                _wasSavedDuringIngestion = _ingestions.AsSpan().ContainsAnyExcept(0);
             }
 
             try
@@ -263,14 +267,14 @@ internal sealed class LeafTable : INoteKeeper
     }
 
     /// <summary>
-    /// Call after the store is closed. Saves the leaves if any block is listed, so that the next start reads no rows, and so that a release
-    /// which ignores the list finds correct leaves.
+    /// Call after the store is closed. Saves the leaves if a drop or an ingestion has changed them, so that the next start reads no
+    /// rows, and so that a release which ignores the list finds correct leaves.
     /// </summary>
     public void Close()
     {
         lock (_saveLock)
         {
-            if (_listed.Contains(true)) TryKeep();
+            if (_listed.Contains(true) || _wasSavedDuringIngestion) TryKeep();
             _isClosed = true;
         }
     }

@@ -14,6 +14,10 @@ public sealed class LoadSimulationTests(ITestOutputHelper output)
         output, "AKKAKV_LOAD_SEED", DefaultSeeds, (seed, trace) => LoadRun.Run(seed, trace: trace),
         "chunk committed", "chunk rejected: StalePurge", "range dropped", "crash");
 
+    /// <summary>In this seed, a flush saves the leaves during the last ingestion.</summary>
+    [Fact]
+    public void Clean_restart_should_leave_no_block_doubtful() => Assert.Equal(4, LoadRun.Run(16_258)["chunk committed"]);
+
     [Theory]
     [MemberData(nameof(Bugs))]
     public void Checker_should_find(string bug) => Seeds.Find(output, bug, (1, 2_000), seed => LoadRun.Run(seed, Enum.Parse<LoadBug>(bug)));
