@@ -31,6 +31,15 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
     /// <summary>The readers that are scheduled but have not taken their rows yet.</summary>
     private int _starting;
 
+    /// <summary>The number of reads that no reader has taken yet.</summary>
+    public int Waiting
+    {
+        get
+        {
+            lock (_waiting) return _waiting.Count;
+        }
+    }
+
     private bool NeedsReader => _waiting.Count > _starting * GroupLimit;
 
     /// <summary>Queues a read; false if the queue is full.</summary>

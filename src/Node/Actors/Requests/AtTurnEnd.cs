@@ -19,6 +19,14 @@ internal static class AtTurnEnd
         else self.Tell(message, self);
     }
 
+    /// <summary>Like <see cref="Tell"/>, but waits until the loop has sent this iteration's frames and polled its sockets again.</summary>
+    public static void TellNextTurn<T>(IActorRef self, T message)
+        where T : class
+    {
+        if (EventLoop.Current is { } loop) loop.PostAfter(0, Step<T>.Run(message), self);
+        else self.Tell(message, self);
+    }
+
     private static class Step<T>
         where T : class
     {

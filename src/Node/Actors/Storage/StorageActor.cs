@@ -15,6 +15,7 @@ namespace AkkaKv.Node;
 /// ReplicaWork, Batch(ReplicaWork)  -> WorkResponse, Batch(WorkResponse): see StoreReplica
 /// RingChanged                      requests routed with an older ring may be rejected from now on (RingFence)
 /// Drain                            batches the writes of this event loop iteration
+/// RetryReads                       looks up the rows that missed the page cache in the previous iteration
 /// Committed, Fetched, ScanDone     a disk operation has finished
 /// Ingested                         a table was added to the store, or rejected
 /// </code>
@@ -33,11 +34,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly Outgoing<WorkResponse> _responses = new();
-    private readonly RowReaders<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
-    private readonly RowReaders<byte[]> _fetchers;
+    private readonly MissedReads<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)> _readers;
+    private readonly MissedReads<byte[]> _fetchers;
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
     private int _scans;
+    private bool _isRetryScheduled;
 
     /// <summary>Creates the writer of one store.</summary>
     /// <param name="stores">All stores of the node; scans read all of them.</param>
@@ -76,6 +78,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
         public static Drain Instance { get; } = new();
     }
 
+    private sealed class RetryReads
+    {
+        public static RetryReads Instance { get; } = new();
+    }
+
     private sealed class ScanDone
     {
         public static ScanDone Instance { get; } = new();
@@ -109,6 +116,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
             case Drain:
                 _replica.Drain();
                 break;
+            case RetryReads:
+                _isRetryScheduled = false;
+                _readers.Retry();
+                _fetchers.Retry();
+                break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);
                 break;
@@ -129,6 +141,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         }
 
         _responses.Flush(_self);
+        ScheduleRetry();
         return true;
     }
 
@@ -150,10 +163,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
     void IStorePort.Ingest(IIngestion ingestion) => Task.Run(ingestion.CommitAsync).ContinueWith(
         committed => _self.Tell(new Ingested(committed.Exception?.GetBaseException()), _self), TaskScheduler.Default);
 
-    void IStorePort.Fetch(byte[] rowKey) => _fetchers.TryRead(rowKey, rowKey);
+    void IStorePort.Fetch(byte[] rowKey) => _fetchers.TryAdd(rowKey, rowKey);
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
-        _readers.TryRead(rowKey, ((IActorRef)caller, number, read, purgeNumber));
+        _readers.TryAdd(rowKey, ((IActorRef)caller, number, read, purgeNumber));
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => RunScan((IActorRef)caller, number, () =>
     {
@@ -168,6 +181,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
         RunScan((IActorRef)caller, number, new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan).Read);
 
     void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
+
+    private void ScheduleRetry()
+    {
+        if (_isRetryScheduled || (_readers.IsEmpty && _fetchers.IsEmpty)) return;
+        _isRetryScheduled = true;
+        AtTurnEnd.TellNextTurn(_self, RetryReads.Instance);
+    }
 
     /// <summary>Scans and responds on the thread pool, because a scan may spend all its time on disk reads.</summary>
     private void RunScan(IActorRef sender, ulong number, Func<ReplicaReply> scan)
@@ -197,7 +217,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         });
     }
 
-    /// <summary>Called on a reader's thread.</summary>
+    /// <summary>Called on the actor's thread or a reader's.</summary>
     private void RespondToReads(IReadOnlyList<RowRead<(IActorRef Caller, ulong Number, ReplicaRead Read, ulong PurgeNumber)>> rows)
     {
         var responses = new Outgoing<WorkResponse>();
@@ -212,7 +232,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         responses.Flush(_self);
     }
 
-    /// <summary>Called on a reader's thread.</summary>
+    /// <summary>Called on the actor's thread or a reader's.</summary>
     private void TellFetched(IReadOnlyList<RowRead<byte[]>> rows) =>
         _self.Tell(new Fetched([.. rows.Select(row => new FetchedRow(row.Asked, row.Value, row.Failure))]), _self);
 }
