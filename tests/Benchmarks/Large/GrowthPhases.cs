@@ -40,9 +40,19 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         log.Cost("load: tables over live bytes", cluster.TableBytes / cluster.LiveBytes, "x", isPartial);
     }
 
-    public Task ReadAsync() => MeasureAsync("quorum reads", Reads, TimeSpan.FromSeconds(options.Seconds));
+    /// <summary>Measures reads with the tables in the OS page cache. At full size, first measures them without.</summary>
+    public async Task ReadAsync()
+    {
+        await MeasureColdAsync("quorum reads", Reads);
+        await MeasureWarmAsync("quorum reads", Reads);
+    }
 
-    public Task OverwriteAsync() => MeasureAsync("overwrites", Overwrites, TimeSpan.FromSeconds(options.Seconds));
+    /// <summary>Measures overwrites with the tables in the OS page cache. At full size, then measures them without.</summary>
+    public async Task OverwriteAsync()
+    {
+        await MeasureWarmAsync("overwrites", Overwrites);
+        await MeasureColdAsync("overwrites", Overwrites);
+    }
 
     /// <summary>Lists prefixes of ten keys over HTTP. Earlier releases cannot list in key order.</summary>
     public async Task ListAsync()
@@ -148,8 +158,23 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         return sweep;
     }
 
-    private async Task MeasureAsync(string name, ClusterWorkload workload, TimeSpan duration)
+    private Task MeasureWarmAsync(string name, ClusterWorkload workload)
     {
+        PageCache.Fill(cluster.Tables);
+        return MeasureAsync(name, workload);
+    }
+
+    private Task MeasureColdAsync(string name, ClusterWorkload workload)
+    {
+        if (cluster.Client.Count < options.Rows)
+            return Task.CompletedTask;
+        PageCache.Evict(cluster.Tables);
+        return MeasureAsync($"cold {name}", workload);
+    }
+
+    private async Task MeasureAsync(string name, ClusterWorkload workload)
+    {
+        var duration = TimeSpan.FromSeconds(options.Seconds);
         var readBefore = cluster.Processes.Sum(process => process.ReadBytes);
         var length = new LoadLength(duration / 5, duration, int.MaxValue);
         var window = await cluster.MeasureAsync(name, cluster.Load.RunClosedAsync(workload, InFlight, length, cluster.Stop));

@@ -55,6 +55,9 @@ internal sealed class LargeCluster : IAsyncDisposable
     /// <summary>The size of the data directories, for one replica.</summary>
     public double DirectoryBytes => (double)Servers.Nodes.Sum(node => FileBytes(node, "*")) / Servers.Replicas;
 
+    /// <summary>The paths of all nodes' table files.</summary>
+    public IEnumerable<string> Tables => Servers.Nodes.SelectMany(node => Files(node, "*.sst"));
+
     public IEnumerable<ServerProcess> Processes => Servers.Running;
 
     public static async Task<LargeCluster> StartAsync(
