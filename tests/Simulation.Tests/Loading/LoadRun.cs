@@ -237,8 +237,9 @@ internal sealed class LoadRun
         var call = _files.Calls + _chance.Between(1, 40);
         _files.OnCall = io =>
         {
-            _hasCrashed |= io.Number == call;
-            return io.Number == call ? IoFault.Crash : IoFault.None;
+            if (io.Number != call) return IoFault.None;
+            _hasCrashed = true;
+            return IoFault.Crash;
         };
     }
 
