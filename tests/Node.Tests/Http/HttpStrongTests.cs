@@ -82,7 +82,9 @@ public sealed class HttpStrongTests
         await http.PutAsync("/kv/lock/a", "old");
         var before = await http.GetAsync("/kv/lock/a");
         await RuleAsync(cluster, "strong");
-        await Eventually.HoldsAsync(async () => await PolicyAsync(http) == "strong", "the keys are strong");
+        // A write that is in flight when its node applies the rule ends with an unknown outcome.
+        foreach (var node in Enumerable.Range(0, 3))
+            await Eventually.HoldsAsync(async () => await PolicyAsync(cluster[node].Http) == "strong", $"the keys are strong at node {node}");
 
         var after = await http.GetAsync("/kv/lock/a");
         Assert.Equal(("old", before.ETag), (after.Json.GetProperty("value").GetString(), after.ETag));
