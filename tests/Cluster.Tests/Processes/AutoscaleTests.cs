@@ -21,6 +21,7 @@ public sealed class AutoscaleTests
     ];
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Dev_should_add_nodes_as_the_load_rises_and_remove_them_as_it_falls_and_lose_nothing()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-autoscale-");

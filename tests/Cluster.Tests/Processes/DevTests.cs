@@ -43,6 +43,7 @@ public class DevTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Dev_should_resume_a_cluster_that_has_grown_and_shrunk()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-dev-");

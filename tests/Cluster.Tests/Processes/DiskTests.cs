@@ -14,6 +14,7 @@ public class DiskTests
 
     /// <summary>The folder is deleted and the node restarted, with no other intervention.</summary>
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Node_whose_data_folder_is_missing_should_recover_automatically()
     {
         await using var cluster = await ProcessCluster.StartAsync();
@@ -37,6 +38,7 @@ public class DiskTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Restored_backup_should_be_recognized_and_moved_aside()
     {
         await using var cluster = await ProcessCluster.StartAsync();
@@ -62,6 +64,7 @@ public class DiskTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Folder_of_another_node_should_be_recognized()
     {
         await using var cluster = await ProcessCluster.StartAsync();

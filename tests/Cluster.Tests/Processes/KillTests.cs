@@ -13,6 +13,7 @@ public class KillTests
     private const string UnicodeData = "/usr/share/unicode/UnicodeData.txt";
 
     [ProgramFact(UnicodeData)]
+    [Trait("Category", "Soak")]
     public async Task Import_should_lose_nothing_while_a_node_is_killed_and_again_when_all_are()
     {
         var whole = await File.ReadAllLinesAsync(UnicodeData);

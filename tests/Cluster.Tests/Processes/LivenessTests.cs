@@ -34,6 +34,7 @@ public sealed class LivenessTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task quarantined_after_long_partition()
     {
         // Simulate 20 minutes in 20 seconds: remove unreachable nodes after two seconds instead of ten minutes.

@@ -10,6 +10,7 @@ namespace AkkaKv.Cluster.Tests;
 public sealed class PackageTests
 {
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Packages_should_do_their_main_job_in_an_empty_folder()
     {
         using var folder = new TemporaryFolder();

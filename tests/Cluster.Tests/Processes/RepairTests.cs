@@ -13,6 +13,7 @@ public class RepairTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Node_that_was_down_should_have_what_it_missed_without_any_read()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 5s");

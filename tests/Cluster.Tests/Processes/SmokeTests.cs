@@ -11,6 +11,7 @@ public sealed class SmokeTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
     [ProgramFact("bash", "curl")]
+    [Trait("Category", "Soak")]
     public async Task Smoke_test_should_pass_on_the_build_output()
     {
         var start = new ProcessStartInfo("bash", [Path.Combine(Root(), "docker", "smoke.sh"), "published", AppContext.BaseDirectory])

@@ -22,6 +22,7 @@ public sealed partial class StreamingTests : IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Join_should_resume_after_a_corrupt_frame_a_killed_source_and_a_killed_receiver()
     {
         List<CorruptingProxy> proxies = [.. ProcessCluster.FreePorts(4).Select(port => new CorruptingProxy(port))];
@@ -59,6 +60,7 @@ public sealed partial class StreamingTests : IDisposable
     }
 
     [MountFact]
+    [Trait("Category", "Soak")]
     public async Task Join_should_wait_while_the_receivers_disk_is_full()
     {
         await using var cluster = await ProcessCluster.StartAsync(Small + "akkakv.transfer.bytes-per-second = 524288", spares: 1);

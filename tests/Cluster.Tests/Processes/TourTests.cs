@@ -9,6 +9,7 @@ public sealed class TourTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Stations_should_run_and_clean_up()
     {
         var folders = Folders();
