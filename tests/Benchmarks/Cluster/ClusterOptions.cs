@@ -8,7 +8,7 @@ internal sealed record ClusterOptions
     public const string Usage = """
         cluster [--peers | --overload | --hot-key] [--quick] [--matrix] [--rounds N] [--only WORKLOAD] [--systems A,B] [--release PATH]
                 [--concurrency N,M] [--clients N] [--rows N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE]
-                [--directory DIR]
+                [--program PATH] [--directory DIR]
           --peers        Also run AkkaKv strong, Akka.DistributedData and, if they are on PATH, etcd, Redis Cluster and Garnet
           --overload     Offer 2, 5 and 10 times the peak rate of synced writes, and measure the recovery time
           --hot-key      Send half of a mixed workload to one key, and measure the effect on the other keys
@@ -18,7 +18,9 @@ internal sealed record ClusterOptions
           --only         Run only the workloads whose names contain this text; can be repeated
           --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis";
                          "AkkaKv,AkkaKv no repair,AkkaKv fast repair" shows the cost of anti-entropy
-          --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client
+          --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client.
+                         --systems can select "AkkaKv release HTTP" and "AkkaKv release strong" as well, or instead
+          --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, in the other AkkaKv columns (default: this build)
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
           --clients      Number of AkkaKvClient instances, each starting at a different node (default 1; 4 with --overload or --hot-key)
           --rows         Number of rows to load before measuring (default 200,000)
@@ -60,6 +62,9 @@ internal sealed record ClusterOptions
     /// <summary>The full path of another build's node program, to be measured as an additional column.</summary>
     public string? ReleaseProgram { get; init; }
 
+    /// <summary>The full path of the node program for all other AkkaKv columns, or null for this build.</summary>
+    public string? Program { get; init; }
+
     /// <summary>A workload ends early once it has completed this many operations.</summary>
     public int OperationsLimit { get; init; } = 2_000_000;
 
@@ -89,12 +94,12 @@ internal sealed record ClusterOptions
     {
         get
         {
-            var systems = ClusterSystem.All.Where(system => Names.Count > 0
+            var selected = ClusterSystem.All.Where(system => Names.Count > 0
                 ? Names.Contains(system.Name, StringComparer.OrdinalIgnoreCase)
                 : !system.IsOnlyByName && (WithPeers || system.Servers == ServerKind.AkkaKv)).ToList();
-            if (ReleaseProgram is not null)
-                systems.Insert(systems.Count(system => system.Servers == ServerKind.AkkaKv), ClusterSystem.Release(ReleaseProgram));
-            return systems;
+            if (ReleaseProgram is not null && !selected.Any(system => system.Servers.IsRelease))
+                selected.Add(ClusterSystem.All.First(system => system.Servers == ServerKind.Release));
+            return [.. ClusterSystem.All.Intersect(selected)];
         }
     }
 
@@ -125,6 +130,7 @@ internal sealed record ClusterOptions
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
                 "--rows" => options with { Rows = Number(Next()) },
+                "--program" => options with { Program = ExistingFile(Next()) },
                 "--release" => options with { ReleaseProgram = ExistingFile(Next()) },
                 _ => throw new ArgumentException($"Unknown option {args[at]}.\n{Usage}"),
             };
@@ -136,6 +142,8 @@ internal sealed record ClusterOptions
             throw new ArgumentException($"Unknown system '{unknown}'. Choose from: {string.Join(", ", known)}.");
         if (options.ReleaseProgram is not null && (options.IsOverload || options.IsHotKey))
             throw new ArgumentException("--release cannot be combined with --overload or --hot-key.");
+        if (options.ReleaseProgram is null && options.Systems.FirstOrDefault(system => system.Servers.IsRelease) is { } release)
+            throw new ArgumentException($"The system '{release.Name}' requires --release PATH.");
         if (options.Workloads.Count == 0)
             throw new ArgumentException($"No workload name contains {string.Join(" or ", options.Only)}.");
         return options;
@@ -166,6 +174,8 @@ internal sealed record ClusterOptions
             Concurrencies,
             Clients,
             ServerCpus,
+            Program,
+            ReleaseProgram,
             deadlineSeconds = Deadline.TotalSeconds,
             systems,
         },
@@ -175,7 +185,7 @@ internal sealed record ClusterOptions
 
     public static string ExistingFile(string path) => File.Exists(path)
         ? Path.GetFullPath(path)
-        : throw new ArgumentException($"File {path} does not exist. Pass the path of the release's akkakv.dll or akkakv executable.");
+        : throw new ArgumentException($"File {path} does not exist. Pass the path of akkakv.dll or of the akkakv executable.");
 
     private static double Positive(string text) => double.Parse(text, CultureInfo.InvariantCulture) is var number and > 0
         ? number

@@ -64,7 +64,7 @@ internal sealed class ClusterSuite
         try
         {
             await Console.Error.WriteLineAsync($"{where}: starting {product.Name}");
-            await using var servers = await product.StartAsync(folder, stop);
+            await using var servers = await product.StartAsync(folder, _options, stop);
             Load LoadOf(IClusterDriver driver) => new(new DriverTarget(driver, rows), servers);
             try
             {

@@ -51,7 +51,8 @@ internal sealed class HotKeySuite
 
     private async Task RunAsync(string table, LoadRows rows, int round, CancellationToken stop)
     {
-        await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(Path.Combine(_root, $"round-{round}"), stop);
+        var folder = Path.Combine(_root, $"round-{round}");
+        await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(folder, _options, stop);
         var peak = await ClosedPeak.FindAsync(servers, rows, ClusterWorkloads.Mixed(_options.Concurrencies[^1]), _options, stop);
         await using var target = await ClientTarget.ConnectAsync(servers, rows, _options);
         var runner = new StepRunner(target, servers, rows);

@@ -61,7 +61,7 @@ internal sealed class OverloadSuite
         var step = "startup";
         try
         {
-            await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(folder, stop);
+            await using var servers = (AkkaKvServers)await ServerKind.AkkaKv.StartAsync(folder, _options, stop);
             var workload = ClusterWorkloads.SyncedWrites(_options.Concurrencies[^1]);
             Begin("peak throughput");
             var peak = await ClosedPeak.FindAsync(servers, rows, workload, _options, stop);

@@ -9,7 +9,7 @@ internal sealed class AkkaKvDriver : IClusterDriver
 
     public AkkaKvDriver(AkkaKvServers servers, int clients)
     {
-        var options = new AkkaKvClientOptions { Timeout = IClusterDriver.Timeout };
+        var options = new AkkaKvClientOptions { Timeout = IClusterDriver.Timeout, Tls = servers.Certificate?.ClientTls };
         _clients = [.. Enumerable.Range(0, clients).Select(client => AkkaKvClient.Connect(Rotated(servers.Contacts, client), options))];
     }
 

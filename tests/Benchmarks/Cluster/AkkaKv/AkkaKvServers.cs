@@ -12,6 +12,9 @@ internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPo
 {
     /// <summary>The number of nodes that form the cluster. Each of them stores every key.</summary>
     public int Replicas { get; init; } = 3;
+
+    /// <summary>Enables mutual TLS for Akka and lanes. The HTTP listener stays plaintext.</summary>
+    public bool UsesTls { get; init; }
 }
 
 /// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
@@ -32,7 +35,14 @@ internal sealed class AkkaKvServers : ServerGroup
     private readonly NodeLaunch _launch;
     private readonly string _folder;
 
-    private AkkaKvServers(NodeLaunch launch, string folder) => (_launch, _folder) = (launch, folder);
+    private AkkaKvServers(NodeLaunch launch, string folder)
+    {
+        (_launch, _folder) = (launch, folder);
+        Certificate = launch.UsesTls ? new ClusterCertificate(folder) : null;
+    }
+
+    /// <summary>The certificate for mutual TLS, or null for plaintext.</summary>
+    public ClusterCertificate? Certificate { get; }
 
     /// <inheritdoc cref="NodeLaunch.Replicas"/>
     public int Replicas => _launch.Replicas;
@@ -45,12 +55,6 @@ internal sealed class AkkaKvServers : ServerGroup
     public IReadOnlyList<string> Contacts => [.. _nodes.Take(Replicas).Select(node => node.Contact)];
 
     public IReadOnlyList<Uri> HttpAddresses => [.. _nodes.Select(node => node.HttpAddress)];
-
-    /// <summary>Returns a function that starts the nodes.</summary>
-    /// <param name="setting">One HOCON line under <c>akkakv</c>, or empty for none.</param>
-    /// <param name="program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable. Defaults to this build.</param>
-    public static Func<string, CancellationToken, Task<ServerGroup>> With(string setting, string? program = null) =>
-        async (folder, stop) => await StartAsync(new NodeLaunch(program, setting), folder, stop);
 
     public static async Task<AkkaKvServers> StartAsync(NodeLaunch launch, string folder, CancellationToken stop)
     {
@@ -111,6 +115,7 @@ internal sealed class AkkaKvServers : ServerGroup
               cluster.seed-nodes = [{{string.Join(", ", Contacts.Select(contact => $"\"{contact}\""))}}]
               {{(Replicas == 1 ? "cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
               log-level = warning
+              {{Certificate?.NodeSettings}}
               {{_launch.Settings}}
             }
             """);

@@ -1,0 +1,57 @@
+using AkkaKv.Testing;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>One product's servers. Several systems may be different clients of the same servers.</summary>
+/// <param name="Name">The product.</param>
+/// <param name="Programs">The programs that must be on PATH.</param>
+/// <param name="StartAsync">Starts the servers in a folder and returns when they are ready.</param>
+internal sealed record ServerKind(
+    string Name, IReadOnlyList<string> Programs, Func<string, ClusterOptions, CancellationToken, Task<ServerGroup>> StartAsync)
+{
+    /// <summary>Makes every key strong, because the benchmark's keys all start with a digit.</summary>
+    private const string StrongKeys = """cluster.consistency.strong = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]""";
+
+    public static ServerKind AkkaKv { get; } = Nodes("AkkaKv", "");
+
+    /// <summary>Maintains no Merkle trees. Compare with <see cref="AkkaKv"/> to see their cost.</summary>
+    public static ServerKind AkkaKvWithoutRepair { get; } = Nodes("AkkaKv without repair", "repair.enabled = off");
+
+    /// <summary>Runs anti-entropy 120 times as often as the default.</summary>
+    public static ServerKind AkkaKvWithFastRepair { get; } = Nodes("AkkaKv with fast repair", "repair.interval = 5s");
+
+    public static ServerKind AkkaKvWithTwoLoops { get; } = Nodes("AkkaKv with two loops", "loops = 2");
+
+    public static ServerKind AkkaKvWithTls { get; } = Nodes("AkkaKv with TLS", "", usesTls: true);
+
+    public static ServerKind AkkaKvStrong { get; } = Nodes("AkkaKv strong", StrongKeys);
+
+    public static ServerKind Release { get; } = Nodes("AkkaKv release", "", isRelease: true);
+
+    public static ServerKind ReleaseStrong { get; } = Nodes("AkkaKv release strong", StrongKeys, isRelease: true);
+
+    public static ServerKind Etcd { get; } = Peer("etcd", [EtcdServers.Program], EtcdServers.StartAsync);
+
+    public static ServerKind Redis { get; } = Peer("Redis Cluster", [RedisServers.Server, RedisServers.Cli], RedisServers.StartAsync);
+
+    public static ServerKind Garnet { get; } = Peer("Garnet", [GarnetServers.Program], GarnetServers.StartAsync);
+
+    public static ServerKind DistributedData { get; } = Peer("Akka.DistributedData", [], DistributedDataServers.StartAsync);
+
+    /// <summary>Whether the servers run the build that --release names.</summary>
+    public bool IsRelease { get; private init; }
+
+    public IEnumerable<string> MissingPrograms => Programs.Where(program => ExternalPrograms.Find(program) is null);
+
+    private static ServerKind Nodes(string name, string settings, bool isRelease = false, bool usesTls = false)
+    {
+        return new ServerKind(name, [], StartAsync) { IsRelease = isRelease };
+
+        async Task<ServerGroup> StartAsync(string folder, ClusterOptions options, CancellationToken stop) => await AkkaKvServers.StartAsync(
+            new NodeLaunch(isRelease ? options.ReleaseProgram : options.Program, settings) { UsesTls = usesTls }, folder, stop);
+    }
+
+    private static ServerKind Peer(
+        string name, IReadOnlyList<string> programs, Func<string, CancellationToken, Task<ServerGroup>> startAsync) =>
+        new(name, programs, (folder, _, stop) => startAsync(folder, stop));
+}
