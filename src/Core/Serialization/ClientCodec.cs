@@ -70,6 +70,7 @@ internal static class ClientCodec
         {
             Timeout = Timeout(head),
             WantsReplicas = head.WantsReplicas,
+            OmitsMetadata = head.OmitsMetadata,
             Context = head.Context.Memory,
             R = new Consistency(wire.R),
             IsStrict = wire.IsStrict,
@@ -244,6 +245,7 @@ internal static class ClientCodec
         {
             Timeout = Timeout(all),
             WantsReplicas = all.WantsReplicas,
+            OmitsMetadata = all.OmitsMetadata,
             Context = all.Context.Memory,
             W = new Consistency(own.W),
             WriteId = Id(own),
@@ -264,6 +266,7 @@ internal static class ClientCodec
     private static Wire.RequestHead Head(ClientRequest request)
     {
         var head = new Wire.RequestHead { Key = Wrap(request.Key), Context = Wrap(request.Context), WantsReplicas = request.WantsReplicas };
+        head.OmitsMetadata = request.OmitsMetadata;
         if (request.Timeout is { } timeout) head.TimeoutMilliseconds = LaneCodec.Milliseconds(timeout);
         return head;
     }

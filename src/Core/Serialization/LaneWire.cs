@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -12,12 +10,13 @@ internal static class LaneWire
     {
         writer.Fixed64(Wire.LaneFrame.SessionFieldNumber, frame.Session);
         writer.Number(Wire.LaneFrame.SequenceFieldNumber, frame.Sequence);
-        foreach (var item in frame.Items)
+        if (frame.Contents.TryGetPacked(out var fields))
         {
-            var size = default(WireWriter);
-            Write(ref size, item);
-            writer.Begin(Wire.LaneFrame.ItemsFieldNumber, size.Length);
-            Write(ref writer, item);
+            writer.Raw(fields);
+        }
+        else
+        {
+            foreach (var item in frame.Contents) WriteItemField(ref writer, item);
         }
 
         writer.Number(Wire.LaneFrame.RingEpochFieldNumber, (ulong)frame.RingEpoch);
@@ -29,8 +28,7 @@ internal static class LaneWire
     public static LaneFrame ReadFrame(WireReader reader)
     {
         var (session, sequence, ringEpoch, clock, physical) = (0UL, 0UL, 0UL, 0UL, 0UL);
-        var needsNoAck = false;
-        var items = ImmutableArray.CreateBuilder<LaneItem>(CountItems(reader));
+        var (needsNoAck, hasChunks) = (false, false);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -42,7 +40,7 @@ internal static class LaneWire
                     sequence = reader.Varint();
                     break;
                 case (Wire.LaneFrame.ItemsFieldNumber, WireType.Bytes):
-                    items.Add(ReadItem(reader.Part()));
+                    hasChunks |= ReadItem(reader.Part()).TotalBytes != 0;
                     break;
                 case (Wire.LaneFrame.RingEpochFieldNumber, WireType.Varint):
                     ringEpoch = reader.Varint();
@@ -62,11 +60,40 @@ internal static class LaneWire
             }
         }
 
-        return new LaneFrame(session, sequence, items.MoveToImmutable(), (long)ringEpoch, new HybridTimestamp(clock))
+        var items = FrameItems.OfReceived(reader.Message);
+        return new LaneFrame(session, sequence, [], (long)ringEpoch, new HybridTimestamp(clock))
         {
+            Contents = hasChunks ? new FrameItems(items.ToImmutableArray()) : items,
             PhysicalMilliseconds = (long)physical,
             NeedsAck = !needsNoAck,
         };
+    }
+
+    /// <summary>Writes an item as a field of a frame.</summary>
+    public static void WriteItemField(ref WireWriter writer, scoped in LaneItem item)
+    {
+        var size = default(WireWriter);
+        Write(ref size, item);
+        writer.Begin(Wire.LaneFrame.ItemsFieldNumber, size.Length);
+        Write(ref writer, item);
+    }
+
+    /// <summary>Reads the next item of a frame, and skips its other fields. Returns false at the end.</summary>
+    public static bool TryReadNextItem(ref WireReader frame, out LaneItem item)
+    {
+        while (frame.Next())
+        {
+            if ((frame.Field, frame.Type) is (Wire.LaneFrame.ItemsFieldNumber, WireType.Bytes))
+            {
+                item = ReadItem(frame.Part());
+                return true;
+            }
+
+            frame.Skip();
+        }
+
+        item = default;
+        return false;
     }
 
     public static void Write(ref WireWriter writer, LaneAck ack)
@@ -97,7 +124,7 @@ internal static class LaneWire
         return new LaneAck(session, through);
     }
 
-    private static void Write(ref WireWriter writer, in LaneItem item)
+    private static void Write(ref WireWriter writer, scoped in LaneItem item)
     {
         writer.Number(Wire.LaneItem.NumberFieldNumber, item.Number);
         writer.Number(Wire.LaneItem.KindFieldNumber, (uint)item.Kind);
@@ -105,18 +132,6 @@ internal static class LaneWire
         writer.Bytes(Wire.LaneItem.BodyFieldNumber, item.Body.Span);
         writer.Number(Wire.LaneItem.TotalBytesFieldNumber, (uint)item.TotalBytes);
         writer.Number(Wire.LaneItem.OffsetFieldNumber, (uint)item.Offset);
-    }
-
-    private static int CountItems(WireReader reader)
-    {
-        var items = 0;
-        while (reader.Next())
-        {
-            if ((reader.Field, reader.Type) is (Wire.LaneFrame.ItemsFieldNumber, WireType.Bytes)) items++;
-            reader.Skip();
-        }
-
-        return items;
     }
 
     private static LaneItem ReadItem(WireReader reader)

@@ -13,6 +13,13 @@ public static class ProtocolCodec
     public static MessageKind KindOf(IProtocolMessage message) => message switch
     {
         Put => MessageKind.Put,
+        RegisterAccept => MessageKind.RegisterAccept,
+        RegisterVote => MessageKind.RegisterVote,
+        LaneFrame => MessageKind.LaneFrame,
+        ReplicaRead => MessageKind.ReplicaRead,
+        ReplicaStore => MessageKind.ReplicaStore,
+        ReplicaRecord => MessageKind.ReplicaRecord,
+        ReplicaStored => MessageKind.ReplicaStored,
         Delete => MessageKind.Delete,
         Get => MessageKind.Get,
         Scan => MessageKind.Scan,
@@ -35,8 +42,6 @@ public static class ProtocolCodec
         ClientRing => MessageKind.ClientRing,
         Added => MessageKind.Added,
         Acquired => MessageKind.Acquired,
-        ReplicaRead => MessageKind.ReplicaRead,
-        ReplicaStore => MessageKind.ReplicaStore,
         ReplicaScan => MessageKind.ReplicaScan,
         ReplicaKeyScan => MessageKind.ReplicaKeyScan,
         ReplicaKeys => MessageKind.ReplicaKeys,
@@ -44,16 +49,11 @@ public static class ProtocolCodec
         HintReport => MessageKind.HintReport,
         RegisterPrepare => MessageKind.RegisterPrepare,
         RegisterQuery => MessageKind.RegisterQuery,
-        RegisterAccept => MessageKind.RegisterAccept,
-        ReplicaRecord => MessageKind.ReplicaRecord,
-        ReplicaStored => MessageKind.ReplicaStored,
         ReplicaRows => MessageKind.ReplicaRows,
         ReplicaRefusal => MessageKind.ReplicaRefusal,
-        RegisterVote => MessageKind.RegisterVote,
         LaneHello => MessageKind.LaneHello,
         LaneWelcome => MessageKind.LaneWelcome,
         LaneRefused => MessageKind.LaneRefused,
-        LaneFrame => MessageKind.LaneFrame,
         LaneAck => MessageKind.LaneAck,
         SignOfLife => MessageKind.SignOfLife,
         TreeQuery => MessageKind.TreeQuery,
@@ -89,10 +89,16 @@ public static class ProtocolCodec
     }
 
     /// <summary>The number of bytes that <see cref="EncodeInto"/> writes for a message.</summary>
-    internal static int LengthOf(IProtocolMessage message)
+    internal static int LengthOf(IProtocolMessage message) =>
+        TryMeasure(message, out var length) ? length : Generated(message).CalculateSize();
+
+    /// <summary>Like <see cref="LengthOf"/>, but returns false instead of allocating one of the generated types.</summary>
+    internal static bool TryMeasure(IProtocolMessage message, out int length)
     {
         var size = default(WireWriter);
-        return TryWrite(ref size, message) ? size.Length : Generated(message).CalculateSize();
+        var isHandwritten = TryWrite(ref size, message);
+        length = size.Length;
+        return isHandwritten;
     }
 
     /// <summary>Encodes a message into a span of exactly <see cref="LengthOf"/> bytes.</summary>
@@ -197,9 +203,6 @@ public static class ProtocolCodec
             case Get get:
                 RequestWire.Write(ref writer, get);
                 return true;
-            case WriteDone done:
-                ResponseWire.Write(ref writer, done);
-                return true;
             case Found found:
                 ResponseWire.Write(ref writer, found);
                 return true;
@@ -223,6 +226,9 @@ public static class ProtocolCodec
                 return true;
             case ReplicaStored stored:
                 ReplicaWire.Write(ref writer, stored);
+                return true;
+            case WriteDone done:
+                ResponseWire.Write(ref writer, done);
                 return true;
             case RegisterRequest request:
                 RegisterWire.Write(ref writer, request);

@@ -17,6 +17,26 @@ public static class RecordCodec
         return bytes;
     }
 
+    /// <summary>Encodes a <see cref="PlainRecord"/>.</summary>
+    /// <param name="vector">The vector, in ascending order of its actors.</param>
+    /// <param name="writer">The index of the entry that is the version's dot.</param>
+    /// <param name="content">The version.</param>
+    internal static byte[] EncodePlain(ReadOnlySpan<VectorEntry> vector, int writer, in VersionContent content)
+    {
+        var version = default(WireWriter);
+        Write(ref version, writer, vector[writer].Counter, content);
+        var size = default(WireWriter);
+        Write(ref size, vector);
+        size.Begin(Wire.Record.SiblingsFieldNumber, version.Length);
+
+        var bytes = new byte[size.Length + version.Length];
+        var output = new WireWriter(bytes);
+        Write(ref output, vector);
+        output.Begin(Wire.Record.SiblingsFieldNumber, version.Length);
+        Write(ref output, writer, vector[writer].Counter, content);
+        return bytes;
+    }
+
     /// <summary>
     /// Decodes a record. Its values share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes are
     /// not a valid record.
@@ -78,14 +98,7 @@ public static class RecordCodec
     /// <summary>Writes the fields of a record.</summary>
     internal static void Write(ref WireWriter writer, Record record)
     {
-        foreach (var entry in record.Vector.Entries)
-        {
-            var size = default(WireWriter);
-            Write(ref size, entry);
-            writer.Begin(Wire.Record.VectorFieldNumber, size.Length);
-            Write(ref writer, entry);
-        }
-
+        Write(ref writer, record.Vector.Entries.AsSpan());
         foreach (var sibling in record.Siblings)
         {
             var size = default(WireWriter);
@@ -100,6 +113,17 @@ public static class RecordCodec
             Write(ref size, copy, record.Vector);
             writer.Begin(Wire.Record.SupersededRetriesFieldNumber, size.Length);
             Write(ref writer, copy, record.Vector);
+        }
+    }
+
+    private static void Write(ref WireWriter writer, scoped ReadOnlySpan<VectorEntry> vector)
+    {
+        foreach (var entry in vector)
+        {
+            var size = default(WireWriter);
+            Write(ref size, entry);
+            writer.Begin(Wire.Record.VectorFieldNumber, size.Length);
+            Write(ref writer, entry);
         }
     }
 
@@ -119,16 +143,23 @@ public static class RecordCodec
 
     private static void Write(ref WireWriter writer, Sibling sibling, VersionVector vector)
     {
-        writer.Number(Wire.Sibling.ActorFieldNumber, (uint)vector.IndexOf(sibling.Dot.Actor));
-        writer.Number(Wire.Sibling.CounterFieldNumber, sibling.Dot.Counter);
-        WriteId(ref writer, Wire.Sibling.WriteIdFieldNumber, sibling.WriteId);
-        writer.Fixed64(Wire.Sibling.TimestampFieldNumber, sibling.Timestamp.Value);
-        if (sibling.ExpiresAtUnixMilliseconds is { } end) writer.PresentNumber(Wire.Sibling.ExpiresAtFieldNumber, (ulong)end);
-        writer.Text(Wire.Sibling.ContentTypeFieldNumber, sibling.ContentType);
-        writer.Flag(Wire.Sibling.IsTombstoneFieldNumber, sibling.IsTombstone);
-        writer.Bytes(Wire.Sibling.ValueFieldNumber, sibling.Value.Span);
+        Write(ref writer, vector.IndexOf(sibling.Dot.Actor), sibling.Dot.Counter, new VersionContent(
+            sibling.WriteId, sibling.Timestamp, sibling.ExpiresAtUnixMilliseconds, sibling.ContentType, sibling.IsTombstone,
+            sibling.Value));
         WritePast(ref writer, sibling, vector);
         if (sibling.DroppedValueHash is { } hash) writer.PresentFixed64(Wire.Sibling.DroppedValueHashFieldNumber, hash);
+    }
+
+    private static void Write(ref WireWriter writer, int actor, ulong counter, scoped in VersionContent content)
+    {
+        writer.Number(Wire.Sibling.ActorFieldNumber, (uint)actor);
+        writer.Number(Wire.Sibling.CounterFieldNumber, counter);
+        WriteId(ref writer, Wire.Sibling.WriteIdFieldNumber, content.WriteId);
+        writer.Fixed64(Wire.Sibling.TimestampFieldNumber, content.Timestamp.Value);
+        if (content.ExpiresAtUnixMilliseconds is { } end) writer.PresentNumber(Wire.Sibling.ExpiresAtFieldNumber, (ulong)end);
+        writer.Text(Wire.Sibling.ContentTypeFieldNumber, content.ContentType);
+        writer.Flag(Wire.Sibling.IsTombstoneFieldNumber, content.IsTombstone);
+        writer.Bytes(Wire.Sibling.ValueFieldNumber, content.Value.Span);
     }
 
     private static void Write(ref WireWriter writer, SupersededRetry copy, VersionVector vector)

@@ -3,6 +3,8 @@ namespace AkkaKv.Protocol;
 /// <summary>Reads and writes the replica messages that every read and write needs, without the generated types.</summary>
 internal static class ReplicaWire
 {
+    private static readonly ReplicaStored Stored = new();
+
     public static void Write(ref WireWriter writer, ReplicaRead read)
     {
         writer.Bytes(Wire.ReplicaRead.KeyFieldNumber, read.Key.Span);
@@ -87,6 +89,7 @@ internal static class ReplicaWire
 
     public static ReplicaStored ReadStored(WireReader reader)
     {
+        if (!reader.HasMore) return Stored;
         ReadOnlyMemory<byte> unseen = default;
         var purgeNumber = 0UL;
         while (reader.Next())

@@ -57,6 +57,7 @@ internal static class RequestWire
             ExpiresAtUnixMilliseconds = expiresAt,
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
+            OmitsMetadata = head.OmitsMetadata,
             Context = head.Context,
             W = new Consistency(write.W),
             WriteId = write.WriteId,
@@ -96,6 +97,7 @@ internal static class RequestWire
         {
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
+            OmitsMetadata = head.OmitsMetadata,
             Context = head.Context,
             W = new Consistency(write.W),
             WriteId = write.WriteId,
@@ -140,6 +142,7 @@ internal static class RequestWire
         {
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
+            OmitsMetadata = head.OmitsMetadata,
             Context = head.Context,
             R = new Consistency(r),
             IsStrict = isStrict,
@@ -159,6 +162,7 @@ internal static class RequestWire
             if (request.Timeout is { } timeout)
                 writer.PresentNumber(Wire.RequestHead.TimeoutMillisecondsFieldNumber, LaneCodec.Milliseconds(timeout));
             writer.Bytes(Wire.RequestHead.ContextFieldNumber, request.Context.Span);
+            writer.Flag(Wire.RequestHead.OmitsMetadataFieldNumber, request.OmitsMetadata);
             writer.Flag(Wire.RequestHead.WantsReplicasFieldNumber, request.WantsReplicas);
         }
     }
@@ -193,6 +197,8 @@ internal static class RequestWire
 
         public bool WantsReplicas { get; private set; }
 
+        public bool OmitsMetadata { get; private set; }
+
         public void Read(WireReader reader)
         {
             _isGiven = true;
@@ -208,6 +214,9 @@ internal static class RequestWire
                         break;
                     case (Wire.RequestHead.ContextFieldNumber, WireType.Bytes):
                         Context = reader.Bytes();
+                        break;
+                    case (Wire.RequestHead.OmitsMetadataFieldNumber, WireType.Varint):
+                        OmitsMetadata = reader.Flag();
                         break;
                     case (Wire.RequestHead.WantsReplicasFieldNumber, WireType.Varint):
                         WantsReplicas = reader.Flag();

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace AkkaKv.Protocol;
@@ -38,6 +39,8 @@ internal ref struct WireReader
     /// <summary>The maximum nesting depth of skipped groups.</summary>
     private const int MaximumDepth = 100;
 
+    private const string Truncated = "the data is truncated";
+
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly ReadOnlyMemory<byte> _memory;
@@ -51,6 +54,15 @@ internal ref struct WireReader
         _bytes = memory.Span;
     }
 
+    private WireReader(ReadOnlyMemory<byte> memory, ReadOnlySpan<byte> bytes)
+    {
+        _memory = memory;
+        _bytes = bytes;
+    }
+
+    /// <summary>The whole message.</summary>
+    public readonly ReadOnlyMemory<byte> Message => _memory;
+
     /// <summary>The number of the current field.</summary>
     public int Field { get; private set; }
 
@@ -61,29 +73,20 @@ internal ref struct WireReader
     public readonly bool HasMore => _at < _bytes.Length;
 
     /// <summary>Moves to the next field; false at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Next()
     {
         if (_at == _bytes.Length) return false;
         var tag = (uint)Varint();
         Field = (int)(tag >> 3);
         Type = (WireType)(tag & 7);
-        return Field != 0 ? true : throw new InvalidDataException("a field has the number 0");
+        if (Field == 0) ThrowInvalid("a field has the number 0");
+        return true;
     }
 
     /// <summary>Reads a number. Callers with a shorter type use its lowest bits.</summary>
-    public ulong Varint()
-    {
-        ulong number = 0;
-        for (var shift = 0; shift < 70; shift += 7)
-        {
-            if (_at == _bytes.Length) throw Truncated();
-            var next = _bytes[_at++];
-            number |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80) return number;
-        }
-
-        throw new InvalidDataException("a number is longer than 10 bytes");
-    }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ulong Varint() => (uint)_at < (uint)_bytes.Length && _bytes[_at] < 0x80 ? _bytes[_at++] : LongVarint();
 
     /// <summary>Reads a 32-bit varint.</summary>
     public uint Number32() => (uint)Varint();
@@ -102,6 +105,7 @@ internal ref struct WireReader
     public ulong Fixed64() => BinaryPrimitives.ReadUInt64LittleEndian(_bytes.Slice(Advance(sizeof(ulong)), sizeof(ulong)));
 
     /// <summary>Reads bytes, as a slice of the input.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlyMemory<byte> Bytes()
     {
         var length = ReadLength();
@@ -124,7 +128,13 @@ internal ref struct WireReader
     }
 
     /// <summary>A reader for a nested message or a packed list.</summary>
-    public WireReader Part() => new(Bytes());
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public WireReader Part()
+    {
+        var length = ReadLength();
+        var from = Advance(length);
+        return new WireReader(_memory.Slice(from, length), _bytes.Slice(from, length));
+    }
 
     /// <summary>Skips the current field.</summary>
     public void Skip() => Skip(0);
@@ -162,19 +172,41 @@ internal ref struct WireReader
             Skip(depth + 1);
         }
 
-        throw Truncated();
+        ThrowInvalid(Truncated);
     }
 
-    private int ReadLength() => (int)Number32() is var length and >= 0 ? length : throw new InvalidDataException("a length is negative");
+    private ulong LongVarint()
+    {
+        ulong number = 0;
+        for (var shift = 0; shift < 70; shift += 7)
+        {
+            if (_at == _bytes.Length) ThrowInvalid(Truncated);
+            var next = _bytes[_at++];
+            number |= (ulong)(next & 0x7f) << shift;
+            if (next < 0x80) return number;
+        }
+
+        throw new InvalidDataException("a number is longer than 10 bytes");
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int ReadLength()
+    {
+        var length = (int)Number32();
+        if (length < 0) ThrowInvalid("a length is negative");
+        return length;
+    }
 
     /// <summary>Advances by this many bytes and returns the previous position.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Advance(int length)
     {
-        if (length > _bytes.Length - _at) throw Truncated();
+        if (length > _bytes.Length - _at) ThrowInvalid(Truncated);
         var from = _at;
         _at += length;
         return from;
     }
 
-    private static InvalidDataException Truncated() => new("the data is truncated");
+    /// <summary>Keeps the code that throws out of the methods that are inlined.</summary>
+    private static void ThrowInvalid(string reason) => throw new InvalidDataException(reason);
 }

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace AkkaKv.Protocol;
@@ -27,12 +29,14 @@ internal ref struct WireWriter
     public readonly int Length => _at;
 
     /// <summary>Writes a number; omits 0.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Number(int field, ulong value)
     {
         if (value != 0) PresentNumber(field, value);
     }
 
     /// <summary>Writes a number, even 0: for optional fields.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void PresentNumber(int field, ulong value)
     {
         Tag(field, WireType.Varint);
@@ -43,15 +47,18 @@ internal ref struct WireWriter
     public void SignedNumber(int field, int value) => Number(field, (uint)((value << 1) ^ (value >> 31)));
 
     /// <summary>Writes a flag; omits false.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Flag(int field, bool value) => Number(field, value ? 1UL : 0UL);
 
     /// <summary>Writes a fixed64; omits 0.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Fixed64(int field, ulong value)
     {
         if (value != 0) PresentFixed64(field, value);
     }
 
     /// <summary>Writes a fixed64, even 0: for optional fields.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void PresentFixed64(int field, ulong value)
     {
         Tag(field, WireType.Fixed64);
@@ -60,12 +67,20 @@ internal ref struct WireWriter
     }
 
     /// <summary>Writes bytes; omits an empty value.</summary>
-    public void Bytes(int field, ReadOnlySpan<byte> value)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Bytes(int field, scoped ReadOnlySpan<byte> value)
     {
         if (value.IsEmpty) return;
         Begin(field, value.Length);
-        if (_isFilling) value.CopyTo(_bytes[_at..]);
-        _at += value.Length;
+        Raw(value);
+    }
+
+    /// <summary>Writes bytes that are already encoded.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Raw(scoped ReadOnlySpan<byte> bytes)
+    {
+        if (_isFilling) bytes.CopyTo(_bytes[_at..]);
+        _at += bytes.Length;
     }
 
     /// <summary>Writes the 16 bytes of <see cref="System.Guid.ToByteArray()"/>.</summary>
@@ -93,6 +108,7 @@ internal ref struct WireWriter
     }
 
     /// <summary>Writes the tag and length of a nested message or another field; the caller writes its content next.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Begin(int field, int length)
     {
         Tag(field, WireType.Bytes);
@@ -100,17 +116,19 @@ internal ref struct WireWriter
     }
 
     /// <summary>Writes a number without a tag, for packed lists.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Varint(ulong value)
     {
-        for (; value >= 0x80; value >>= 7) Append((byte)(value | 0x80));
-        Append((byte)value);
+        if (!_isFilling)
+        {
+            _at += (BitOperations.Log2(value) / 7) + 1;
+            return;
+        }
+
+        for (; value >= 0x80; value >>= 7) _bytes[_at++] = (byte)(value | 0x80);
+        _bytes[_at++] = (byte)value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Tag(int field, WireType type) => Varint((uint)(field << 3 | (int)type));
-
-    private void Append(byte value)
-    {
-        if (_isFilling) _bytes[_at] = value;
-        _at++;
-    }
 }

@@ -67,6 +67,9 @@ internal sealed class EventLoop : IDisposable
     /// <summary>True on the loop's thread.</summary>
     public bool IsHere => _current == this;
 
+    /// <summary>The time for the current work item; see <see cref="LoopClock"/>.</summary>
+    public LoopClock.Reading Time { get; } = new();
+
     /// <summary>Runs an action on the loop's thread, after previously posted actions. Thread-safe.</summary>
     public void Post(Action<object> run, object state)
     {
@@ -138,6 +141,7 @@ internal sealed class EventLoop : IDisposable
         while (true)
         {
             var sleeps = MaySleep();
+            Time.Expire();
             _poller.Wait(sleeps ? TimeToNext() : 0);
             if (sleeps) Interlocked.Exchange(ref _isAsleep, 0);
             while (_later.Count > 0 && TimeToNext() == 0) _next.Enqueue(_later.Dequeue());
@@ -168,7 +172,11 @@ internal sealed class EventLoop : IDisposable
         do
         {
             while (_inbox.TryDequeue(out var item)) _next.Enqueue(item);
-            for (; left > 0 && _next.TryDequeue(out var item); left--) item.Run(item.State);
+            for (; left > 0 && _next.TryDequeue(out var item); left--)
+            {
+                Time.Expire();
+                item.Run(item.State);
+            }
         }
         while (left > 0 && (!_inbox.IsEmpty || Move(_commits) || Move(_sends)));
 

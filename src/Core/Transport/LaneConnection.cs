@@ -123,7 +123,7 @@ internal abstract class LaneConnection : IDisposable
     /// <exception cref="IOException">The connection has ended.</exception>
     public virtual Stream Detach() => throw new NotSupportedException("Only an accepted TCP connection can carry row streams.");
 
-    /// <summary>Queues a message behind any unsent messages.</summary>
+    /// <summary>Queues a message behind any unsent messages. A borrowed frame is encoded or copied before the call returns.</summary>
     /// <returns>False if the connection has ended, or was just closed for exceeding <see cref="WaitingLimit"/>.</returns>
     public abstract bool Send(IProtocolMessage message);
 

@@ -36,18 +36,26 @@ public sealed class LaneInbox
     /// <returns>The acknowledgment, or null if the frame belongs to another session or is a duplicate.</returns>
     public LaneAck? Accept(LaneFrame frame, out ImmutableArray<LaneItem> messages)
     {
-        messages = [];
-        if (_session == 0 || frame.Session != _session || frame.Sequence <= _lastSequence) return null;
+        var isAccepted = TryAccept(frame, out var items);
+        messages = items.ToImmutableArray();
+        return isAccepted ? new LaneAck(frame.Session, frame.Sequence) : null;
+    }
+
+    /// <summary>Like <see cref="Accept"/>, but does not allocate. Returns false instead of a null acknowledgment.</summary>
+    internal bool TryAccept(LaneFrame frame, out FrameItems messages)
+    {
+        messages = new FrameItems([]);
+        if (_session == 0 || frame.Session != _session || frame.Sequence <= _lastSequence) return false;
         // A gap means that frames were lost. If one held a chunk, the next chunk is not contiguous, and Append drops the message.
         _lastSequence = frame.Sequence;
 
-        messages = frame.Items.Any(item => item.TotalBytes != 0) ? Whole(frame.Items) : frame.Items;
-        return new LaneAck(frame.Session, frame.Sequence);
+        messages = frame.Contents.HasChunks ? new FrameItems(Whole(frame.Contents)) : frame.Contents;
+        return true;
     }
 
-    private ImmutableArray<LaneItem> Whole(ImmutableArray<LaneItem> items)
+    private ImmutableArray<LaneItem> Whole(FrameItems items)
     {
-        var whole = ImmutableArray.CreateBuilder<LaneItem>(items.Length);
+        var whole = ImmutableArray.CreateBuilder<LaneItem>();
         foreach (var item in items)
         {
             if (item.TotalBytes == 0) whole.Add(item);

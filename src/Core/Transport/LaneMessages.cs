@@ -133,6 +133,12 @@ public readonly record struct LaneItem(
 public sealed record LaneFrame(
     ulong Session, ulong Sequence, ImmutableArray<LaneItem> Items, long RingEpoch, HybridTimestamp Clock) : IProtocolMessage
 {
+    /// <summary>The messages; empty in a heartbeat.</summary>
+    public ImmutableArray<LaneItem> Items { get => Contents.ToImmutableArray(); init => Contents = new FrameItems(value); }
+
+    /// <summary>The messages, in a form that can be enumerated without allocating.</summary>
+    internal FrameItems Contents { get; init; } = new(Items);
+
     /// <summary>
     /// The sender's physical clock in Unix milliseconds; 0 from a client. It reveals which node has clock skew. The hybrid clock cannot,
     /// because it follows the fastest clock in the cluster.
@@ -144,6 +150,9 @@ public sealed record LaneFrame(
     /// otherwise half of all packets would be acknowledgments.
     /// </summary>
     public bool NeedsAck { get; init; } = true;
+
+    /// <summary>A frame that stays valid after its outbox has packed the next one (<see cref="LaneOutbox.BorrowNextFrame"/>).</summary>
+    internal LaneFrame ToOwned() => Contents.IsBorrowed ? this with { Contents = Contents.ToOwned() } : this;
 }
 
 /// <summary>Acknowledges frames, which frees space in the sender's window. Sent only when a frame requests it.</summary>

@@ -50,12 +50,16 @@ public sealed class LaneOutbox
     private const long AckMilliseconds = 100;
 
     private readonly LaneSettings _settings;
-    private readonly Queue<Waiting> _small = new();
-    private readonly Queue<Waiting> _large = new();
+    private readonly Queue<SmallMessage> _small = new();
+
+    /// <summary>The bodies of <see cref="_small"/>, back to back.</summary>
+    private readonly ByteQueue _smallBodies = new();
+    private readonly Queue<LargeMessage> _large = new();
     private readonly Queue<(ulong Sequence, int Bytes)> _inFlight = new();
 
-    /// <summary>The frame that is being packed; empty between frames, so that an idle lane keeps no message in memory.</summary>
-    private readonly List<LaneItem> _packed = [];
+    /// <summary>The encoded items of the latest frame. Cleared when there is no next one, so that an idle lane holds no buffer.</summary>
+    private readonly ByteQueue _packed = new();
+    private int _packedItems;
     private int _largeOffset;
 
     /// <summary>
@@ -75,7 +79,9 @@ public sealed class LaneOutbox
         _settings = settings;
     }
 
-    private readonly record struct Waiting(LaneItem Item, long Deadline, long RingEpoch);
+    private readonly record struct SmallMessage(ulong Number, MessageKind Kind, int Length, long Deadline, long RingEpoch);
+
+    private readonly record struct LargeMessage(LaneItem Item, long Deadline, long RingEpoch);
 
     /// <summary>Bytes queued.</summary>
     public int QueuedBytes { get; private set; }
@@ -112,8 +118,9 @@ public sealed class LaneOutbox
     public IReadOnlyList<ulong> Close()
     {
         Session = 0;
-        var dropped = _small.Concat(_large).Select(waiting => waiting.Item.Number).ToList();
+        var dropped = _small.Select(small => small.Number).Concat(_large.Select(large => large.Item.Number)).ToList();
         _small.Clear();
+        _smallBodies.Clear();
         _large.Clear();
         QueuedBytes = 0;
         return dropped;
@@ -129,13 +136,26 @@ public sealed class LaneOutbox
     /// False if the message was not queued: the lane is closed, its queue is full, or the message is larger than the peer reassembles
     /// (<see cref="MessageLimitBytes"/>).
     /// </returns>
-    public bool TryEnqueue(ulong number, MessageKind kind, ReadOnlyMemory<byte> body, long deadline, long ringEpoch = long.MaxValue)
+    public bool TryEnqueue(ulong number, MessageKind kind, ReadOnlyMemory<byte> body, long deadline, long ringEpoch = long.MaxValue) =>
+        TryEnqueue(number, new MessageBody(kind, body), deadline, ringEpoch);
+
+    /// <inheritdoc cref="TryEnqueue(ulong, MessageKind, ReadOnlyMemory{byte}, long, long)"/>
+    internal bool TryEnqueue(ulong number, in MessageBody body, long deadline, long ringEpoch = long.MaxValue)
     {
-        var bytes = QueuedSizeOf(body.Length);
-        if (!IsOpen || body.Length > MessageLimitBytes || bytes > _settings.QueueBytes - QueuedBytes) return false;
-        QueuedBytes += bytes;
-        var queue = bytes > _settings.FrameBytes / 4 || IsBulk(kind) ? _large : _small;
-        queue.Enqueue(new Waiting(new LaneItem(number, kind, TimeSpan.Zero, body), deadline, ringEpoch));
+        var bytes = QueuedSizeOf(body.MaximumBytes);
+        if (!IsOpen || body.MaximumBytes > MessageLimitBytes || bytes > _settings.QueueBytes - QueuedBytes) return false;
+        if (bytes > _settings.FrameBytes / 4 || IsBulk(body.Kind))
+        {
+            var item = new LaneItem(number, body.Kind, TimeSpan.Zero, body.ToMemory());
+            _large.Enqueue(new LargeMessage(item, deadline, ringEpoch));
+            QueuedBytes += QueuedSizeOf(item.Body.Length);
+            return true;
+        }
+
+        var length = body.WriteTo(_smallBodies.GetSpan(body.MaximumBytes));
+        _smallBodies.Advance(length);
+        _small.Enqueue(new SmallMessage(number, body.Kind, length, deadline, ringEpoch));
+        QueuedBytes += QueuedSizeOf(length);
         return true;
     }
 
@@ -143,28 +163,40 @@ public sealed class LaneOutbox
     /// <param name="now">In the caller's monotonic milliseconds; messages whose deadline has passed are dropped.</param>
     /// <param name="ringEpoch">The current ring epoch. The frame carries it unless its messages were routed with an older ring.</param>
     /// <param name="clock">The hybrid clock, for the frame.</param>
-    public LaneFrame? NextFrame(long now, long ringEpoch, HybridTimestamp clock)
+    public LaneFrame? NextFrame(long now, long ringEpoch, HybridTimestamp clock) => BorrowNextFrame(now, ringEpoch, clock)?.ToOwned();
+
+    /// <summary>
+    /// Like <see cref="NextFrame"/>, but the frame is valid only until the next call. Pass it to <see cref="LaneConnection.Send"/>, or call
+    /// <see cref="LaneFrame.ToOwned"/>.
+    /// </summary>
+    internal LaneFrame? BorrowNextFrame(long now, long ringEpoch, HybridTimestamp clock, long physicalMilliseconds = 0)
     {
+        _packed.Clear();
+        _packedItems = 0;
         if (!IsOpen || _windowUsed >= _settings.WindowBytes) return null;
-        var items = _packed;
         var capacity = _settings.FrameBytes;
         long? frameEpoch = null;
         var smallGoesFirst = _smallGoesFirst;
         _smallGoesFirst = false;
         if (!smallGoesFirst) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
         AddSmall(now, ringEpoch, ref frameEpoch, ref capacity);
-        if (smallGoesFirst && items.Count == 0) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
-        if (items.Count == 0) return null;
-        var frame = Numbered([.. items], _settings.FrameBytes - capacity, frameEpoch ?? ringEpoch, clock);
-        items.Clear();
+        if (smallGoesFirst && _packedItems == 0) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
+        if (_packedItems == 0) return null;
+
+        var sequence = NextSequence(_settings.FrameBytes - capacity);
         // Requesting an acknowledgment at half the window frees space before it is needed.
-        if (_windowUsed < _settings.WindowBytes / 2 && now - _lastAckRequestAt < AckMilliseconds) return frame with { NeedsAck = false };
-        _lastAckRequestAt = now;
-        return frame;
+        var needsAck = _windowUsed >= _settings.WindowBytes / 2 || now - _lastAckRequestAt >= AckMilliseconds;
+        if (needsAck) _lastAckRequestAt = now;
+        return new LaneFrame(Session, sequence, [], frameEpoch ?? ringEpoch, clock)
+        {
+            Contents = FrameItems.OfBorrowed(_packed.Memory),
+            NeedsAck = needsAck,
+            PhysicalMilliseconds = physicalMilliseconds,
+        };
     }
 
     /// <summary>A frame without messages, which asks the peer for an acknowledgment.</summary>
-    public LaneFrame Heartbeat(long ringEpoch, HybridTimestamp clock) => Numbered([], 0, ringEpoch, clock);
+    public LaneFrame Heartbeat(long ringEpoch, HybridTimestamp clock) => new(Session, NextSequence(0), [], ringEpoch, clock);
 
     /// <summary>The peer has acknowledged frames.</summary>
     public void Acknowledge(ulong session, ulong through)
@@ -177,20 +209,20 @@ public sealed class LaneOutbox
         }
     }
 
-    private LaneFrame Numbered(ImmutableArray<LaneItem> items, int bytes, long ringEpoch, HybridTimestamp clock)
+    /// <summary>Numbers a frame, and counts its bytes toward the window.</summary>
+    private ulong NextSequence(int bytes)
     {
-        _lastSequence++;
-        _inFlight.Enqueue((_lastSequence, bytes));
+        _inFlight.Enqueue((++_lastSequence, bytes));
         _windowUsed += bytes;
-        return new LaneFrame(Session, _lastSequence, items, ringEpoch, clock);
+        return _lastSequence;
     }
 
     private void AddSmall(long now, long ringEpoch, ref long? frameEpoch, ref int capacity)
     {
-        var hasChunk = _packed.Count > 0;
-        while (_packed.Count < _settings.FrameItems && _small.TryPeek(out var next))
+        var hasChunk = _packedItems > 0;
+        while (_packedItems < _settings.FrameItems && _small.TryPeek(out var next))
         {
-            var bytes = next.Item.Body.Length + ItemOverhead;
+            var bytes = next.Length + ItemOverhead;
             if (bytes > capacity) return;
             if (next.Deadline > now)
             {
@@ -202,13 +234,22 @@ public sealed class LaneOutbox
                 }
 
                 frameEpoch = epoch;
-                _packed.Add(next.Item with { Remaining = Remaining(next.Deadline, now) });
+                Pack(new LaneItem(next.Number, next.Kind, Remaining(next.Deadline, now), _smallBodies.Memory[..next.Length]));
                 capacity -= bytes;
             }
 
             _small.Dequeue();
+            _smallBodies.Dequeue(next.Length);
             QueuedBytes -= bytes;
         }
+    }
+
+    private void Pack(in LaneItem item)
+    {
+        var writer = new WireWriter(_packed.GetSpan(item.Body.Length + ItemOverhead));
+        LaneWire.WriteItemField(ref writer, item);
+        _packed.Advance(writer.Length);
+        _packedItems++;
     }
 
     private static bool IsBulk(MessageKind kind) => kind is
@@ -236,7 +277,7 @@ public sealed class LaneOutbox
                     TotalBytes = total,
                     Offset = _largeOffset,
                 };
-                _packed.Add(chunk);
+                Pack(chunk);
                 capacity -= length + ItemOverhead;
                 _largeOffset += length;
                 if (_largeOffset < total) return;

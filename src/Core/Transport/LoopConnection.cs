@@ -114,7 +114,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         {
             var (connection, message) = ((LoopConnection, IProtocolMessage))state;
             if (!connection._isClosed) connection.SendHere(message);
-        }, (this, message));
+        }, (this, (message as LaneFrame)?.ToOwned() ?? message));
         return true;
     }
 

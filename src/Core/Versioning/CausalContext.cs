@@ -68,9 +68,12 @@ public sealed class ContextSeal
     }
 
     /// <summary>True if the ring lists all replicas of a vector; a vector from a newer ring may have others.</summary>
-    public bool Knows(VersionVector vector)
+    public bool Knows(VersionVector vector) => Knows(vector.Entries.AsSpan());
+
+    /// <inheritdoc cref="Knows(VersionVector)"/>
+    internal bool Knows(ReadOnlySpan<VectorEntry> vector)
     {
-        foreach (var entry in vector.Entries)
+        foreach (var entry in vector)
         {
             if (entry.Actor != VersionActor.Agreement && !_replicas.Contains(entry.Actor.Replica)) return false;
         }
@@ -81,14 +84,22 @@ public sealed class ContextSeal
     /// <summary>Creates the token for a context.</summary>
     public ReadOnlyMemory<byte> Seal(CausalContext context)
     {
-        // On the stack, because every write and every read creates a token.
         var entries = context.Vector.Entries;
-        var longest = HeadBytes + (entries.Length * EntryBytes) + HMACSHA256.HashSizeInBytes;
+        var longest = BufferBytesFor(entries.Length);
         var buffer = longest <= 1024 ? stackalloc byte[longest] : new byte[longest];
+        return buffer[..Seal(entries.AsSpan(), context.KeyToken, context.PurgeNumber, buffer)].ToArray();
+    }
+
+    /// <summary>The space needed to create the token for a vector with this many entries.</summary>
+    internal static int BufferBytesFor(int entries) => HeadBytes + (entries * EntryBytes) + HMACSHA256.HashSizeInBytes;
+
+    /// <summary>Writes a token into a buffer of <see cref="BufferBytesFor"/>, and returns its length.</summary>
+    internal int Seal(ReadOnlySpan<VectorEntry> entries, Token key, ulong purgeNumber, Span<byte> buffer)
+    {
         buffer[0] = FormatVersion;
-        BinaryPrimitives.WriteUInt64LittleEndian(buffer[1..], context.KeyToken.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(buffer[1..], key.Value);
         var length = 1 + sizeof(ulong);
-        Append(buffer, context.PurgeNumber, ref length);
+        Append(buffer, purgeNumber, ref length);
         Append(buffer, (ulong)entries.Length, ref length);
         foreach (var entry in entries)
         {
@@ -102,7 +113,7 @@ public sealed class ContextSeal
         }
 
         Hash(buffer[..length], buffer[length..]);
-        return buffer[..(length + ChecksumBytes)].ToArray();
+        return length + ChecksumBytes;
     }
 
     /// <summary>Verifies and decodes the token in a request for a key.</summary>
@@ -131,7 +142,7 @@ public sealed class ContextSeal
             entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(_replicas[(int)index], epoch), counter));
         }
 
-        context = new CausalContext(VersionVector.Of(entries), key, purgeNumber);
+        context = new CausalContext(VersionVector.OfOwned([.. entries]), key, purgeNumber);
         return ContextVerdict.Genuine;
     }
 

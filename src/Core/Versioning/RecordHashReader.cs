@@ -9,11 +9,18 @@ namespace AkkaKv.Protocol;
 internal static class RecordHashReader
 {
     private const int StackBytes = 1024;
+    private const int EntryLimit = 16;
 
     /// <summary>The hash. Throws <see cref="InvalidDataException"/> if the bytes are not a record.</summary>
     public static ulong Hash(ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key)
     {
-        Span<VectorEntry> entries = stackalloc VectorEntry[PlainRecord.EntryLimit];
+        var buffer = default(PlainRecord.EntryBuffer);
+        return PlainRecord.TryRead(record.Span, buffer, out var plain) ? plain.Hash(key) : HashAny(record, key);
+    }
+
+    private static ulong HashAny(ReadOnlyMemory<byte> record, ReadOnlySpan<byte> key)
+    {
+        Span<VectorEntry> entries = stackalloc VectorEntry[EntryLimit];
         return TryReadVector(record, entries, out var count, out var siblings)
             && TryHash(record, key, entries[..count], siblings, out var hash)
             ? hash

@@ -42,6 +42,15 @@ internal static class RecordHasher
         return XxHash3.HashToUInt64(buffer[..length]);
     }
 
+    /// <summary>The <see cref="Record.VersionsHash"/> of a record with one version.</summary>
+    public static ulong VersionsHash(Dot dot)
+    {
+        Span<byte> buffer = stackalloc byte[DotBytes];
+        var rest = buffer;
+        WriteDot(ref rest, dot.Actor, dot.Counter);
+        return XxHash3.HashToUInt64(buffer);
+    }
+
     /// <summary>The length of a record's hash input.</summary>
     public static int HashedBytes(int keyLength, int entries, int siblings, int copies) =>
         12 + keyLength + (DotBytes * (entries + copies)) + (SiblingBytes * siblings);

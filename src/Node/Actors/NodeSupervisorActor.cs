@@ -68,10 +68,11 @@ internal sealed class NodeSupervisorActor : ReceiveActor
 
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
+        path.Replicas = [.. disk.Stores.Select(_ => new LoopLocal<StoreReplica>())];
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
             StorageActor.Props(
                     disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate,
-                    disk.KeyIndexes)
+                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index])
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(

@@ -26,9 +26,7 @@ internal sealed class Coordinator : IRegisterPort
     /// </summary>
     private readonly Dictionary<ulong, (Token Token, long Deadline)> _repairs = [];
 
-    /// <summary>When each operation gets its next tick or deadline. Ended operations are dropped when they come due.</summary>
-    private readonly PriorityQueue<Operation, long> _checks = new();
-
+    private readonly List<Operation> _due = [];
     private readonly RecentLatencies _readLatencies = new();
     private RegisterCoordinator? _registers;
     private IndexQuorums? _indexQuorums;
@@ -39,6 +37,7 @@ internal sealed class Coordinator : IRegisterPort
     {
         Environment = environment;
         _port = port;
+        Operations = new ActiveOperations(this, poolLimit: environment.RequestLimit);
     }
 
     /// <summary>A replica request in flight, with the ring epoch under which it was sent.</summary>
@@ -46,6 +45,8 @@ internal sealed class Coordinator : IRegisterPort
         Operation Operation, ReplicaId Replica, ReplicaRequest Request, long Deadline, long SentAt, long RingEpoch);
 
     public CoordinatorEnvironment Environment { get; }
+
+    public ActiveOperations Operations { get; }
 
     /// <summary>The current ring; null until the cluster has formed. Setting it notifies the operations in flight.</summary>
     public Ring? Ring
@@ -57,7 +58,7 @@ internal sealed class Coordinator : IRegisterPort
             if (value is null) return;
             if (_registers is null) _registers = new RegisterCoordinator(Environment.Registers, this, value);
             else _registers.Ring = value;
-            foreach (var operation in _checks.UnorderedItems.Select(check => check.Element).ToList()) operation.UseRing(value);
+            foreach (var operation in Operations.InFlight.ToList()) operation.UseRing(value);
         }
     }
 
@@ -80,7 +81,7 @@ internal sealed class Coordinator : IRegisterPort
     public int BackgroundCount { get; private set; }
 
     /// <summary>True if <see cref="Sweep"/> has nothing to do.</summary>
-    public bool IsIdle => _checks.Count == 0 && _registers is not { DueAt: < long.MaxValue };
+    public bool IsIdle => Operations.InFlight.Count == 0 && _registers is not { DueAt: < long.MaxValue };
 
     /// <summary>True if further writes must store hints at once instead of waiting for their remaining replicas.</summary>
     public bool IsBackgroundFull => BackgroundCount >= 4 * Environment.RequestLimit;
@@ -135,18 +136,18 @@ internal sealed class Coordinator : IRegisterPort
         Operation operation = request switch
         {
             ClientRequest strong when Ring.Conflicts.IsStrong(strong.Key.Span) => new StrongOperation(this, ticket, Ring, deadline, strong),
+            Get get => Operations.Reads.Take().Reset(ticket, Ring, deadline, get),
             WriteRequest retry when RetryLookupOperation.IsNeeded(retry, Ring) =>
                 new RetryLookupOperation(this, ticket, Ring, deadline, retry),
-            WriteRequest write => new WriteOperation(this, ticket, Ring, deadline, write),
-            Get get => new ReadOperation(this, ticket, Ring, deadline, get),
+            WriteRequest write => Operations.Writes.Take().Reset(ticket, Ring, deadline, write),
             ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),
             Scan scan when IndexedScanOperation.IsWorthTrying(scan) => new IndexedScanOperation(this, ticket, Ring, deadline, scan),
             Scan scan => new ScanOperation(this, ticket, Ring, deadline, scan),
             _ => throw new ArgumentException($"{request.GetType()} is not a client request.", nameof(request)),
         };
         Count++;
-        operation.Begin();
-        if (operation.IsInFlight) ScheduleCheck(operation, Now);
+        Begin(operation);
+        Operations.Recycle();
     }
 
     /// <summary>Runs a Paxos round for a strong key, so that no earlier proposal can still change its value.</summary>
@@ -164,32 +165,9 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Handles a replica's response to the request with that number, or a local failure to deliver the request.</summary>
     public void OnResponse(ulong number, ReplicaReply reply)
     {
-        if (number % 2 != 0)
-        {
-            Registers.OnResponse(number / 2, reply);
-            return;
-        }
-
-        // A dot request has two responses: the dot, and the acknowledgment after the sync.
-        var isLast = reply is not DotAssigned;
-        if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) RecordLatency(probe.Replica, probe.SentAt);
-        if (_repairs.Remove(number, out var repair) && reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
-            Environment.AdoptPurge(repair.Token, stale.PurgeNumber);
-        if (!_pending.TryGetValue(number, out var pending)) return;
-        if (reply is ReplicaRefusal { Reason: RefusalReason.StaleRing })
-        {
-            OnStaleRing(number, pending);
-            return;
-        }
-
-        if (reply is ReplicaRecord) RecordLatency(pending.Replica, pending.SentAt);
-        if (isLast)
-        {
-            _pending.Remove(number);
-            pending.Operation.PendingRequests.Remove(number);
-        }
-
-        pending.Operation.OnResponse(number, pending.Replica, reply);
+        if (number % 2 != 0) Registers.OnResponse(number / 2, reply);
+        else Deliver(number, reply);
+        Operations.Recycle();
     }
 
     /// <summary>Fails all requests to a replica whose connection was lost.</summary>
@@ -207,13 +185,52 @@ internal sealed class Coordinator : IRegisterPort
     {
         var now = Now;
         _registers?.Sweep();
-        while (_checks.TryPeek(out var operation, out var time) && time <= now)
+        Operations.FindDue(now, _due);
+        foreach (var operation in _due)
         {
-            _checks.Dequeue();
             if (operation.IsInFlight && now >= operation.Deadline) operation.OnDeadline();
             else if (operation.IsInFlight) operation.OnTick();
-            if (operation.IsInFlight) ScheduleCheck(operation, now);
+            ScheduleCheck(operation, now);
         }
+
+        _due.Clear();
+        Operations.Recycle();
+    }
+
+    private void Begin(Operation operation)
+    {
+        Operations.Add(operation);
+        operation.Begin();
+        ScheduleCheck(operation, Now);
+    }
+
+    private void Deliver(ulong number, ReplicaReply reply)
+    {
+        // A dot request has two responses: the dot, and the acknowledgment after the sync.
+        var isLast = reply is not (DotAssigned or ReplicaRefusal { Reason: RefusalReason.StaleRing });
+        PendingReplicaRequest pending;
+        if (!(isLast ? _pending.Remove(number, out pending) : _pending.TryGetValue(number, out pending)))
+        {
+            OnBackgroundResponse(number, reply);
+        }
+        else if (reply is ReplicaRefusal { Reason: RefusalReason.StaleRing })
+        {
+            OnStaleRing(number, pending);
+        }
+        else
+        {
+            if (reply is ReplicaRecord) RecordLatency(pending.Replica, pending.SentAt);
+            if (isLast) pending.Operation.PendingRequests.Remove(number);
+            pending.Operation.OnResponse(number, pending.Replica, reply);
+        }
+    }
+
+    /// <summary>Handles the response to a probe or a read repair, and ignores the response to a canceled request.</summary>
+    private void OnBackgroundResponse(ulong number, ReplicaReply reply)
+    {
+        if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) RecordLatency(probe.Replica, probe.SentAt);
+        if (_repairs.Remove(number, out var repair) && reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
+            Environment.AdoptPurge(repair.Token, stale.PurgeNumber);
     }
 
     /// <summary>
@@ -234,11 +251,9 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Ticks twice per hedging delay, so that a slow response is noticed at most half a delay late.</summary>
-    private void ScheduleCheck(Operation operation, long now) => _checks.Enqueue(
-        operation,
-        operation.HasResponded
-            ? operation.Deadline
-            : Math.Min(operation.Deadline, now + Math.Max(1, Environment.HedgeAfterMilliseconds / 2)));
+    private void ScheduleCheck(Operation operation, long now) => operation.CheckAt = operation.HasResponded
+        ? operation.Deadline
+        : Math.Min(operation.Deadline, now + Math.Max(1, Environment.HedgeAfterMilliseconds / 2));
 
     private ulong NewNumber() => _lastNumber += 2;
 
@@ -253,6 +268,10 @@ internal sealed class Coordinator : IRegisterPort
             : _indexQuorums = new IndexQuorums(ring, level, Environment.Self);
 
     internal void RecordReadLatency(long milliseconds) => _readLatencies.Add(milliseconds);
+
+    /// <inheritdoc cref="ICoordinatorPort.TryReadCached"/>
+    internal bool TryReadCached(Operation operation, RowId row, out CachedRecord record) =>
+        _port.TryReadCached(row, operation.RingEpoch, out record);
 
     internal ulong Send(Operation operation, ReplicaId replica, ReplicaRequest request) =>
         Send(operation, replica, request, operation.Deadline);
@@ -340,16 +359,15 @@ internal sealed class Coordinator : IRegisterPort
     internal void Continue(Operation finished, Operation next)
     {
         if (!finished.IsInFlight) return;
-        finished.IsInFlight = false;
-        next.Begin();
-        if (next.IsInFlight) ScheduleCheck(next, Now);
+        Operations.Remove(finished);
+        Begin(next);
     }
 
     /// <summary>Ends an operation that has already responded.</summary>
     internal void EndBackground(Operation operation)
     {
         if (!operation.IsInFlight) return;
-        operation.IsInFlight = false;
+        Operations.Remove(operation);
         BackgroundCount--;
         CancelRequests(operation);
     }
@@ -358,7 +376,7 @@ internal sealed class Coordinator : IRegisterPort
     internal void RespondAndEnd(Operation operation, ClientReply reply)
     {
         if (!operation.IsInFlight) return;
-        operation.IsInFlight = false;
+        Operations.Remove(operation);
         Count--;
         CancelRequests(operation);
         _port.Reply(operation.Ticket, reply);

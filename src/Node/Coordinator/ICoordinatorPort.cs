@@ -14,5 +14,9 @@ internal interface ICoordinatorPort
     /// </summary>
     void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch);
 
+    /// <summary>Reads the local replica's record if it is cached. Returns false if it needs a <see cref="ReplicaRead"/>.</summary>
+    bool TryReadCached(RowId row, long ringEpoch, out CachedRecord record);
+
+    /// <summary>Responds to a client, possibly with a <see cref="DeferredReply"/>.</summary>
     void Reply(ulong ticket, ClientReply reply);
 }

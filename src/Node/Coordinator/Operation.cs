@@ -3,16 +3,31 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The state machine of one client request. The <see cref="Node.Coordinator"/> delivers its events, one at a time.</summary>
-internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ring, long deadline)
+internal abstract class Operation
 {
+    public const int NoSlot = -1;
+
+    /// <summary>Creates an operation for one request.</summary>
+    protected Operation(Coordinator coordinator, ulong ticket, Ring ring, long deadline)
+        : this(coordinator) => Reset(ticket, ring, deadline);
+
+    /// <summary>Creates an operation for an <see cref="OperationPool{T}"/>.</summary>
+    protected Operation(Coordinator coordinator) => Coordinator = coordinator;
+
     /// <summary>Identifies the client's request in the response.</summary>
-    public ulong Ticket { get; } = ticket;
+    public ulong Ticket { get; private set; }
 
     /// <summary>When <see cref="OnDeadline"/> is called, in monotonic milliseconds.</summary>
-    public long Deadline { get; protected set; } = deadline;
+    public long Deadline { get; protected set; }
 
-    /// <summary>False once the operation has ended. Set by the coordinator.</summary>
-    public bool IsInFlight { get; set; } = true;
+    /// <summary>When the operation gets its next tick or its deadline. Set by the coordinator.</summary>
+    public long CheckAt { get; set; }
+
+    /// <summary>The operation's place in <see cref="ActiveOperations"/>, which maintains it.</summary>
+    public int Slot { get; set; } = NoSlot;
+
+    /// <summary>False once the operation has ended.</summary>
+    public bool IsInFlight => Slot != NoSlot;
 
     /// <summary>True if the client has its response and the operation continues in the background. Set by the coordinator.</summary>
     public bool HasResponded { get; set; }
@@ -24,12 +39,12 @@ internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ri
     public long RingEpoch => Ring.Epoch;
 
     /// <summary>The ring under which the operation began, or the latest one that changed the owners of <see cref="Tokens"/>.</summary>
-    protected Ring Ring { get; private set; } = ring;
+    protected Ring Ring { get; private set; } = null!;
 
     /// <summary>The tokens (key hashes) that the operation reads or writes: one, or a range within one partition.</summary>
     protected abstract TokenRange Tokens { get; }
 
-    protected Coordinator Coordinator { get; } = coordinator;
+    protected Coordinator Coordinator { get; }
 
     public abstract void Begin();
 
@@ -62,6 +77,13 @@ internal abstract class Operation(Coordinator coordinator, ulong ticket, Ring ri
 
     /// <summary>The response to send if the deadline passes.</summary>
     public abstract ClientReply TimedOut();
+
+    /// <summary>Releases the request and the records of an ended operation that is about to be pooled.</summary>
+    public virtual void Clear() => Ring = null!;
+
+    /// <summary>Assigns a new request to this object.</summary>
+    protected void Reset(ulong ticket, Ring ring, long deadline) =>
+        (Ticket, Ring, Deadline, HasResponded) = (ticket, ring, deadline, false);
 
     /// <summary>The owners have changed, so the current step must be repeated.</summary>
     protected abstract void OnRingChanged();

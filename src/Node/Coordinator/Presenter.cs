@@ -12,7 +12,7 @@ internal static class Presenter
     public static string ETagOf(Record record) => record.VersionsHash().ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>The record's version vector as text, such as <c>[n1,7]</c>.</summary>
-    public static string VersionOf(Ring ring, Record record) => Print(ring, record.Vector);
+    public static string VersionOf(Ring ring, Record record) => Print(ring, record.Vector.Entries.AsSpan());
 
     /// <summary>Encodes the record's version vector as the signed token that a client sends back with its next write.</summary>
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Record record, ulong purgeNumber) =>
@@ -48,7 +48,7 @@ internal static class Presenter
         for (var i = 0; i < shown.Length; i++)
         {
             var vector = record.VectorOf(versions[i]);
-            shown[i] = VersionedValue.Of(versions[i], vector.Equals(record.Vector) ? whole : Print(ring, vector), now);
+            shown[i] = VersionedValue.Of(versions[i], vector.Equals(record.Vector) ? whole : Print(ring, vector.Entries.AsSpan()), now);
         }
 
         var context = ContextOf(ring, token, record, purgeNumber);
@@ -56,10 +56,10 @@ internal static class Presenter
     }
 
     /// <summary>Formats a vector sorted by node name. Replica IDs are random, so their order would look arbitrary.</summary>
-    private static string Print(Ring ring, VersionVector vector)
+    public static string Print(Ring ring, ReadOnlySpan<VectorEntry> vector)
     {
-        if (vector.Entries.Length == 1) return vector.ToString(ring.Names);
-        var entries = vector.Entries.ToArray();
+        if (vector.Length == 1) return VersionVector.Print(vector, ring.Names);
+        var entries = vector.ToArray();
         Array.Sort(entries, ring.ByName);
         return VersionVector.Print(entries, ring.Names);
     }

@@ -77,6 +77,7 @@ internal sealed class LostRanges
     private readonly IFileSystem _files;
     private readonly string _path;
     private ImmutableArray<LostRange> _ranges;
+    private int _version;
 
     /// <summary>Reads the lost ranges of the store in a directory.</summary>
     public LostRanges(IFileSystem files, string directory)
@@ -90,6 +91,9 @@ internal sealed class LostRanges
     public bool IsEmpty => All.IsEmpty;
 
     public ImmutableArray<LostRange> All => _ranges;
+
+    /// <summary>Increases after every change.</summary>
+    public int Version => Volatile.Read(ref _version);
 
     /// <summary>True if a row may be lost. Fetched ranges count only for strong keys.</summary>
     public bool Covers(ReadOnlySpan<byte> rowKey, bool isStrong)
@@ -204,5 +208,6 @@ internal sealed class LostRanges
         }
 
         _ranges = ranges;
+        Interlocked.Increment(ref _version);
     }
 }

@@ -18,17 +18,39 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     /// <summary>The lost ranges of all stores.</summary>
     public IEnumerable<LostRange> Lost => lost.SelectMany(ranges => ranges.All);
 
+    /// <summary>True while any store has a lost range.</summary>
+    public bool HasLosses
+    {
+        get
+        {
+            foreach (var ranges in lost)
+            {
+                if (!ranges.IsEmpty) return true;
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>A number that changes whenever <see cref="Lost"/> does.</summary>
+    public int LossVersion
+    {
+        get
+        {
+            var version = 0;
+            foreach (var ranges in lost) version += ranges.Version;
+            return version;
+        }
+    }
+
+    /// <summary>True if every request may proceed.</summary>
+    public bool IsOpen => identity.IsConfirmed && identity.IsVerified && !HasLosses;
+
     /// <summary>Returns the rejection for a request, or null if it may proceed.</summary>
     public ReplicaRefusal? WhyNot(ReplicaRequest request)
     {
         if (!identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {identity.WaitingFor}");
-        if (WhyUnverified(request) is { } unverified) return unverified;
-        foreach (var ranges in lost)
-        {
-            if (!ranges.IsEmpty) return WhyLost(request);
-        }
-
-        return null;
+        return WhyUnverified(request) ?? (HasLosses ? WhyLost(request) : null);
     }
 
     /// <summary>While the disk is unverified, rejects requests that strong keys depend on. Otherwise returns null.</summary>

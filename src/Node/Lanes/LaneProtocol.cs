@@ -84,11 +84,12 @@ internal sealed class LaneProtocol
     /// <returns>The acknowledgment to send; null for none.</returns>
     public LaneAck? Received(LaneFrame frame)
     {
-        var ack = _inbox.Accept(frame, out var messages);
+        var isAccepted = _inbox.TryAccept(frame, out var messages);
         if (frame.RingEpoch > RingEpoch) _port.IsBehind(frame.RingEpoch);
-        var delay = _delay.Observe(frame.PhysicalMilliseconds, Now);
-        foreach (var item in messages) Take(item, frame.RingEpoch, delay);
-        return frame.NeedsAck ? ack : null;
+        var now = Now;
+        var delay = _delay.Observe(frame.PhysicalMilliseconds, now);
+        foreach (var item in messages) Take(item, frame.RingEpoch, now, delay);
+        return isAccepted && frame.NeedsAck ? new LaneAck(frame.Session, frame.Sequence) : null;
     }
 
     /// <summary>The peer has acknowledged frames.</summary>
@@ -99,18 +100,18 @@ internal sealed class LaneProtocol
     }
 
     /// <summary>Queues a request. Returns null on success, or the rejection for its sender.</summary>
-    public ReplicaRefusal? SendRequest(LaneWork work)
+    public ReplicaRefusal? SendRequest(in LaneWork work)
     {
         Debug.Assert(work.RingEpoch == long.MaxValue || work.RingEpoch <= RingEpoch, "No sender may use a newer ring than the lane.");
         if (!Outbox.IsOpen) return new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
-        var body = work.Body.IsEmpty ? ProtocolCodec.Encode(work.Request) : work.Body;
-        return Enqueue(work.Number, work.Request, body, work.Deadline, work.RingEpoch);
+        return Enqueue(work.Number, work.Request, work.Deadline, work.RingEpoch);
     }
 
     /// <summary>Queues the response to a peer's request.</summary>
     public void SendResponse(WorkResponse response)
     {
         if (response.Message is DotAssigned || Enqueue(response.Number, response.Message, long.MaxValue) is not { } refusal) return;
+        if (response.Message is DeferredReply deferred) response = response with { Message = deferred.Expand() };
         // The response exceeds the remaining capacity or the message size limit. Tell the peer, which would otherwise wait in vain.
         IProtocolMessage? substitute = response.Message switch
         {
@@ -124,11 +125,14 @@ internal sealed class LaneProtocol
         if (substitute is not null) Enqueue(response.Number, substitute, long.MaxValue);
     }
 
-    /// <summary>The next frame, stamped with this node's clock; null if nothing is queued or the peer's window is full.</summary>
-    public LaneFrame? NextFrame(HybridTimestamp clock)
+    /// <summary>
+    /// The next frame, stamped with this node's clocks; null if nothing is queued or the peer's window is full. The frame is borrowed
+    /// (<see cref="LaneOutbox.BorrowNextFrame"/>).
+    /// </summary>
+    public LaneFrame? NextFrame(HybridTimestamp clock, long physicalMilliseconds = 0)
     {
         _isSendingSoon = false;
-        return Outbox.NextFrame(Now, RingEpoch, clock);
+        return Outbox.BorrowNextFrame(Now, RingEpoch, clock, physicalMilliseconds);
     }
 
     /// <summary>Dispatches the held requests after this node has adopted a newer ring.</summary>
@@ -148,7 +152,7 @@ internal sealed class LaneProtocol
         while (_held.TryPeek(out var held) && held.Deadline <= Now) _held.Dequeue();
     }
 
-    private void Take(LaneItem item, long ringEpoch, long delayMilliseconds)
+    private void Take(in LaneItem item, long ringEpoch, long now, long delayMilliseconds)
     {
         IProtocolMessage message;
         try
@@ -161,7 +165,7 @@ internal sealed class LaneProtocol
             return;
         }
 
-        var deadline = item.Remaining == TimeSpan.Zero ? long.MaxValue : Now + (long)item.Remaining.TotalMilliseconds;
+        var deadline = item.Remaining == TimeSpan.Zero ? long.MaxValue : now + (long)item.Remaining.TotalMilliseconds;
         // A strong write that timed out in transit must not overwrite what its client has written since.
         if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
             deadline -= delayMilliseconds;
@@ -171,7 +175,7 @@ internal sealed class LaneProtocol
         else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
 
-    private void Dispatch(HeldRequest held)
+    private void Dispatch(in HeldRequest held)
     {
         var (number, message, deadline, ringEpoch) = held;
         switch (message)
@@ -200,22 +204,20 @@ internal sealed class LaneProtocol
         }
     }
 
-    private ReplicaRefusal? Enqueue(ulong number, IProtocolMessage message, long deadline) =>
-        Enqueue(number, message, ProtocolCodec.Encode(message), deadline, long.MaxValue);
-
     /// <summary>Queues a message for the peer. Returns null on success, or the rejection.</summary>
-    private ReplicaRefusal? Enqueue(ulong number, IProtocolMessage message, ReadOnlyMemory<byte> body, long deadline, long ringEpoch)
+    private ReplicaRefusal? Enqueue(ulong number, IProtocolMessage message, long deadline, long ringEpoch = long.MaxValue)
     {
-        if (Outbox.TryEnqueue(number, ProtocolCodec.KindOf(message), body, deadline, ringEpoch))
+        var body = MessageBody.Of(message);
+        if (Outbox.TryEnqueue(number, body, deadline, ringEpoch))
         {
             SendSoon();
             return null;
         }
 
-        return body.Length > Outbox.MessageLimitBytes
+        return body.MaximumBytes > Outbox.MessageLimitBytes
             ? new ReplicaRefusal(
                 RefusalReason.Unreadable,
-                $"a {message.GetType().Name} of {body.Length} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
+                $"a {message.GetType().Name} of {body.MaximumBytes} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
                 $"of the lane to {PeerName}")
             : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full");
     }

@@ -84,7 +84,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     {
         try
         {
-            return target.Merge.IsOverwrite(RowKey.TokenOf(rowKey), stored: null, record) ? HashOf(rowKey, record) : null;
+            return target.Merge.IsOverwrite(RowKey.TokenOf(rowKey), stored: [], record.Span) ? HashOf(rowKey, record) : null;
         }
         catch (InvalidDataException)
         {

@@ -9,22 +9,19 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed record AssignDotRequest : ReplicaRequest
 {
-    public required ReadOnlyMemory<byte> Key { get; init; }
+    /// <summary>The client's put or delete, with a write ID.</summary>
+    public required WriteRequest Write { get; init; }
+
+    public ReadOnlyMemory<byte> Key => Write.Key;
 
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);
 
-    /// <summary>The client's idempotency token for the write. Retries carry the same ID.</summary>
-    public required WriteId WriteId { get; init; }
-
     /// <summary>The causal context: the versions that the client has seen. The write supersedes them.</summary>
     public required VersionVector Supersedes { get; init; }
 
-    /// <summary>
-    /// The record that the coordinator read before the write, or null. The store merges it first. This detects a retry that already took
-    /// effect on another replica, which must not get a second dot and overwrite the writes that have superseded it since.
-    /// </summary>
-    public Record? Seen { get; init; }
+    /// <summary>What the coordinator has learned from other replicas; usually nothing.</summary>
+    public Observations Observed { get; init; } = Observations.None;
 
     /// <summary>
     /// True if the write supersedes every version that this store holds for the key: under last-write-wins, and under the siblings policy
@@ -38,10 +35,14 @@ internal sealed record AssignDotRequest : ReplicaRequest
     /// </summary>
     public bool KeepsSiblings { get; init; }
 
-    /// <summary>
-    /// Versions that expired at or before this Unix time in milliseconds count as deleted. Null if this node's clock is not trusted.
-    /// </summary>
-    public long? ExpiredBy { get; init; }
+    /// <summary>The coordinator's clock, as Unix time in milliseconds.</summary>
+    public long Now { get; init; }
+
+    /// <summary>True if <see cref="Now"/> is accurate enough to decide what has expired.</summary>
+    public bool CanCheckExpiry { get; init; }
+
+    /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
+    public long? ExpiredBy => CanCheckExpiry ? Now : null;
 
     /// <summary>
     /// True if the write must supersede every write that was acknowledged before it, on any replica. If its first attempt ended up as a
@@ -50,53 +51,76 @@ internal sealed record AssignDotRequest : ReplicaRequest
     public bool SupersedesAcknowledgedWrites { get; init; }
 
     /// <summary>
-    /// The dot of the first attempt if the write needs a second dot; otherwise the default. Versions that have superseded the first attempt
-    /// in the meantime are kept.
-    /// </summary>
-    public Dot PreviousDot { get; init; }
-
-    /// <summary>The lowest purge number (see <see cref="PurgeTable"/>) under which any part of <see cref="Seen"/> was read.</summary>
-    public ulong SeenPurgeNumber { get; init; }
-
-    /// <summary>
-    /// True if the coordinator has evaluated a condition against <see cref="Seen"/>. If the store holds anything newer, it rejects the
-    /// write and the coordinator must evaluate the condition again. This serializes conditional writes that share a coordinator.
+    /// True if the coordinator has evaluated a condition against <see cref="Observed"/>. If the store holds anything newer, it rejects
+    /// the write and the coordinator must evaluate the condition again. This serializes conditional writes on a coordinator.
     /// </summary>
     public bool IsConditional { get; init; }
 
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
 
-    public bool IsTombstone { get; init; }
-
-    public ReadOnlyMemory<byte> Value { get; init; }
-
-    public string ContentType { get; init; } = "";
-
     /// <summary>The expiration as Unix time in milliseconds; null if the value never expires.</summary>
-    public long? ExpiresAtUnixMilliseconds { get; init; }
+    public long? ExpiresAtUnixMilliseconds => Write is Put { TimeToLive: { } ttl } put
+        ? put.ExpiresAtUnixMilliseconds ?? Now + (long)Math.Ceiling(ttl.TotalMilliseconds)
+        : null;
+
+    /// <summary>True if <see cref="Observed"/> shows that this write has already taken effect.</summary>
+    public bool IsAlreadyApplied => Observed.Record is { } seen && seen.Knows(Version(default, default));
+
+    /// <summary>The contents of the version that the write adds to the record.</summary>
+    public VersionContent Content(HybridTimestamp timestamp) => Write is Put put
+        ? new(put.WriteId!.Value, timestamp, ExpiresAtUnixMilliseconds, put.ContentType, IsTombstone: false, put.Value)
+        : new(Write.WriteId!.Value, timestamp, null, "", IsTombstone: true, ReadOnlyMemory<byte>.Empty);
 
     /// <summary>Creates the version that the write adds to the record.</summary>
-    public Sibling Version(Dot dot, HybridTimestamp timestamp) => new()
+    public Sibling Version(Dot dot, HybridTimestamp timestamp)
     {
-        Dot = dot,
-        WriteId = WriteId,
-        Timestamp = timestamp,
-        ContentType = ContentType,
-        IsTombstone = IsTombstone,
-        Value = Value,
-        ExpiresAtUnixMilliseconds = ExpiresAtUnixMilliseconds,
-    };
+        var content = Content(timestamp);
+        return new Sibling
+        {
+            Dot = dot,
+            WriteId = content.WriteId,
+            Timestamp = timestamp,
+            ContentType = content.ContentType,
+            IsTombstone = content.IsTombstone,
+            Value = content.Value,
+            ExpiresAtUnixMilliseconds = content.ExpiresAtUnixMilliseconds,
+        };
+    }
+}
 
-    /// <summary>True if <see cref="Seen"/> shows that this write has already taken effect.</summary>
-    public bool IsAlreadyApplied => Seen is { } seen && seen.Knows(Version(default, default));
+/// <summary>What a coordinator has learned about a key before it requests a dot.</summary>
+/// <param name="Record">
+/// The record that it read, or null. The store merges it first. This detects a retry that already took effect on another replica, which
+/// must not get a second dot and overwrite the writes that have superseded it since.
+/// </param>
+/// <param name="PurgeNumber">The lowest purge number (see <see cref="PurgeTable"/>) under which any part of the record was read.</param>
+/// <param name="PreviousDot">
+/// The dot of the first attempt if the write needs a second dot; otherwise the default. Versions that have superseded the first attempt in
+/// the meantime are kept.
+/// </param>
+internal sealed record Observations(Record? Record, ulong PurgeNumber = 0, Dot PreviousDot = default)
+{
+    public static Observations None { get; } = new(Record: null);
+
+    public bool IsEmpty => Record is null && PreviousDot == default;
 }
 
 /// <summary>The store has assigned a dot to the write. The write is not durable yet.</summary>
-/// <param name="Record">The record with the new version.</param>
-/// <param name="Encoded">The encoded record, which is sent to all replicas.</param>
-internal sealed record DotAssigned(Record Record, ReadOnlyMemory<byte> Encoded) : ReplicaReply
+/// <param name="Encoded">The encoded record with the new version, which is sent to all replicas.</param>
+internal sealed record DotAssigned(ReadOnlyMemory<byte> Encoded) : ReplicaReply
 {
+    /// <summary>Null only for a <see cref="PlainRecord"/> that has not been decoded.</summary>
+    private Record? _record;
+
+    public DotAssigned(Record record, ReadOnlyMemory<byte> encoded)
+        : this(encoded) => _record = record;
+
+    /// <summary>The record with the new version, decoded on first use.</summary>
+    public Record Record => _record ??= RecordCodec.Decode(Encoded);
+
+    public bool HasSiblings => _record is { Siblings.Length: > 1 };
+
     /// <summary>The purge number of the key's partition when the dot was assigned.</summary>
     public ulong PurgeNumber { get; init; }
 

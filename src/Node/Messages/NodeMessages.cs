@@ -3,13 +3,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-// Messages between the actors of one node. None of them leaves the process.
+// Messages between the actors of one node. None of them leaves the process. Those that every request needs are structs, so
+// that a Batch holds them without allocating.
 
 /// <summary>Asks a coordinator to handle a request. The response is an <see cref="WorkResponse"/>.</summary>
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
 /// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
 /// <param name="Deadline">In monotonic milliseconds.</param>
-internal sealed record CoordinatorWork(ulong Number, IProtocolMessage Request, long Deadline) : INoSerializationVerificationNeeded;
+internal readonly record struct CoordinatorWork(ulong Number, IProtocolMessage Request, long Deadline)
+    : INoSerializationVerificationNeeded;
 
 /// <summary>
 /// Sends a request to a store. The response is one <see cref="WorkResponse"/>, or two for a <see cref="AssignDotRequest"/>.
@@ -17,7 +19,8 @@ internal sealed record CoordinatorWork(ulong Number, IProtocolMessage Request, l
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
 /// <param name="Request">The request.</param>
 /// <param name="Deadline">When the sender stops waiting, in monotonic milliseconds.</param>
-internal sealed record ReplicaWork(ulong Number, ReplicaRequest Request, long Deadline) : INoSerializationVerificationNeeded
+internal readonly record struct ReplicaWork(ulong Number, ReplicaRequest Request, long Deadline)
+    : INoSerializationVerificationNeeded
 {
     /// <summary>
     /// The ring version that the sender routed by (see <see cref="RingFence"/>). The default marks a request that is valid under any ring.
@@ -32,11 +35,9 @@ internal sealed record ReplicaWork(ulong Number, ReplicaRequest Request, long De
 /// <param name="Number">The correlation ID, tagged with the sender's <see cref="SenderMark"/>.</param>
 /// <param name="Request">A <see cref="ReplicaRequest"/>, <see cref="ClientRequest"/> or <see cref="Scan"/>.</param>
 /// <param name="Deadline">In monotonic milliseconds.</param>
-internal sealed record LaneWork(ulong Number, IProtocolMessage Request, long Deadline) : INoSerializationVerificationNeeded
+internal readonly record struct LaneWork(ulong Number, IProtocolMessage Request, long Deadline)
+    : INoSerializationVerificationNeeded
 {
-    /// <summary>The encoded request if several peers receive the same one; otherwise empty.</summary>
-    public ReadOnlyMemory<byte> Body { get; init; }
-
     /// <summary>The ring version that the sender routed by. The default marks a request that is valid under any ring.</summary>
     public long RingEpoch { get; init; } = long.MaxValue;
 }
@@ -44,7 +45,7 @@ internal sealed record LaneWork(ulong Number, IProtocolMessage Request, long Dea
 /// <summary>The response to any of the requests above.</summary>
 /// <param name="Number">The request's correlation ID.</param>
 /// <param name="Message">A <see cref="ReplicaReply"/> or <see cref="ClientReply"/>.</param>
-internal sealed record WorkResponse(ulong Number, IProtocolMessage Message) : INoSerializationVerificationNeeded;
+internal readonly record struct WorkResponse(ulong Number, IProtocolMessage Message) : INoSerializationVerificationNeeded;
 
 /// <summary>The node has a new ring.</summary>
 internal sealed record RingChanged(Ring Ring) : INoSerializationVerificationNeeded;

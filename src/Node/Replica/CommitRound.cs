@@ -5,84 +5,6 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>A row as the writes of one <see cref="CommitRound"/> see it, including changes that are not durable yet.</summary>
-/// <param name="key">The row key.</param>
-internal sealed class RoundRow(byte[] key)
-{
-    private ReadOnlyMemory<byte>? _encoded;
-    private Record? _record;
-
-    public byte[] Key { get; } = key;
-
-    /// <summary>Whether the row is in memory, absent or possibly on disk; null until it has been looked up.</summary>
-    public MemoryLookup? LookupResult { get; private set; }
-
-    /// <summary>The current record, decoded on first use; null if the key has none.</summary>
-    /// <exception cref="InvalidDataException">The stored row is not a valid record.</exception>
-    public Record? Record
-    {
-        get
-        {
-            Invariant.Assert(IsLoaded);
-            return _record ??= _encoded is { } bytes ? RecordCodec.Decode(bytes) : null;
-        }
-    }
-
-    /// <summary>True if the row's content is known: it has been looked up and needs no disk read.</summary>
-    public bool IsLoaded => LookupResult is MemoryLookup.Found or MemoryLookup.Absent;
-
-    /// <summary>The record's hash; 0 if the key has no record.</summary>
-    public ulong Hash => _encoded is { } bytes
-        ? RecordHashReader.Hash(bytes, Key.AsSpan(RowKey.TokenBytes))
-        : _record?.Hash(Key.AsSpan(RowKey.TokenBytes)) ?? 0;
-
-    /// <summary>True if the key has a record that belongs in the key index.</summary>
-    public bool IsIndexed =>
-        _encoded is { } bytes ? IndexedRecord.IsIndexed(bytes) : _record is not null && IndexedRecord.IsIndexed(_record);
-
-    /// <summary>True if the encoded record is available without encoding it, or if the key has no record.</summary>
-    public bool IsEncoded(out ReadOnlyMemory<byte>? bytes)
-    {
-        bytes = _encoded;
-        return _encoded is not null || _record is null;
-    }
-
-    /// <summary>The encoded record; null if the key has none.</summary>
-    public ReadOnlyMemory<byte>? Encoded => IsEncoded(out var bytes) ? bytes : RecordCodec.Encode(_record!);
-
-    /// <summary>True if the record holds a strong key's consensus state. Such records are always kept in encoded form.</summary>
-    public bool IsRegister => _encoded is { } bytes && RegisterCodec.IsRegister(bytes);
-
-    /// <summary>Sets the row to an encoded record.</summary>
-    public void Set(ReadOnlyMemory<byte> encoded) => (LookupResult, _encoded, _record) = (MemoryLookup.Found, encoded, null);
-
-    /// <summary>Sets the row from an in-memory lookup. The record is decoded lazily.</summary>
-    public void Set(MemoryRow row)
-    {
-        // A plain null would become an empty ReadOnlyMemory, through the implicit conversion from an array.
-        _encoded = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
-        LookupResult = row.Lookup;
-    }
-
-    /// <summary>Sets the row from a disk read.</summary>
-    public void Set(FetchedRow row) =>
-        (LookupResult, _encoded, _record) = (row.Value is null ? MemoryLookup.Absent : MemoryLookup.Found, row.Value, null);
-
-    /// <summary>Copies the row's state from the previous round.</summary>
-    public void Set(RoundRow earlier)
-    {
-        Invariant.Assert(earlier.IsLoaded);
-        (_encoded, _record, LookupResult) = (earlier._encoded, earlier._record, earlier.LookupResult);
-    }
-
-    /// <summary>Sets the row to a decoded record, or marks it absent.</summary>
-    public void Set(Record? record)
-    {
-        (LookupResult, _encoded) = (record is null ? MemoryLookup.Absent : MemoryLookup.Found, null);
-        _record = record;
-    }
-}
-
 /// <summary>
 /// One group commit of a store: the rows that its writes have looked up, the resulting write batch, and the responses to send once the
 /// batch is durable.
@@ -98,7 +20,15 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>A round stops accepting writes once its rows and batch reach this size.</summary>
     private const int LimitBytes = 4 * 1024 * 1024;
 
-    private readonly Dictionary<byte[], RoundRow> _rows = new(RowKeyComparer.Instance);
+    private const int KeptRows = 4_096;
+
+    private readonly Dictionary<RowId, RoundRow> _rows = [];
+
+    /// <summary>The values of <see cref="_rows"/>, followed by idle objects from earlier rounds.</summary>
+    private readonly List<RoundRow> _rowPool = [];
+
+    /// <summary>Holds the row keys, and the copies of cached records. Its slices stay valid when it grows.</summary>
+    private ArrayBufferWriter<byte> _buffer = new();
     private readonly List<(object Caller, ulong Number, ReplicaReply Reply)> _writers = [];
     private readonly LeafDeltas? _leaves = keepsLeaves ? new LeafDeltas() : null;
     private readonly KeyChanges? _keys = keepsKeys ? new KeyChanges() : null;
@@ -118,20 +48,38 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
 
     public bool IsFull => Batch.ByteSize + _loadedBytes >= LimitBytes;
 
+    /// <summary>True if a write of this round has used the row.</summary>
+    public bool Contains(RowId row) => _rows.ContainsKey(row);
+
     /// <summary>Returns the round's row for a key, adding it on first use. All writes to the key share the same object.</summary>
-    /// <param name="rowKey">The row key.</param>
+    /// <param name="id">The row.</param>
     /// <param name="before">The round that is being committed, if any.</param>
     /// <param name="isNew">True if neither round has the row, so that it must be looked up in the store.</param>
-    public RoundRow GetOrAddRow(byte[] rowKey, CommitRound? before, out bool isNew)
+    public RoundRow GetOrAddRow(RowId id, CommitRound? before, out bool isNew)
     {
-        ref var row = ref CollectionsMarshal.GetValueRefOrAddDefault(_rows, rowKey, out var isKnown);
+        ref var row = ref CollectionsMarshal.GetValueRefOrAddDefault(_rows, id, out var isKnown);
         isNew = !isKnown;
         if (isKnown) return row!;
-        row = new RoundRow(rowKey);
-        if (before is null || !before._rows.TryGetValue(rowKey, out var earlier) || !earlier.IsLoaded) return row;
+        if (_rowPool.Count < _rows.Count) _rowPool.Add(new RoundRow());
+        row = _rowPool[_rows.Count - 1];
+        var key = Reserve(id.Length);
+        id.WriteTo(key.Span);
+        row.Reset(id, key);
+        if (before is null || !before._rows.TryGetValue(id, out var earlier) || !earlier.IsLoaded) return row;
         row.Set(earlier);
         isNew = false;
         return row;
+    }
+
+    /// <summary>Sets a row from the cache, if it is there, and counts its bytes toward the round's limit.</summary>
+    public bool TryLoad(RoundRow row, RowCache cache)
+    {
+        if (!cache.TryGet(row.Id, out var record, out var digest)) return false;
+        var copy = Reserve(record.Length);
+        record.CopyTo(copy.Span);
+        _loadedBytes += record.Length;
+        row.SetBorrowed(copy, digest);
+        return true;
     }
 
     /// <summary>Sets a row from an in-memory lookup and counts its bytes toward the round's limit.</summary>
@@ -142,36 +90,40 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     }
 
     /// <summary>
-    /// Replaces a row's record. Every change to a record must go through this method, its overload or <see cref="Remove"/>, so that the
-    /// Merkle tree and the key index stay in sync.
+    /// Replaces a row's record. Every change to a record must go through this method or <see cref="Remove"/>, so that the Merkle tree, the
+    /// key index and the row cache stay in sync.
     /// </summary>
-    public void Replace(RoundRow row, Record record, ReadOnlySpan<byte> encoded)
+    /// <param name="row">The row.</param>
+    /// <param name="encoded">The new record.</param>
+    /// <param name="decoded">The same record, if the caller has it.</param>
+    public void Replace(RoundRow row, ReadOnlyMemory<byte> encoded, Record? decoded = null)
     {
         Invariant.Assert(row.IsLoaded);
-        Batch.Put(row.Key, encoded);
-        var before = DigestOf(row);
-        row.Set(record);
-        NoteChange(row, before);
-    }
-
-    /// <summary>Replaces a row's record without decoding the new one.</summary>
-    public void Replace(RoundRow row, ReadOnlyMemory<byte> encoded)
-    {
-        Invariant.Assert(row.IsLoaded);
-        Batch.Put(row.Key, encoded.Span);
-        var before = DigestOf(row);
-        row.Set(encoded);
-        NoteChange(row, before);
+        var (before, after) = (row.Digest, RowDigest.Of(encoded, row.Id.Key.Span));
+        Batch.Put(row.Key.Span, encoded.Span);
+        row.Change(encoded, after, decoded);
+        NoteChange(row, before, after);
     }
 
     /// <summary>Removes a row's record.</summary>
     public void Remove(RoundRow row)
     {
-        Invariant.Assert(row.LookupResult == MemoryLookup.Found);
-        Batch.Delete(row.Key);
-        var before = DigestOf(row);
-        row.Set((Record?)null);
-        NoteChange(row, before);
+        Invariant.Assert(row.Exists);
+        var before = row.Digest;
+        Batch.Delete(row.Key.Span);
+        row.Change(null, default, null);
+        NoteChange(row, before, default);
+    }
+
+    /// <summary>Copies the round's changes to the cache. Call it once they are durable, and before any of them is acknowledged.</summary>
+    public void Update(RowCache cache)
+    {
+        foreach (var row in CollectionsMarshal.AsSpan(_rowPool)[.._rows.Count])
+        {
+            if (!row.IsChanged) continue;
+            if (row.Exists) cache.Put(row.Id, row.Span, row.Digest);
+            else cache.Remove(row.Id);
+        }
     }
 
     /// <summary>Attaches the note of the round's changes to its batch, and returns the batch. Call it just before the commit.</summary>
@@ -205,6 +157,8 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     public void Clear()
     {
         _writers.Clear();
+        foreach (var row in CollectionsMarshal.AsSpan(_rowPool)[.._rows.Count]) row.Reset(default, default);
+        if (_rowPool.Count > KeptRows) _rowPool.RemoveRange(KeptRows, _rowPool.Count - KeptRows);
         _rows.Clear();
         _loadedBytes = 0;
         _leaves?.Clear();
@@ -213,17 +167,20 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         // Do not retain a buffer that one huge record has inflated.
         if (Batch.ByteSize > LimitBytes) Batch = new WriteBatch();
         else Batch.Clear();
+        if (_buffer.Capacity > LimitBytes) _buffer = new ArrayBufferWriter<byte>();
+        else _buffer.ResetWrittenCount();
     }
 
-    private RowDigest DigestOf(RoundRow row) => new(_leaves is null ? 0 : row.Hash, _keys is not null && row.IsIndexed);
-
-    private void NoteChange(RoundRow row, RowDigest before)
+    private Memory<byte> Reserve(int bytes)
     {
-        var after = DigestOf(row);
-        _leaves?.Add(row.Key, before.Hash, after.Hash);
-        if (before.IsIndexed != after.IsIndexed) _keys?.Add(row.Key.AsSpan(RowKey.TokenBytes), after.IsIndexed);
+        var memory = _buffer.GetMemory(bytes)[..bytes];
+        _buffer.Advance(bytes);
+        return memory;
     }
 
-    /// <summary>What the Merkle tree and the key index know about a row.</summary>
-    private readonly record struct RowDigest(ulong Hash, bool IsIndexed);
+    private void NoteChange(RoundRow row, RowDigest before, RowDigest after)
+    {
+        _leaves?.Add(row.Key.Span, before.Hash, after.Hash);
+        if (before.IsIndexed != after.IsIndexed) _keys?.Add(row.Id.Key.Span, after.IsIndexed);
+    }
 }

@@ -29,7 +29,7 @@ internal interface IStorePort
     void Fetch(byte[] rowKey);
 
     /// <summary>
-    /// Reads a row from disk and responds with <see cref="StoreReplica.CreateReadResponse"/>. False if the read queue is full.
+    /// Reads a row from disk and responds with <see cref="ReplicaReads.ResponseTo"/>. False if the read queue is full.
     /// </summary>
     bool TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
 

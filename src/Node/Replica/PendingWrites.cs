@@ -7,9 +7,9 @@ namespace AkkaKv.Node;
 /// A <see cref="AssignDotRequest"/>, <see cref="ReplicaStore"/>, <see cref="RemoveRequest"/> or <see cref="StoreBarrier"/>, for example.
 /// </param>
 /// <param name="Caller">The recipient of the response.</param>
-/// <param name="RowKey">The row to change.</param>
+/// <param name="Row">The row to change.</param>
 /// <param name="Fetched">The row as read from disk; null if no disk read was needed.</param>
-internal readonly record struct PendingWrite(ReplicaWork Work, object Caller, byte[] RowKey, FetchedRow? Fetched = null);
+internal readonly record struct PendingWrite(ReplicaWork Work, object Caller, RowId Row, FetchedRow? Fetched = null);
 
 /// <summary>A row that was read from disk.</summary>
 /// <param name="RowKey">The row key.</param>
@@ -31,10 +31,10 @@ internal sealed class PendingWrites
 
     /// <summary>Writes whose row has arrived from disk, and later writes to the same keys. They precede <see cref="_waiting"/>.</summary>
     private readonly Queue<PendingWrite> _ready = new();
-    private readonly Dictionary<byte[], Queue<PendingWrite>> _parked = new(RowKeyComparer.Instance);
+    private readonly Dictionary<RowId, Queue<PendingWrite>> _parked = [];
 
     /// <summary>The keys of parked writes whose disk read may return an outdated row.</summary>
-    private readonly HashSet<byte[]> _outdated = new(RowKeyComparer.Instance);
+    private readonly HashSet<RowId> _outdated = [];
     private int _parkedCount;
 
     /// <summary>True if no more writes may be added.</summary>
@@ -43,7 +43,7 @@ internal sealed class PendingWrites
     /// <summary>True if no write is ready to apply. Parked writes do not count.</summary>
     public bool IsEmpty => _waiting.Count + _ready.Count == 0;
 
-    public void Add(PendingWrite write) => _waiting.Enqueue(write);
+    public void Add(in PendingWrite write) => _waiting.Enqueue(write);
 
     /// <summary>Dequeues the next write that is ready to apply; false if there is none.</summary>
     public bool TryTake(out PendingWrite write) => _ready.TryDequeue(out write) || _waiting.TryDequeue(out write);
@@ -51,7 +51,7 @@ internal sealed class PendingWrites
     /// <summary>Queues a write behind a parked write to the same key; false if there is none.</summary>
     public bool TryParkBehind(in PendingWrite write)
     {
-        if (_parked.Count == 0 || !_parked.TryGetValue(write.RowKey, out var behind)) return false;
+        if (_parked.Count == 0 || !_parked.TryGetValue(write.Row, out var behind)) return false;
         behind.Enqueue(write);
         _parkedCount++;
         return true;
@@ -60,42 +60,43 @@ internal sealed class PendingWrites
     /// <summary>Parks the first write to a key until its row has been read from disk.</summary>
     public void Park(in PendingWrite write)
     {
-        Invariant.Assert(!_parked.ContainsKey(write.RowKey));
-        _parked.Add(write.RowKey, new Queue<PendingWrite>([write]));
+        Invariant.Assert(!_parked.ContainsKey(write.Row));
+        _parked.Add(write.Row, new Queue<PendingWrite>([write]));
         _parkedCount++;
     }
 
     /// <summary>Releases the writes that were waiting for a row, ahead of all other writes.</summary>
     public void Resume(FetchedRow row)
     {
-        if (!TryRemove(row.RowKey, out var writes)) return;
+        var id = RowId.FromRowKey(row.RowKey);
+        if (!TryRemove(id, out var writes)) return;
 
         // The fetched row is valid only for the first write. Each later write starts from the previous one's result.
-        _ready.Enqueue(writes.Dequeue() with { Fetched = _outdated.Remove(row.RowKey) ? null : row });
+        _ready.Enqueue(writes.Dequeue() with { Fetched = _outdated.Remove(id) ? null : row });
         while (writes.TryDequeue(out var write)) _ready.Enqueue(write);
     }
 
     /// <summary>Removes and returns the writes that were waiting for a row that could not be read.</summary>
-    public IReadOnlyCollection<PendingWrite> Abandon(byte[] rowKey)
+    public IReadOnlyCollection<PendingWrite> Abandon(RowId row)
     {
-        _outdated.Remove(rowKey);
-        return TryRemove(rowKey, out var writes) ? writes : [];
+        _outdated.Remove(row);
+        return TryRemove(row, out var writes) ? writes : [];
     }
 
     /// <summary>Makes the writes in a range look up their rows again, because the rows that they have read are about to change.</summary>
     public void DiscardFetchedRows(TokenRange tokens)
     {
-        _outdated.UnionWith(_parked.Keys.Where(rowKey => tokens.Contains(RowKey.TokenOf(rowKey))));
+        _outdated.UnionWith(_parked.Keys.Where(row => tokens.Contains(row.Token)));
         for (var left = _ready.Count; left > 0; left--)
         {
             var write = _ready.Dequeue();
-            _ready.Enqueue(tokens.Contains(RowKey.TokenOf(write.RowKey)) ? write with { Fetched = null } : write);
+            _ready.Enqueue(tokens.Contains(write.Row.Token) ? write with { Fetched = null } : write);
         }
     }
 
-    private bool TryRemove(byte[] rowKey, out Queue<PendingWrite> writes)
+    private bool TryRemove(RowId row, out Queue<PendingWrite> writes)
     {
-        if (!_parked.Remove(rowKey, out writes!)) return false;
+        if (!_parked.Remove(row, out writes!)) return false;
         _parkedCount -= writes.Count;
         return true;
     }

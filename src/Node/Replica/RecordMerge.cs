@@ -68,11 +68,11 @@ internal sealed class RecordMerge
     /// <summary>Assigns a dot to a write and adds it to the record. Retrying a write that already took effect changes nothing.</summary>
     public WriteOutcome AssignDot(Record? stored, AssignDotRequest request)
     {
-        var before = stored;
+        var (before, seen, previousDot) = (stored, request.Observed.Record, request.Observed.PreviousDot);
         var token = Token.Of(request.Key.Span);
-        if (request.Seen is not null && CheckPurgeNumber(token, request.SeenPurgeNumber) is { } stale)
+        if (seen is not null && CheckPurgeNumber(token, request.Observed.PurgeNumber) is { } stale)
             return new WriteOutcome(null, false, stale);
-        if (request.Seen is { } seen) stored = Store(token, stored, seen).Record;
+        if (seen is not null) stored = Store(token, stored, seen).Record;
         // Read the epoch once: a purge can close it from another thread, and the dot must be checked against the epoch that it is in.
         var actor = ActorOf(token);
         var written = request.Version(
@@ -80,10 +80,10 @@ internal sealed class RecordMerge
 
         // A retry is a no-op, unless it must replace all versions and its first attempt ended up as one sibling among others.
         var isRetry = stored is not null
-            && (stored.Knows(written) || (request.PreviousDot != default && stored.Vector.Covers(request.PreviousDot)));
+            && (stored.Knows(written) || (previousDot != default && stored.Vector.Covers(previousDot)));
         if (isRetry && !(request.SupersedesAcknowledgedWrites && HasConcurrentSiblings(stored!, written)))
             return new WriteOutcome(stored, IsChanged: !stored!.Equals(before));
-        if (request.IsConditional && before is not null && !(request.Seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
+        if (request.IsConditional && before is not null && !(seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
         var causalContext = request.Supersedes;
@@ -110,6 +110,40 @@ internal sealed class RecordMerge
         return new WriteOutcome(record, IsChanged: true, Superseded: superseded);
     }
 
+    /// <summary>
+    /// The fast path for a write without a context that replaces a <see cref="PlainRecord"/> or creates the key. Returns the encoding of
+    /// the record that <see cref="AssignDot"/> would produce, or null if that method must decide.
+    /// </summary>
+    /// <param name="token">The key's token.</param>
+    /// <param name="stored">The encoded stored record; empty for none.</param>
+    /// <param name="request">The write.</param>
+    public byte[]? AssignDotToPlain(Token token, ReadOnlySpan<byte> stored, AssignDotRequest request)
+    {
+        var isBlind = request is { SupersedesLocalVersions: true, IsConditional: false, Supersedes.IsEmpty: true, Observed.IsEmpty: true };
+        if (!isBlind || (request.Write is Put put && put.Value.Length > Limits.MaximumBytes)) return null;
+
+        var buffer = default(PlainRecord.EntryBuffer);
+        Span<VectorEntry> vector = buffer;
+        scoped PlainRecord before = default;
+        // The last entry of the buffer stays free for this replica.
+        if (!stored.IsEmpty && (!PlainRecord.TryRead(stored, vector[..^1], out before)
+            || before.IsRetry || before.WriteId.IsSameWriteAs(request.Write.WriteId!.Value)))
+        {
+            return null;
+        }
+
+        var (actor, count, writer) = (ActorOf(token), before.Entries.Length, 0);
+        while (writer < count && vector[writer].Actor < actor) writer++;
+        if (writer == count || vector[writer].Actor != actor)
+        {
+            vector[writer..count++].CopyTo(vector[(writer + 1)..]);
+            vector[writer] = new VectorEntry(actor, 0);
+        }
+
+        vector[writer] = new VectorEntry(actor, vector[writer].Counter + 1);
+        return RecordCodec.EncodePlain(vector[..count], writer, request.Content(_clock.Next(before.Timestamp)));
+    }
+
     /// <summary>Merges a record from another replica.</summary>
     public WriteOutcome Store(Token token, Record? stored, Record incoming)
     {
@@ -126,16 +160,17 @@ internal sealed class RecordMerge
     /// the stored one, and false if <see cref="Store"/> must decide.
     /// </summary>
     /// <param name="token">The key's token.</param>
-    /// <param name="stored">The encoded stored record, if any.</param>
+    /// <param name="stored">The encoded stored record; empty for none.</param>
     /// <param name="incoming">The encoded incoming record.</param>
-    public bool IsOverwrite(Token token, ReadOnlyMemory<byte>? stored, ReadOnlyMemory<byte> incoming)
+    public bool IsOverwrite(Token token, ReadOnlySpan<byte> stored, ReadOnlySpan<byte> incoming)
     {
-        if (!Purges.PrunedOf(token).IsEmpty) return false;
-        if (!PlainRecord.TryRead(incoming, stackalloc VectorEntry[PlainRecord.EntryLimit], out var next)) return false;
-        var incomingCounter = next.CounterOf(ActorOf(token));
-        if (stored is not { } bytes) return incomingCounter == 0;
-        return PlainRecord.TryRead(bytes, stackalloc VectorEntry[PlainRecord.EntryLimit], out var before)
-            && incomingCounter <= before.CounterOf(ActorOf(token)) && next.Supersedes(before);
+        var incomingEntries = default(PlainRecord.EntryBuffer);
+        var storedEntries = default(PlainRecord.EntryBuffer);
+        if (!Purges.PrunedOf(token).IsEmpty || !PlainRecord.TryRead(incoming, incomingEntries, out var next)) return false;
+        var actor = ActorOf(token);
+        if (stored.IsEmpty) return next.CounterOf(actor) == 0;
+        return PlainRecord.TryRead(stored, storedEntries, out var before)
+            && next.CounterOf(actor) <= before.CounterOf(actor) && next.Supersedes(before);
     }
 
     /// <summary>

@@ -25,6 +25,9 @@ internal sealed class RingFence
             RefusalReason.StaleRing, $"the request used ring {ringEpoch}, but the partition's replicas changed in ring {changed}");
     }
 
+    /// <summary>True if a request for the token that was routed by the given ring may proceed.</summary>
+    public bool Allows(Token token, long ringEpoch) => Ring is not { } ring || ringEpoch >= ChangedIn(ring, new TokenRange(token, token));
+
     /// <summary>True if the token's replica set is not changing and has not changed since the given ring.</summary>
     public bool IsPartitionStable(Token token, long ringEpoch) =>
         Ring is not { } ring

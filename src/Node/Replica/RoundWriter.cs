@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
@@ -13,6 +14,7 @@ namespace AkkaKv.Node;
 /// requests the row. Not thread-safe.
 /// </remarks>
 /// <param name="engine">The store. Uncommitted rows are not visible in it; they are in their rounds.</param>
+/// <param name="cache">The store's row cache.</param>
 /// <param name="merge">Applies a write to a record.</param>
 /// <param name="pending">The write queue.</param>
 /// <param name="port">Sends responses that need no commit, and fetches rows from disk.</param>
@@ -20,7 +22,8 @@ namespace AkkaKv.Node;
 /// <param name="fence">Rejects writes that were routed by a stale ring.</param>
 /// <param name="watch">Tracks writes to a range that is about to be dropped.</param>
 internal sealed class RoundWriter(
-    IStorageEngine engine, RecordMerge merge, PendingWrites pending, IStorePort port, TimeProvider time, RingFence fence, RangeWatch watch)
+    IStorageEngine engine, RowCache cache, RecordMerge merge, PendingWrites pending, IStorePort port, TimeProvider time, RingFence fence,
+    RangeWatch watch)
 {
     /// <summary>The number of rows looked up together. It is small because rows can be large.</summary>
     private const int GroupLimit = 16;
@@ -48,7 +51,7 @@ internal sealed class RoundWriter(
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);
-            foreach (var (write, row) in _group) Apply(round, write, row);
+            foreach (ref var next in CollectionsMarshal.AsSpan(_group)) Apply(round, next.Write, next.Row);
         }
 
         _group.Clear();
@@ -67,7 +70,7 @@ internal sealed class RoundWriter(
         {
             // A write with a fetched row is the oldest for its key. Any other write must queue behind a parked write to its key.
             if (write.Fetched is null && pending.TryParkBehind(write)) continue;
-            var row = round.GetOrAddRow(write.RowKey, _committing, out var isNew);
+            var row = round.GetOrAddRow(write.Row, _committing, out var isNew);
             if (write.Fetched is { } fetched) row.Set(fetched);
             else if (isNew) _toLookUp.Add(row);
             _group.Add((write, row));
@@ -78,13 +81,20 @@ internal sealed class RoundWriter(
 
     private void LookUpNew(CommitRound round)
     {
-        if (_toLookUp.Count == 0) return;
+        foreach (var row in _toLookUp) cache.PrefetchEntry(row.Id.Token);
+        var missed = 0;
+        for (var i = 0; i < _toLookUp.Count; i++)
+        {
+            if (!round.TryLoad(_toLookUp[i], cache)) _toLookUp[missed++] = _toLookUp[i];
+        }
+
+        if (missed == 0) return;
         var keys = new KeyBuffer();
         var rows = new RowBuffer();
-        for (var i = 0; i < _toLookUp.Count; i++) keys[i] = _toLookUp[i].Key;
+        for (var i = 0; i < missed; i++) keys[i] = _toLookUp[i].Key;
         try
         {
-            engine.TryGetFromMemory(keys[.._toLookUp.Count], rows);
+            engine.TryGetFromMemory(keys[..missed], rows);
         }
         catch (Exception)
         {
@@ -92,7 +102,7 @@ internal sealed class RoundWriter(
             return;
         }
 
-        for (var i = 0; i < _toLookUp.Count; i++) round.Load(_toLookUp[i], rows[i]);
+        for (var i = 0; i < missed; i++) round.Load(_toLookUp[i], rows[i]);
     }
 
     private void Apply(CommitRound round, in PendingWrite write, RoundRow row)
@@ -112,17 +122,17 @@ internal sealed class RoundWriter(
                 return;
             }
 
-            watch.Note(row.Key);
+            watch.Note(row.Key.Span);
             if (!EnsureLoaded(round, write, row)) return;
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
             else if (write.Work.Request is AssignDotRequest dotRequest) AssignDot(round, write, row, dotRequest);
+            else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
+            else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
             else if (write.Work.Request is RewriteRequest) Rewrite(round, write, row);
             else if (write.Work.Request is RemoveRequest remove) Remove(round, write, row, remove);
             else if (write.Work.Request is PruneRequest prune) Prune(round, write, row, prune);
-            else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
-            else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
             else if (write.Work.Request is StoreHintsRequest hints) StoreHints(round, write, row, hints);
             else if (write.Work.Request is StoreRegisterHint hint) StoreHints(round, write, row, hint);
             else if (write.Work.Request is RemoveHintRequest removal) RemoveHint(round, write, row, removal);
@@ -142,18 +152,27 @@ internal sealed class RoundWriter(
     /// <summary>Returns true if the row is loaded. Otherwise parks the write until the row has been read from disk.</summary>
     private bool EnsureLoaded(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.LookupResult is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key, out var value), value));
+        if (row.LookupResult is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key.Span, out var value), value));
         if (row.LookupResult != MemoryLookup.OnDisk) return true;
         if (pending.TryParkBehind(write)) return false;
         pending.Park(write);
-        port.Fetch(row.Key);
+        port.Fetch(row.Id.ToRowKey());
         return false;
     }
 
     private void AssignDot(CommitRound round, in PendingWrite write, RoundRow row, AssignDotRequest dotRequest)
     {
         // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
-        var purgeNumber = merge.Purges.NumberOf(RowKey.TokenOf(row.Key));
+        var purgeNumber = merge.Purges.NumberOf(row.Id.Token);
+        if (dotRequest.HintsFor.Count == 0 && merge.AssignDotToPlain(row.Id.Token, row.Span, dotRequest) is { } plain)
+        {
+            Observer?.Applied(write, DecodeCopy(row), RecordCodec.Decode(plain));
+            round.Replace(row, plain);
+            ReplyNow(write, new DotAssigned(plain) { PurgeNumber = purgeNumber });
+            round.ReplyAfterCommit(write, Stored);
+            return;
+        }
+
         var outcome = merge.AssignDot(row.Record, dotRequest);
         if (outcome.Refusal is { Reason: RefusalReason.Changed } conflict)
         {
@@ -168,7 +187,7 @@ internal sealed class RoundWriter(
         {
             Observer?.Applied(write, row.Record, outcome.Record);
             var encoded = RecordCodec.Encode(outcome.Record!);
-            if (outcome.IsChanged) round.Replace(row, outcome.Record!, encoded);
+            if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record);
             foreach (var target in dotRequest.HintsFor) Hints?.Store(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
             ReplyNow(write, new DotAssigned(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
             round.ReplyAfterCommit(write, Stored);
@@ -177,7 +196,7 @@ internal sealed class RoundWriter(
 
     private void Store(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store)
     {
-        if (merge.CheckPurgeNumber(RowKey.TokenOf(row.Key), store.PurgeNumber) is { } refusal)
+        if (merge.CheckPurgeNumber(row.Id.Token, store.PurgeNumber) is { } refusal)
         {
             ReplyNow(write, refusal);
             return;
@@ -185,9 +204,9 @@ internal sealed class RoundWriter(
 
         if (fence.Ring is { } ring && ring.Conflicts.IsStrong(store.Key.Span) && TryRepair(round, write, row, store.Record)) return;
 
-        if (store.HintFor == default && row.IsEncoded(out var before) && merge.IsOverwrite(RowKey.TokenOf(row.Key), before, store.Record))
+        if (store.HintFor == default && merge.IsOverwrite(row.Id.Token, row.Span, store.Record.Span))
         {
-            Observer?.Applied(write, before is { } bytes ? RecordCodec.Decode(bytes) : null, RecordCodec.Decode(store.Record));
+            Observer?.Applied(write, DecodeCopy(row), RecordCodec.Decode(store.Record));
             round.Replace(row, store.Record);
             round.ReplyAfterCommit(write, Stored);
             return;
@@ -199,14 +218,14 @@ internal sealed class RoundWriter(
 
         // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
         round.ReplyAfterCommit(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
-            ? new ReplicaStored { Unseen = RecordCodec.Encode(held), PurgeNumber = merge.Purges.NumberOf(RowKey.TokenOf(row.Key)) }
+            ? new ReplicaStored { Unseen = RecordCodec.Encode(held), PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
             : Stored);
     }
 
     /// <summary>Merges a record into the row; false if the result was rejected.</summary>
     private bool TryMerge(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store, Record incoming)
     {
-        var outcome = merge.Store(RowKey.TokenOf(row.Key), row.Record, incoming);
+        var outcome = merge.Store(row.Id.Token, row.Record, incoming);
         // If the incoming record completely replaces the old one, store its bytes as they are.
         var isMerged = outcome.IsChanged && !ReferenceEquals(outcome.Record, incoming);
         var encoded = isMerged ? RecordCodec.Encode(outcome.Record!) : store.Record;
@@ -217,7 +236,7 @@ internal sealed class RoundWriter(
         }
 
         Observer?.Applied(write, row.Record, outcome.Record);
-        if (outcome.IsChanged) round.Replace(row, outcome.Record!, encoded.Span);
+        if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record);
         return true;
     }
 
@@ -227,7 +246,7 @@ internal sealed class RoundWriter(
     /// </summary>
     private void Vote(CommitRound round, in PendingWrite write, RoundRow row, RegisterRequest request)
     {
-        var (vote, next) = RegisterAcceptor.Vote(request, row.Encoded, merge.Purges.FloorOf(RowKey.TokenOf(row.Key)));
+        var (vote, next) = RegisterAcceptor.Vote(request, row.Encoded, merge.Purges.FloorOf(row.Id.Token));
         if (next is { } record) round.Replace(row, record);
         if (vote.IsGranted) round.ReplyAfterCommit(write, vote);
         else ReplyNow(write, vote);
@@ -244,7 +263,7 @@ internal sealed class RoundWriter(
         var isRegister = RegisterCodec.IsRegister(record);
         if (!isRegister && !row.IsRegister) return false;
         var (next, isForbidden) = isRegister
-            ? RegisterAcceptor.Repair(record, held, merge.Purges.FloorOf(RowKey.TokenOf(row.Key)))
+            ? RegisterAcceptor.Repair(record, held, merge.Purges.FloorOf(row.Id.Token))
             : (RegisterAcceptor.Inherit(RecordCodec.Decode(record), held!.Value), false);
         if (next is { } changed) round.Replace(row, changed);
         if (isForbidden) ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the replica has promised a higher ballot"));
@@ -260,7 +279,7 @@ internal sealed class RoundWriter(
 
     private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest hints)
     {
-        var (token, incoming) = (RowKey.TokenOf(row.Key), RecordCodec.Decode(hints.Store.Record));
+        var (token, incoming) = (row.Id.Token, RecordCodec.Decode(hints.Store.Record));
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
         if (!isHeld && merge.CheckPurgeNumber(token, hints.Store.PurgeNumber) is not null)
         {
@@ -282,7 +301,7 @@ internal sealed class RoundWriter(
 
     private void Remove(CommitRound round, in PendingWrite write, RoundRow row, RemoveRequest remove)
     {
-        var token = RowKey.TokenOf(row.Key);
+        var token = row.Id.Token;
         var register = row.IsRegister ? RegisterCodec.Decode(row.Encoded!.Value) : null;
 
         // The floor is the highest ballot and revision of a partition's purged strong keys. A recreated key continues above it.
@@ -291,7 +310,7 @@ internal sealed class RoundWriter(
         if (register is not { HasAccepted: true } && row.Record is { } record && RegisterCodec.RoundOf(record) > 0)
             floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
         // A new replica must receive either the record or the floor from its source, so do not remove the record during a move.
-        var isRemoved = merge.MayRemove(row.Key, row.Record, remove, register?.Accepted.Proposer ?? 0)
+        var isRemoved = merge.MayRemove(row.Key.Span, row.Record, remove, register?.Accepted.Proposer ?? 0)
             && (floor is null || fence.IsPartitionStable(token, remove.RingEpoch));
         if (isRemoved)
         {
@@ -305,17 +324,19 @@ internal sealed class RoundWriter(
 
     private void Prune(CommitRound round, in PendingWrite write, RoundRow row, PruneRequest prune)
     {
-        var pruned = row.IsRegister ? null : merge.Pruned(row.Key, row.Record, prune);
-        if (pruned is not null) round.Replace(row, pruned, RecordCodec.Encode(pruned));
+        var pruned = row.IsRegister ? null : merge.Pruned(row.Key.Span, row.Record, prune);
+        if (pruned is not null) round.Replace(row, RecordCodec.Encode(pruned), pruned);
         round.ReplyAfterCommit(write, new PurgeApplied(pruned is not null));
     }
 
     private static void Rewrite(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.IsEncoded(out var bytes) && bytes is { } encoded) round.Replace(row, encoded);
-        else if (row.Record is { } record) round.Replace(row, record, RecordCodec.Encode(record));
+        if (row.Encoded is { } encoded) round.Replace(row, encoded);
         round.ReplyAfterCommit(write, Stored);
     }
+
+    /// <summary>For the observer, which must not change how the row is held.</summary>
+    private static Record? DecodeCopy(RoundRow row) => row.Exists ? RecordCodec.Decode(row.Span.ToArray()) : null;
 
     /// <summary>Responds without waiting for the commit.</summary>
     private void ReplyNow(in PendingWrite write, ReplicaReply reply) =>

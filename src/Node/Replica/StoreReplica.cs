@@ -29,6 +29,8 @@ namespace AkkaKv.Node;
 /// IngestRequest                        -> ReplicaStored when the table is durable
 /// </code>
 /// <para>A range drop or an ingestion is exclusive: it runs between two rounds, and no write is applied meanwhile. Reads continue.</para>
+/// <para>The <see cref="RowCache"/> holds only what the store holds durably. A round updates it when its commit completes. It is suspended
+/// whenever rows may change in another way: during an exclusive request, while rows are lost, and after a failed commit.</para>
 /// <para>After a failed commit, the store rejects all writes. The batch may or may not be on disk, and other nodes have already seen its
 /// dots (version IDs), so the next write to one of its keys could reuse a dot.</para>
 /// <para>With one batch in flight, <see cref="CommitQueueFullException"/> cannot occur. Writes beyond <see cref="PendingWrites.Limit"/> are
@@ -44,15 +46,14 @@ internal sealed class StoreReplica
     private readonly TimeProvider _time;
     private readonly PendingWrites _pending = new();
     private readonly RoundWriter _writer;
-    private readonly ReadGroup _reads;
+    private readonly ReplicaReads _reads;
+    private readonly RowCache _cache;
     private readonly RingFence _fence = new();
     private readonly RangeWatch _watch = new();
     private readonly Queue<(object Caller, ReplicaWork Work)> _exclusives = new();
-    private readonly Action<ulong, ReplicaRead, byte[], MemoryRow, Exception?> _onLookedUp;
 
-    /// <summary>The sender of the reads in <see cref="_reads"/>, which all arrived in one message.</summary>
-    private object _readsCaller = Stored;
-    private TokenMap<PurgeState> _purgesAtReads;
+    /// <summary>The <see cref="ReplicaGate.LossVersion"/> with which the cache is consistent.</summary>
+    private int _lossVersion;
     private Exception? _failure;
 
     /// <summary>The round that is accepting writes.</summary>
@@ -74,19 +75,20 @@ internal sealed class StoreReplica
     /// <param name="time">The clock, for deadlines.</param>
     /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
     /// <param name="keepsKeys">True if each batch also carries its changes to the store's key index.</param>
+    /// <param name="cache">An empty row cache; null for none.</param>
     public StoreReplica(
-        IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, bool keepsKeys = false)
+        IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, bool keepsKeys = false,
+        RowCache? cache = null)
     {
+        _cache = cache ?? new RowCache(Memory<byte>.Empty);
         _port = port;
         _engine = engine;
         _merge = merge;
         _time = time;
         _next = new CommitRound(keepsLeaves, keepsKeys);
         _current = new CommitRound(keepsLeaves, keepsKeys);
-        _reads = new ReadGroup(engine);
-        _purgesAtReads = merge.Purges.Current;
-        _writer = new RoundWriter(engine, merge, _pending, port, time, _fence, _watch);
-        _onLookedUp = OnLookedUp;
+        _reads = new ReplicaReads(port, engine, _cache, merge.Purges);
+        _writer = new RoundWriter(engine, _cache, merge, _pending, port, time, _fence, _watch);
     }
 
     /// <summary>Stores hints; null if this replica keeps none.</summary>
@@ -126,20 +128,28 @@ internal sealed class StoreReplica
         ReportRing();
     }
 
-    /// <summary>Handles a request.</summary>
-    public void Handle(object caller, ReplicaWork work)
+    /// <summary>Handles the requests that arrived in one message.</summary>
+    public void Handle(object caller, params ReadOnlySpan<ReplicaWork> requests)
     {
-        _readsCaller = caller;
-        Begin(caller, work);
-        LookUp();
+        CheckCache();
+        var now = Monotonic.Milliseconds(_time);
+        foreach (ref readonly var work in requests) Begin(caller, work, now);
+        _reads.Flush(caller);
     }
 
-    /// <summary>Handles several requests that arrived in one message.</summary>
-    public void Handle(object caller, IReadOnlyList<ReplicaWork> requests)
+    /// <summary>
+    /// Reads a row from the cache for a coordinator on the same thread. Returns false if it must send a <see cref="ReplicaRead"/> instead.
+    /// </summary>
+    public bool TryReadCached(RowId row, long ringEpoch, out CachedRecord cached)
     {
-        _readsCaller = caller;
-        foreach (var work in requests) Begin(caller, work);
-        LookUp();
+        cached = default;
+        if (Gate is { IsOpen: false } || !_fence.Allows(row.Token, ringEpoch)) return false;
+        CheckCache();
+        // Read the purge number first: a record must never be sent with a higher number than it was read under.
+        var purgeNumber = _merge.Purges.NumberOf(row.Token);
+        if (!_reads.TryGetCached(row, out var record, out var hash)) return false;
+        cached = new CachedRecord(hash, record.ToArray(), purgeNumber);
+        return true;
     }
 
     /// <summary>Applies the queued writes, and commits them unless another batch is in flight.</summary>
@@ -148,6 +158,7 @@ internal sealed class StoreReplica
         _isDrainScheduled = false;
         // OnCommitCompleted schedules another drain when the exclusive request finishes.
         if (_isExclusive) return;
+        CheckCache();
         if (WhyReadOnly is { } why)
         {
             var refusal = new ReplicaRefusal(RefusalReason.ReadOnly, why);
@@ -175,6 +186,9 @@ internal sealed class StoreReplica
         }
 
         var refusal = failure is null ? null : new ReplicaRefusal(RefusalReason.ReadOnly, failure.Message);
+        _reads.Committing = null;
+        CheckCache();
+        _current.Update(_cache);
         _current.End(_port, refusal);
         // The next round builds on rows from the failed batch, which may be missing from the commit log.
         if (refusal is not null) _next.End(_port, refusal);
@@ -213,32 +227,29 @@ internal sealed class StoreReplica
                 continue;
             }
 
-            foreach (var write in _pending.Abandon(row.RowKey))
+            foreach (var write in _pending.Abandon(RowId.FromRowKey(row.RowKey)))
                 Reject(write.Caller, write.Work.Number, RefusalReason.Unreadable, row.Failure.Message);
         }
 
         ScheduleDrain();
     }
 
-    /// <summary>Builds the response to a read from the row's value, if any. Thread-safe, and never throws.</summary>
-    public static ReplicaReply CreateReadResponse(ReplicaRead read, ReadOnlyMemory<byte>? value, ulong purgeNumber)
+    /// <summary>Suspends the cache while rows may change outside of commit rounds.</summary>
+    private void CheckCache()
     {
-        if (value is not { } bytes) return new ReplicaRecord(0, ReadOnlyMemory<byte>.Empty) { PurgeNumber = purgeNumber };
-        try
+        // Rows may have been lost and restored since the last check.
+        if (Gate?.LossVersion is { } version && version != _lossVersion)
         {
-            var hash = RecordHashReader.Hash(bytes, read.Key.Span);
-            return new ReplicaRecord(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : bytes) { PurgeNumber = purgeNumber };
+            _lossVersion = version;
+            _cache.Clear();
         }
-        catch (Exception e)
-        {
-            // Nothing else would catch an exception on a reader thread.
-            return new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
-        }
+
+        _cache.IsSuspended = _isExclusive || _failure is not null || Gate is { HasLosses: true };
     }
 
-    private void Begin(object caller, ReplicaWork work)
+    private void Begin(object caller, in ReplicaWork work, long now)
     {
-        if (Monotonic.Milliseconds(_time) >= work.Deadline)
+        if (now >= work.Deadline)
         {
             Reject(caller, work.Number, RefusalReason.Expired, "the request's deadline has passed");
             return;
@@ -260,9 +271,7 @@ internal sealed class StoreReplica
         switch (work.Request)
         {
             case ReplicaRead read:
-                if (read.PurgeNumber > 0) Adopt(read);
-                _reads.Add(work.Number, read);
-                if (_reads.Count == ReadGroup.Limit) LookUp();
+                _reads.Add(caller, work.Number, read);
                 break;
             case ReplicaScan scan:
                 _port.Scan(caller, work.Number, scan);
@@ -271,45 +280,45 @@ internal sealed class StoreReplica
                 _port.ScanKeys(caller, work.Number, scan);
                 break;
             case AssignDotRequest dotRequest:
-                Enqueue(caller, work, RowKey.Of(dotRequest.Key.Span));
+                Enqueue(caller, work, RowId.Of(dotRequest.Key));
                 break;
             case ReplicaStore store:
-                Enqueue(caller, work, RowKey.Of(store.Key.Span));
+                Enqueue(caller, work, RowId.Of(store.Key));
                 break;
             case RegisterRequest register:
-                Enqueue(caller, work, RowKey.Of(register.Key.Span));
+                Enqueue(caller, work, RowId.Of(register.Key));
                 break;
             case StoreHintsRequest hints:
-                Enqueue(caller, work, RowKey.Of(hints.Store.Key.Span));
+                Enqueue(caller, work, RowId.Of(hints.Store.Key));
                 break;
             case StoreRegisterHint hint:
-                Enqueue(caller, work, RowKey.Of(hint.Key.Span));
+                Enqueue(caller, work, RowId.Of(hint.Key));
                 break;
             case RemoveHintRequest removal:
-                Enqueue(caller, work, RowKey.Of(removal.Key.Span));
+                Enqueue(caller, work, RowId.Of(removal.Key));
                 break;
             case HintSettled settled:
-                Enqueue(caller, work, RowKey.Of(settled.Key.Span));
+                Enqueue(caller, work, RowId.Of(settled.Key));
                 break;
             case RangeWatchRequest watch:
                 // Watch every write from now on. The caller checks earlier writes on disk, so respond only once they are durable.
                 _watch.Begin(watch);
-                Enqueue(caller, work, StoreBarrier.RowKey);
+                Enqueue(caller, work, RowId.FromRowKey(StoreBarrier.RowKey));
                 break;
             case RangeDropRequest or IngestRequest:
                 RunExclusive(caller, work);
                 break;
             case RemoveRequest remove:
-                Enqueue(caller, work, remove.RowKey.ToArray());
+                Enqueue(caller, work, RowId.FromRowKey(remove.RowKey));
                 break;
             case PruneRequest prune:
-                Enqueue(caller, work, prune.RowKey.ToArray());
+                Enqueue(caller, work, RowId.FromRowKey(prune.RowKey));
                 break;
             case StoreBarrier:
-                Enqueue(caller, work, StoreBarrier.RowKey);
+                Enqueue(caller, work, RowId.FromRowKey(StoreBarrier.RowKey));
                 break;
             case RewriteRequest rewrite:
-                Enqueue(caller, work, rewrite.RowKey.ToArray());
+                Enqueue(caller, work, RowId.FromRowKey(rewrite.RowKey));
                 break;
             default:
                 Reject(caller, work.Number, RefusalReason.Unreadable, $"a store cannot handle {work.Request.GetType().Name}");
@@ -317,49 +326,7 @@ internal sealed class StoreReplica
         }
     }
 
-    /// <summary>
-    /// Adopts the coordinator's purge number if it is newer, because every replica would reject a record read under the older one.
-    /// </summary>
-    private void Adopt(ReplicaRead read)
-    {
-        try
-        {
-            _merge.Purges.Adopt(Token.Of(read.Key.Span), read.PurgeNumber);
-        }
-        catch (IOException e)
-        {
-            _port.Report($"Failed to persist purge number {read.PurgeNumber}", e);
-        }
-    }
-
-    /// <summary>Serves the reads whose rows are in memory, and passes the rest to the disk readers.</summary>
-    private void LookUp()
-    {
-        if (_reads.Count == 0) return;
-        // Snapshot the purge numbers first: a record must never be sent with a higher number than it was read under.
-        _purgesAtReads = _merge.Purges.Current;
-        _reads.LookUp(_onLookedUp);
-    }
-
-    private void OnLookedUp(ulong number, ReplicaRead read, byte[] rowKey, MemoryRow row, Exception? failure)
-    {
-        var purge = _purgesAtReads.ValueOf(RowKey.TokenOf(rowKey)).Number;
-        if (failure is not null)
-        {
-            Reject(_readsCaller, number, RefusalReason.Unreadable, failure.Message);
-        }
-        else if (row.Lookup != MemoryLookup.OnDisk)
-        {
-            var value = row.Lookup == MemoryLookup.Found ? row.Value : default(ReadOnlyMemory<byte>?);
-            _port.Respond(_readsCaller, new WorkResponse(number, CreateReadResponse(read, value, purge)));
-        }
-        else if (!_port.TryRead(_readsCaller, number, read, rowKey, purge))
-        {
-            Reject(_readsCaller, number, RefusalReason.Overloaded, "too many reads are waiting for the disk");
-        }
-    }
-
-    private void Enqueue(object caller, ReplicaWork work, byte[] rowKey)
+    private void Enqueue(object caller, in ReplicaWork work, RowId row)
     {
         if (WhyReadOnly is { } why)
         {
@@ -373,7 +340,8 @@ internal sealed class StoreReplica
             return;
         }
 
-        _pending.Add(new PendingWrite(work, caller, rowKey));
+        _cache.PrefetchBucket(row.Token);
+        _pending.Add(new PendingWrite(work, caller, row));
         ScheduleDrain();
     }
 
@@ -399,6 +367,7 @@ internal sealed class StoreReplica
         }
 
         _isCommitting = true;
+        _reads.Committing = _current;
         _port.Commit(_current.Seal());
     }
 
@@ -432,7 +401,7 @@ internal sealed class StoreReplica
         _watch.Note(ingest.Tokens);
         // A write that has already read its row would replace the ingested record instead of merging with it.
         _pending.DiscardFetchedRows(ingest.Tokens);
-        _isCommitting = _isExclusive = true;
+        _isCommitting = _isExclusive = _cache.IsSuspended = true;
         _ingesting = (caller, work.Number);
         _port.Ingest(ingest.Ingestion);
     }
@@ -467,7 +436,7 @@ internal sealed class StoreReplica
 
             Invariant.Assert(_current.IsEmpty);
             _pending.DiscardFetchedRows(new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)));
-            _isCommitting = _isExclusive = true;
+            _isCommitting = _isExclusive = _cache.IsSuspended = true;
             _current.ReplyAfterCommit(caller, number, Stored);
             _port.Drop(drop);
         }

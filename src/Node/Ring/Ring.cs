@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Numerics;
 using System.Runtime.InteropServices;
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -30,8 +31,7 @@ internal sealed class Ring
     private readonly QuorumRequirement?[] _majorities;
 
     // Cached requirements: at most two for each partition, data center and consistency level that the ring can meet.
-    private readonly ConcurrentDictionary<
-        (int Partition, Consistency Level, int ByDefault, string DataCenter, bool IsWrite), QuorumRequirement> _requirements = new();
+    private readonly CachedRequirement?[] _requirements;
 
     // Cached fallback nodes. Finding them visits many partitions, and every write needs them while a node is down.
     private readonly ConcurrentDictionary<(int Partition, string DataCenter), ImmutableArray<RingMember>> _fallbacks = new();
@@ -48,6 +48,7 @@ internal sealed class Ring
         Validate(document);
         Document = document;
         _majorities = new QuorumRequirement?[document.Partitions.Length];
+        _requirements = new CachedRequirement?[document.Partitions.Length];
         _shift = 64 - BitOperations.Log2((uint)document.Partitions.Length);
         // Many partitions share one owner list, so each distinct list is created once.
         var lists = new Dictionary<ImmutableArray<int>, OwnerList>(IndexesComparer.Instance);
@@ -78,7 +79,8 @@ internal sealed class Ring
         DataCenters = document.DataCenters.IsEmpty ? [""] : [.. document.DataCenters.Select(dataCenter => dataCenter.Name)];
         Quorums = RingCopies.QuorumsOf(document);
         Conflicts = new ConflictPolicies(document.ConflictRules);
-        (Names, DataCenterOfMember) = (NameOf, DataCenterOf);
+        Names = NameOf;
+        LongestNameBytes = _names.Values.Max(Encoding.UTF8.GetByteCount);
         ByName = (one, other) => string.CompareOrdinal(NameOf(one.Actor.Replica), NameOf(other.Actor.Replica)) is var order && order != 0
             ? order
             : one.Actor.Epoch.CompareTo(other.Actor.Epoch);
@@ -103,6 +105,9 @@ internal sealed class Ring
     /// The names of the data centers, in the order of the owner lists; a single empty name if the ring has only one data center.
     /// </summary>
     public ImmutableArray<string> DataCenters { get; }
+
+    /// <summary>The UTF-8 length of the longest <see cref="NameOf"/>.</summary>
+    public int LongestNameBytes { get; }
 
     /// <summary>The default W and R.</summary>
     public DefaultQuorums Quorums { get; }
@@ -174,10 +179,19 @@ internal sealed class Ring
         // No data center has this many replicas, so the request will be rejected. Do not cache the result, because clients can send any
         // number.
         if (level.Code > Document.Replicas) return QuorumRequirement.Of(this, partition, level, byDefault, localDataCenter, isWrite);
-        var key = (partition, level, byDefault, localDataCenter, isWrite);
-        return _requirements.TryGetValue(key, out var known)
-            ? known
-            : _requirements.GetOrAdd(key, QuorumRequirement.Of(this, partition, level, byDefault, localDataCenter, isWrite));
+        for (var known = Volatile.Read(ref _requirements[partition]); known is not null; known = known.Next)
+        {
+            if (known.Requirement.Level == level && known.IsWrite == isWrite && known.ByDefault == byDefault
+                && known.DataCenter == localDataCenter)
+            {
+                return known.Requirement;
+            }
+        }
+
+        // If threads race, an entry may be lost, and is then computed again.
+        var requirement = QuorumRequirement.Of(this, partition, level, byDefault, localDataCenter, isWrite);
+        Volatile.Write(ref _requirements[partition], new(requirement, byDefault, localDataCenter, isWrite, _requirements[partition]));
+        return requirement;
     }
 
     /// <summary>The owners of a partition in one data center, in order of preference.</summary>
@@ -204,7 +218,8 @@ internal sealed class Ring
     public string DataCenterOf(RingMember member) => Document.DataCenters.IsEmpty ? "" : member.DataCenter;
 
     /// <summary>The data center of a replica; the first one if the replica is not a member.</summary>
-    public string DataCenterOf(ReplicaId replica) => MemberOf(replica) is { } member ? DataCenterOf(member) : DataCenters[0];
+    public string DataCenterOf(ReplicaId replica) =>
+        !Document.DataCenters.IsEmpty && MemberOf(replica) is { } member ? DataCenterOf(member) : DataCenters[0];
 
     /// <summary>
     /// A partition's fallback nodes in order of preference, found by walking clockwise over the owners of the following partitions. Nodes
@@ -263,9 +278,6 @@ internal sealed class Ring
 
     /// <summary><see cref="NameOf"/> as a delegate that is allocated only once.</summary>
     public Func<ReplicaId, string> Names { get; }
-
-    /// <summary><see cref="DataCenterOf(RingMember)"/> as a delegate that is allocated only once.</summary>
-    public Func<RingMember, string> DataCenterOfMember { get; }
 
     /// <summary>Orders version vector entries by replica name, then by dot epoch.</summary>
     public Comparison<VectorEntry> ByName { get; }
@@ -334,6 +346,10 @@ internal sealed class Ring
                     $"A partition has {count} owners in data center {dataCenter.Name}, not {dataCenter.Replicas}.");
         }
     }
+
+    /// <summary>A node of the linked list of one partition's requirements.</summary>
+    private sealed record CachedRequirement(
+        QuorumRequirement Requirement, int ByDefault, string DataCenter, bool IsWrite, CachedRequirement? Next);
 
     /// <summary>Compares lists of member indexes by value.</summary>
     private sealed class IndexesComparer : IEqualityComparer<ImmutableArray<int>>

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
 /// memtables increase write amplification, while the OS page cache makes up for a smaller cache. If that is not enough for three memtables
-/// per store, the budget gives up the third before it makes them smaller. The cache gets what remains.
+/// per store, the budget gives up the third before it makes them smaller. The caches get what remains.
 /// </remarks>
 internal sealed record MemoryBudget
 {
@@ -16,6 +16,7 @@ internal sealed record MemoryBudget
     private const long MiB = 1 << 20;
     private const long FullMemtableBytes = 64 * MiB;
     private const long MinimumCacheBytes = 8 * MiB;
+    private const long RowCacheLimitBytes = 256 * MiB;
     private const int OpenFileLimit = 16_384;
 
     /// <param name="settings">The total and the overrides.</param>
@@ -36,6 +37,9 @@ internal sealed record MemoryBudget
         AllMemtableBytes = (long)stores * MemtablesPerStore * (MemtableBytes + KeyIndexMemtableBytes);
 
         var rest = Math.Max(storage - AllMemtableBytes, MinimumCacheBytes);
+        RowCacheBytes = (int)((settings.RowCacheBytes ?? Math.Min(rest / 8, RowCacheLimitBytes)) / stores);
+        AllRowCacheBytes = (long)stores * RowCacheBytes;
+        rest = Math.Max(rest - AllRowCacheBytes, MinimumCacheBytes / 2);
         CacheBytes = settings.DataBlockBytes is { } blocks ? Math.Max(rest, blocks + Math.Max(rest / 8, MinimumCacheBytes)) : rest;
     }
 
@@ -60,17 +64,25 @@ internal sealed record MemoryBudget
     /// <summary>The size of all memtables when flushes are as far behind as they may be.</summary>
     public long AllMemtableBytes { get; }
 
+    /// <summary>The size of each store's row cache.</summary>
+    public int RowCacheBytes { get; }
+
+    public long AllRowCacheBytes { get; }
+
     /// <summary>The capacity for data blocks, indexes and filters.</summary>
     public long CacheBytes { get; }
 
     /// <summary>The parts of the budget, named as in metrics.</summary>
     public IReadOnlyList<(string Name, long Bytes)> Parts =>
-        [("runtime", RuntimeBytes), ("heap", HeapBytes), ("leaves", LeafBytes), ("memtables", AllMemtableBytes), ("cache", CacheBytes)];
+    [
+        ("runtime", RuntimeBytes), ("heap", HeapBytes), ("leaves", LeafBytes), ("memtables", AllMemtableBytes), ("rows", AllRowCacheBytes),
+        ("cache", CacheBytes),
+    ];
 
     /// <summary>A log-ready warning if overrides or the number of stores make the parts exceed the total; otherwise null.</summary>
     public string? Warning => Parts.Sum(part => part.Bytes) is var needed && needed > TotalBytes
         ? $"The node may use {needed / MiB} MiB of memory, but {MemorySettings.Key} is {TotalBytes / MiB} MiB. Raise it, or lower "
-            + "akkakv.storage.cache-bytes, akkakv.storage.memtable-bytes or akkakv.repair.leaves"
+            + "akkakv.storage.cache-bytes, akkakv.storage.row-cache-bytes, akkakv.storage.memtable-bytes or akkakv.repair.leaves"
         : null;
 
     /// <summary>Creates the cache that all of the node's stores share.</summary>

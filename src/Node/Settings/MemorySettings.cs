@@ -8,7 +8,9 @@ namespace AkkaKv.Node;
 /// <param name="MemtableBytes">The size of a memtable, or null to derive it.</param>
 /// <param name="DataBlockBytes">The cache space for data blocks, or null to derive it.</param>
 /// <param name="OpenFiles">The number of table files that stay open, or null to derive it.</param>
-internal sealed record MemorySettings(long TotalBytes, int? MemtableBytes = null, long? DataBlockBytes = null, int? OpenFiles = null)
+/// <param name="RowCacheBytes">The size of all row caches, or null to derive it.</param>
+internal sealed record MemorySettings(
+    long TotalBytes, int? MemtableBytes = null, long? DataBlockBytes = null, int? OpenFiles = null, long? RowCacheBytes = null)
 {
     public const string Key = "akkakv.memory";
     public const long MinimumBytes = 256L << 20;
@@ -44,11 +46,13 @@ internal sealed record MemorySettings(long TotalBytes, int? MemtableBytes = null
         const string Memtable = "akkakv.storage.memtable-bytes";
         const string Cache = "akkakv.storage.cache-bytes";
         const string Files = "akkakv.storage.open-files";
+        const string Rows = "akkakv.storage.row-cache-bytes";
         return new MemorySettings(
             IsAutomatic(read, Key) ? AutomaticBytes(availableBytes) : ReadTotal(read, availableBytes),
             IsAutomatic(read, Memtable) ? null : (int)read.Bytes(Memtable, 64 * 1024, 1024 * 1024 * 1024),
             IsAutomatic(read, Cache) ? null : read.Bytes(Cache, 0, 1L << 40),
-            IsAutomatic(read, Files) ? null : ReadOpenFiles(read, Files));
+            IsAutomatic(read, Files) ? null : ReadOpenFiles(read, Files),
+            IsAutomatic(read, Rows) ? null : read.Bytes(Rows, 0, 1L << 30));
     }
 
     private static bool IsAutomatic(SettingsReader read, string key) => read.Text(key).Equals("auto", StringComparison.OrdinalIgnoreCase);

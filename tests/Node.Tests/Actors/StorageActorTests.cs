@@ -338,7 +338,7 @@ public sealed class StorageActorTests : TestKit
     });
 
     private AssignDotRequest DotRequestOf(string key, string value) =>
-        new() { Key = Utf8(key), WriteId = _writeIds.Next(), Supersedes = VersionVector.Empty, SupersedesLocalVersions = true, Value = Utf8(value) };
+        new() { Write = new Put(key, value) { WriteId = _writeIds.Next() }, Supersedes = VersionVector.Empty, SupersedesLocalVersions = true };
 
     private void AssignDot(ulong number, string key, string value) => _store.Tell(new ReplicaWork(number, DotRequestOf(key, value), Never), TestActor);
 

@@ -33,7 +33,7 @@ public sealed class WritePathTests() : TestKit("akka.loglevel = OFF")
             var key = Encoding.UTF8.GetBytes($"key-{random.Next(40)}");
             ReplicaRequest request = random.Next(3) == 0
                 ? new ReplicaStore(key, RecordCodec.Encode(RecordOf(new ReplicaId(0xB), (ulong)random.Next(1, 4))))
-                : new AssignDotRequest { Key = key, WriteId = _writeIds.Next(), Supersedes = VersionVector.Empty, SupersedesLocalVersions = random.Next(2) == 0 };
+                : new AssignDotRequest { Write = new Put(key, default) { WriteId = _writeIds.Next() }, Supersedes = VersionVector.Empty, SupersedesLocalVersions = random.Next(2) == 0 };
             actors[(int)(Token.Of(key).Value & 1)].Tell(new ReplicaWork(number, request, long.MaxValue), TestActor);
         }
 

@@ -11,7 +11,7 @@ public sealed class DamageTests
     private const int Keys = 60;
 
     /// <summary>Disables the block cache, which would hide the corruption, and background repair, which would fix it unnoticed.</summary>
-    private const string Bare = "akkakv.storage { cache-bytes = 0, block-bytes = 1024 }\nakkakv.repair.interval = 1d";
+    private const string Bare = "akkakv.storage { cache-bytes = 0, row-cache-bytes = 0, block-bytes = 1024 }\nakkakv.repair.interval = 1d";
 
     /// <summary>
     /// A's newest SSTable has [A,7] in a corrupt block, and an older one has [A,5]. A must never return [A,5] or "not found".

@@ -133,8 +133,8 @@ internal sealed class IndexedStore : IAsyncDisposable
     {
         foreach (var key in keys)
         {
-            var row = round.GetOrAddRow(RowKeyOf(key), before: null, out var isNew);
-            if (isNew) row.Set(new FetchedRow(row.Key, store.Get(row.Key)));
+            var row = round.GetOrAddRow(RowId.FromRowKey(RowKeyOf(key)), before: null, out var isNew);
+            if (isNew) row.Set(new FetchedRow(RowKeyOf(key), store.Get(row.Key.Span)));
             if (record is not null) round.Replace(row, RecordCodec.Encode(record));
             else if (row.LookupResult == MemoryLookup.Found) round.Remove(row);
         }

@@ -35,18 +35,16 @@ public class CheckedWriteTests
     {
         var dotRequest = AssignDot(null);
         var held = _merge.AssignDot(null, dotRequest).Record!;
-        var again = _merge.AssignDot(held, dotRequest with { WriteId = dotRequest.WriteId.AsRetry() });
+        var again = _merge.AssignDot(held, dotRequest with { Write = dotRequest.Write with { WriteId = dotRequest.Write.WriteId!.Value.AsRetry() } });
         Assert.Null(again.Refusal);
         Assert.Equal(held, again.Record);
     }
 
     private AssignDotRequest AssignDot(Protocol.Record? seen) => new()
     {
-        Key = "k"u8.ToArray(),
-        WriteId = new WriteId(Guid.Empty, ++_writes),
+        Write = new Put("k", "v") { WriteId = new WriteId(Guid.Empty, ++_writes) },
         Supersedes = seen?.Vector ?? VersionVector.Empty,
-        Seen = seen,
+        Observed = new Observations(seen),
         IsConditional = true,
-        Value = "v"u8.ToArray(),
     };
 }

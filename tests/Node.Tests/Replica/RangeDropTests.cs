@@ -84,7 +84,7 @@ public sealed class RangeDropTests : TestKit
     private async Task<ReplicaReply> AskAsync(ReplicaRequest request)
     {
         var answer = await _store.Ask<object>(new ReplicaWork(1, request, long.MaxValue), Eventually.Limit);
-        return (ReplicaReply)(answer as WorkResponse ?? Assert.Single(Assert.IsType<Batch<WorkResponse>>(answer).Items)).Message;
+        return (ReplicaReply)(answer as WorkResponse? ?? Assert.Single(Assert.IsType<Batch<WorkResponse>>(answer).Items)).Message;
     }
 
     private sealed class Exchange : IPartitionExchange

@@ -143,7 +143,7 @@ public sealed class WriteRoundTests : TestKit
             {
                 var (at, from) = (random.Next(3), random.Next(3));
                 var dotRequest = DotRequestOf("a", "x");
-                if (random.Next(3) == 0) dotRequest = dotRequest with { WriteId = dotRequest.WriteId.AsRetry() };
+                if (random.Next(3) == 0) dotRequest = dotRequest with { Write = dotRequest.Write with { WriteId = dotRequest.Write.WriteId!.Value.AsRetry() } };
                 if (held[from] is not { } incoming || at == from)
                 {
                     held[at] = replicas[at].AssignDot(held[at], dotRequest with { SupersedesLocalVersions = random.Next(2) == 0, Supersedes = held[from]?.Vector ?? VersionVector.Empty }).Record;
@@ -163,11 +163,9 @@ public sealed class WriteRoundTests : TestKit
 
     private AssignDotRequest DotRequestOf(string key, string value) => new()
     {
-        Key = Encoding.UTF8.GetBytes(key),
-        WriteId = _writeIds.Next(),
+        Write = new Put(key, value) { WriteId = _writeIds.Next() },
         Supersedes = VersionVector.Empty,
         SupersedesLocalVersions = true,
-        Value = Encoding.UTF8.GetBytes(value),
     };
 
     private void AssignDot(TestProbe caller, ulong number, string key, string value) =>

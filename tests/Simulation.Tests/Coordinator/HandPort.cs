@@ -22,7 +22,13 @@ internal sealed class HandPort : ICoordinatorPort
 
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Asks.Add((replica, number, request));
 
-    public void Reply(ulong ticket, ClientReply reply) => _replies.Add(ticket, reply);
+    public bool TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        record = default;
+        return false;
+    }
+
+    public void Reply(ulong ticket, ClientReply reply) => _replies.Add(ticket, DeferredReply.Expand(reply));
 
     public ClientReply? ReplyTo(ulong ticket) => _replies.GetValueOrDefault(ticket);
 

@@ -49,7 +49,7 @@ public sealed class LevelTests
         {
             var requirement = Required(request.Ring, request.Level, request.Near);
             var owners = request.Ring.OwnersOf(0).Select(owner => owner.ReplicaId).ToImmutableArray();
-            var quorum = new WriteTally(owners, requirement);
+            var quorum = new WriteTally().Reset(owners, requirement);
             HashSet<ReplicaId> durable = [], failed = [];
             foreach (var happens in events)
             {
@@ -77,7 +77,7 @@ public sealed class LevelTests
         {
             var requirement = Required(request.Ring, request.Level, request.Near);
             var owners = request.Ring.OwnersOf(0).Select(owner => owner.ReplicaId).ToImmutableArray();
-            var quorum = new ReadTally(owners, [], requirement, VersionVector.Empty, request.Ring.DataCenterOf);
+            var quorum = new ReadTally(() => []).Reset([.. owners], requirement, VersionVector.Empty);
             HashSet<ReplicaId> answered = [], failed = [];
             var now = DateTimeOffset.UnixEpoch;
             while (!quorum.IsEnough(now) && !quorum.IsExhausted)

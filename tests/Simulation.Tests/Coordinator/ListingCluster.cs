@@ -131,6 +131,12 @@ internal sealed class ListingCluster : ICoordinatorPort
         if (!Silent.Contains(replica)) _inFlight.Add((replica, number, request));
     }
 
+    bool ICoordinatorPort.TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        record = default;
+        return false;
+    }
+
     void ICoordinatorPort.Reply(ulong ticket, ClientReply reply) => _reply = reply;
 
     /// <summary>The model's index keeps deleted keys, which a real index may also do.</summary>

@@ -155,7 +155,7 @@ public sealed class QuorumTests
     public void Floor_should_query_every_node_until_reached_or_exhausted()
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
-        var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "");
+        var quorum = NewRead().Reset([.. Owners], Requires(1), floor);
         Assert.Equal([A], quorum.Next(Now));
         quorum.Responded(A, null);
         Assert.Equal([B, C, D, E], quorum.Next(Now));
@@ -173,7 +173,7 @@ public sealed class QuorumTests
     public void Strict_read_should_not_treat_a_version_at_a_fallback_as_purged(bool isHeld)
     {
         var floor = VersionVector.Of(new VectorEntry(new VersionActor(B, 1), 1));
-        var quorum = new ReadTally(Owners, Fallbacks, Requires(1), floor, _ => "") { IsStrict = true };
+        var quorum = NewRead().Reset([.. Owners], Requires(1), floor, isStrict: true);
         Assert.Equal([A], quorum.Next(Now));
         quorum.Responded(A, null, purgeNumber: 2);
         Assert.Equal([B, C], quorum.Next(Now));
@@ -201,10 +201,12 @@ public sealed class QuorumTests
     private static RingMember[] Fallbacks { get; } =
         [.. new[] { D, E }.Select(id => new RingMember($"{id}", id, "host", 1, "dc1", "r1", 1, RingMemberState.Member))];
 
-    private static WriteTally Write(int required) => new(Owners, Requires(required));
+    private static WriteTally Write(int required) => new WriteTally().Reset(Owners, Requires(required));
+
+    private static ReadTally NewRead() => new(() => Fallbacks.Select(member => (member.ReplicaId, "")));
 
     private static ReadTally Read(int required, ImmutableArray<ReplicaId>? owners = null) =>
-        new(owners ?? Owners, Fallbacks, Requires(required, owners), VersionVector.Empty, _ => "");
+        NewRead().Reset([.. owners ?? Owners], Requires(required, owners), VersionVector.Empty);
 
     private static QuorumRequirement Requires(int required, ImmutableArray<ReplicaId>? owners = null) =>
         new(Consistency.Of(required), [new QuorumGroup("", owners ?? Owners, required)]);

@@ -56,6 +56,9 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
             case PlantedBug.ShownBeforeSync:
                 Show(rows, synced);
                 break;
+            case PlantedBug.StaleCacheEntry when Simulation.Chance.Of(0.1):
+                WriteWithoutUpdatingCache(rows, synced);
+                break;
             case PlantedBug.SiblingsDropped:
                 base.Write([.. rows.Select(row => new KeyValuePair<byte[], Row?>(row.Key, WithoutSiblings(row)))], synced);
                 break;
@@ -65,11 +68,21 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
         }
     }
 
+    private void WriteWithoutUpdatingCache(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced)
+    {
+        var before = rows.Where(row => RowKey.IsRecord(row.Key)).Select(row => (Id: RowId.FromRowKey(row.Key), Row: Node.Disk.RowOf(row.Key))).ToList();
+        base.Write(rows, () =>
+        {
+            synced();
+            foreach (var (id, row) in before.Where(old => old.Row is not null)) Node.Disk.Cache!.Put(id, row!.Value, RowDigest.Of(row.Value, id.Key.Span));
+        });
+    }
+
     /// <summary>Makes rows readable immediately and durable later.</summary>
     private void Show(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced)
     {
         _early.Enqueue([.. rows.DistinctBy(row => row.Key, RowKeyComparer.Instance).Select(row => new KeyValuePair<byte[], Row?>(row.Key, Node.Disk.RowOf(row.Key)))]);
-        foreach (var (key, row) in rows) Node.Disk.Write(key, row);
+        foreach (var (key, row) in rows) Node.Disk.Persist(key, row);
         base.Write([], () =>
         {
             _early.Dequeue();

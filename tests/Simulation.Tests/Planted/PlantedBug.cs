@@ -68,6 +68,12 @@ internal enum PlantedBug
     /// <summary>A replica does not report versions that an incoming write has not seen.</summary>
     UnseenNotTold,
 
+    /// <summary>The row cache keeps a row's previous record after a commit.</summary>
+    StaleCacheEntry,
+
+    /// <summary>A read returns to its pool while replica requests still refer to it, so their responses reach its next use.</summary>
+    OperationReusedTooEarly,
+
     /// <summary>
     /// A restarted node considers itself caught up after the first hint report from any peer. Covered by <see cref="HintScenarios"/>.
     /// </summary>

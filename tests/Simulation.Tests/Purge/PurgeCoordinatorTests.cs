@@ -66,7 +66,7 @@ public sealed class PurgeCoordinatorTests
         _coordinator.OnResponse(number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 3));
         _coordinator.OnResponse(_port.Take<ReplicaRead>(B).Number, Answer(Record("v1", B, isTombstone: false), purgeNumber: 2));
         var (dotRequest, request) = _port.Take<AssignDotRequest>(A);
-        Assert.Equal(2UL, request.SeenPurgeNumber);
+        Assert.Equal(2UL, request.Observed.PurgeNumber);
 
         _coordinator.OnResponse(dotRequest, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
         _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));

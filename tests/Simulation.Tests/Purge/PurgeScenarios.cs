@@ -366,7 +366,6 @@ public sealed partial class PurgeScenarios
             WriteId = new WriteId(Guid.NewGuid(), number),
             Timestamp = default,
             IsTombstone = true,
-            ContentType = "0",
         }]);
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using AkkaKv.Protocol;
 
@@ -23,6 +22,9 @@ internal sealed partial class PurgeWorld
     private ulong _hot;
     private readonly List<Write> _writes = [];
     private readonly Dictionary<(string Key, Dot Dot), int> _dots = [];
+
+    /// <summary>For each write, one bit for itself and for each write that it has seen.</summary>
+    private readonly Dictionary<WriteId, ulong> _masks = [];
 
     public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None)
     {
@@ -153,18 +155,15 @@ internal sealed partial class PurgeWorld
         var saw = MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
         var write = new Write(key, isDelete, saw, expiresAt);
         var acks = new HashSet<PurgeNode>();
+        var id = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1);
+        _masks[id] = saw | 1UL << number;
+        var put = new Put(key, $"v{number}") { WriteId = id, TimeToLive = expiresAt is null ? null : TimeSpan.MaxValue, ExpiresAtUnixMilliseconds = expiresAt };
         var request = new AssignDotRequest
         {
-            Key = Encoding.UTF8.GetBytes(key),
-            WriteId = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1),
+            Write = isDelete ? new Delete(key) { WriteId = id } : put,
             Supersedes = seen?.Record?.Vector ?? VersionVector.Empty,
-            Seen = context ? null : seen?.Record,
-            SeenPurgeNumber = seen?.PurgeNumber ?? 0,
+            Observed = new Observations(context ? null : seen?.Record, seen?.PurgeNumber ?? 0),
             SupersedesLocalVersions = !context,
-            IsTombstone = isDelete,
-            Value = isDelete ? default : Encoding.UTF8.GetBytes($"v{number}"),
-            ContentType = (saw | 1UL << number).ToString("x", CultureInfo.InvariantCulture),
-            ExpiresAtUnixMilliseconds = expiresAt,
         };
         var purgeNumber = at.Purges.Of(TokenRange.All).Number;
         var outcome = at.AssignDot(key, request, () => Acknowledge(at));
@@ -194,15 +193,12 @@ internal sealed partial class PurgeWorld
     public int PutHot(string key, PurgeNode at, bool isDelete = false, (Record Record, ulong PurgeNumber)? seen = null)
     {
         var number = at.Purges.Of(TokenRange.All).Number;
+        var id = new WriteId(new Guid(9, 9, 9, new byte[8]), ++_hot);
         var outcome = at.AssignDot(key, new AssignDotRequest
         {
-            Key = Encoding.UTF8.GetBytes(key),
-            WriteId = new WriteId(new Guid(9, 9, 9, new byte[8]), ++_hot),
+            Write = isDelete ? new Delete(key) { WriteId = id } : new Put(Encoding.UTF8.GetBytes(key), BitConverter.GetBytes(_hot)) { WriteId = id },
             Supersedes = seen?.Record.Vector ?? VersionVector.Empty,
             SupersedesLocalVersions = seen is null,
-            IsTombstone = isDelete,
-            ContentType = "0",
-            Value = isDelete ? default : BitConverter.GetBytes(_hot),
         }, () => { });
         if (outcome.Record is not { } record) return -1;
         foreach (var owner in Owners.Where(owner => owner != at)) Send(at, owner, key, record, number, () => { }, isSentAgain: true);
@@ -373,9 +369,7 @@ internal sealed partial class PurgeWorld
         if (from.Read(key) is { } held) Send(from, to, key, held, from.Purges.Of(TokenRange.All).Number, acknowledged, isSentAgain: true, hintFor);
     }
 
-    private static ulong MaskOf(Record? record) => record is null
-        ? 0
-        : record.Siblings.Aggregate(0UL, (mask, sibling) => mask | ulong.Parse(sibling.ContentType, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+    private ulong MaskOf(Record? record) => record?.Siblings.Aggregate(0UL, (mask, sibling) => mask | _masks.GetValueOrDefault(sibling.WriteId)) ?? 0;
 
     public ulong NewId() => (ulong)_random.NextInt64(1, long.MaxValue);
 

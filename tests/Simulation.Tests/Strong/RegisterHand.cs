@@ -121,7 +121,7 @@ internal sealed class RegisterHand : IRegisterPort
     {
         var key = (owner, Convert.ToHexString(request is ReplicaRead read ? read.Key.Span : ((RegisterRequest)request).Key.Span));
         var row = _owners.Rows.TryGetValue(key, out var held) ? held : default(ReadOnlyMemory<byte>?);
-        if (request is not RegisterRequest register) return StoreReplica.CreateReadResponse((ReplicaRead)request, row, 0);
+        if (request is not RegisterRequest register) return ReplicaReads.ResponseTo((ReplicaRead)request, row, 0);
         var (vote, next) = RegisterAcceptor.Vote(register, row, default);
         if (next is { } record) _owners.Rows[key] = record;
         return vote;

@@ -31,6 +31,9 @@ internal sealed class SimDisk
     /// <summary>The key index, which observes every write. Null until the node first starts.</summary>
     public SimKeyIndex? Keys { get; set; }
 
+    /// <summary>The row cache of the latest process.</summary>
+    public RowCache? Cache { get; set; }
+
     public uint Epoch { get; set; } = 1;
 
     /// <summary>The serialized purge numbers, or null before the first purge.</summary>
@@ -92,8 +95,21 @@ internal sealed class SimDisk
     public DotSet? KnownTo(ReadOnlyMemory<byte> record) =>
         MemoryMarshal.TryGetArray(record, out var bytes) && bytes.Array is { Length: > 0 } array && _read.TryGetValue(array, out var row) ? row.Known : null;
 
-    /// <summary>Writes a row, or removes it.</summary>
+    /// <summary>Makes <see cref="KnownTo"/> recognize a copy of a row, which the row cache has returned.</summary>
+    public void Recognize(ReadOnlyMemory<byte> copy, Row? row)
+    {
+        if (row is not null && MemoryMarshal.TryGetArray(copy, out var bytes) && bytes.Array is { Length: > 0 } array) _read.TryAdd(array, row);
+    }
+
+    /// <summary>Writes or removes a row behind the replica's back. The row cache forgets it, as if it had been evicted.</summary>
     public void Write(byte[] rowKey, Row? row)
+    {
+        Cache?.Remove(RowId.FromRowKey(rowKey));
+        Persist(rowKey, row);
+    }
+
+    /// <summary>Writes or removes a row as the storage engine does, which leaves the row cache to the replica.</summary>
+    public void Persist(byte[] rowKey, Row? row)
     {
         Keys?.Writing(rowKey, row);
         if (row is null) _rows.Remove(rowKey);

@@ -146,7 +146,7 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
     {
         foreach (var (key, row) in rows)
         {
-            node.Disk.Write(key, row);
+            node.Disk.Persist(key, row);
             foreach (var ingestion in _ingestions) ingestion.OnWritten(key, isDelete: row is null);
         }
     }

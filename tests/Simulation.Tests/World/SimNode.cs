@@ -302,6 +302,11 @@ internal sealed class SimNode : ICoordinatorPort
     void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _open.Add(number, replica);
+        if (Simulation.Bug == PlantedBug.OperationReusedTooEarly)
+        {
+            foreach (var read in Coordinator.Operations.InFlight.OfType<ReadOperation>()) read.PendingRequests.Clear();
+        }
+
         var attempt = AttemptOf(request);
         if (request is AssignDotRequest && attempt is { Made: not null })
         {
@@ -345,8 +350,18 @@ internal sealed class SimNode : ICoordinatorPort
         else _handoff!.Answered(number, (ReplicaReply)answer);
     }
 
+    bool ICoordinatorPort.TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        if (!Replica.TryReadCached(row, ringEpoch, out record)) return false;
+        Simulation.Checker.Sight("cached local read");
+        if (AttemptOf(new ReplicaRead(row.Key)) is { IsFinished: false, HasAskedForDot: false } attempt)
+            Read(attempt, this, Disk.RowOf(row.ToRowKey())?.Known);
+        return true;
+    }
+
     void ICoordinatorPort.Reply(ulong ticket, ClientReply reply)
     {
+        reply = DeferredReply.Expand(reply);
         if (!_tickets.Remove(ticket, out var waiting))
             throw new SimulationFault($"{this} responded to unknown ticket {ticket}: {reply}.");
         if (waiting.Attempt is not null) Simulation.Checker.Answers(waiting.Attempt, reply);
@@ -376,8 +391,7 @@ internal sealed class SimNode : ICoordinatorPort
             if (refusal.Reason == RefusalReason.StalePurge) attempt.Answers.Clear();
         }
 
-        if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn)
-            attempt.Answers[from] = attempt.Answers.GetValueOrDefault(from) is { } before ? before.Union(known ?? DotSet.Empty) : known;
+        if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn) Read(attempt, from, known);
         if (reply is DotAssigned assigned && attempt is not null) attempt.Record = assigned.Record;
         // Versions that the write finds in its local replica, when rereading for owners that have purged, also count as discovered.
         if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
@@ -392,6 +406,9 @@ internal sealed class SimNode : ICoordinatorPort
         if (Simulation.Bug == PlantedBug.ListingPassesShortPage && reply is ReplicaKeys keys) reply = keys with { IsEnd = true };
         Coordinator.OnResponse(number, reply);
     }
+
+    private static void Read(Attempt attempt, SimNode from, DotSet? known) =>
+        attempt.Answers[from] = attempt.Answers.GetValueOrDefault(from) is { } before ? before.Union(known ?? DotSet.Empty) : known;
 
     private Attempt? AttemptOf(ReplicaRequest request)
     {

@@ -27,7 +27,8 @@ internal class SimStorage : IStorePort, IStoreObserver
         if (node.Disk.Purges is { } kept) Purges.TakeAll(kept);
         _merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
         (node.Disk.Keys ??= new SimKeyIndex(node)).Start();
-        _replica = new StoreReplica(this, Engine, _merge, node.Time, keepsKeys: true)
+        node.Disk.Cache = new RowCache(new byte[Simulation.RowCacheBytes]);
+        _replica = new StoreReplica(this, Engine, _merge, node.Time, keepsKeys: true, cache: node.Disk.Cache)
         {
             Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
             OnRingApplied = epoch => TakenEpoch = epoch,
@@ -70,12 +71,20 @@ internal class SimStorage : IStorePort, IStoreObserver
             return;
         }
 
+        if (Node.Disk.ReadMicroseconds > 0) Node.Disk.Cache!.Clear();
         request = Asked(request);
         var work = new ReplicaWork(0, request, Monotonic.Milliseconds(Node.Time) + remainingMilliseconds)
         {
             RingEpoch = Simulation.Bug == PlantedBug.MoveFenceIgnored ? long.MaxValue : ringEpoch,
         };
         Step(() => _replica.Handle(new Ask(request, attempt, known, answer), work));
+    }
+
+    /// <summary>Reads a cached row for the local coordinator.</summary>
+    public bool TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        if (Node.Disk.ReadMicroseconds > 0) Node.Disk.Cache!.Clear();
+        return _replica.TryReadCached(row, Simulation.Bug == PlantedBug.MoveFenceIgnored ? long.MaxValue : ringEpoch, out record);
     }
 
     /// <summary>Merges records that a peer pushed, and responds when all are synced.</summary>
@@ -138,7 +147,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             if (filtered.AsSpan().SequenceEqual(row.Value)) continue;
             var shell = RecordCodec.Decode(filtered);
             if (Simulation.Bug == PlantedBug.None) ClockModel.Drops(Node, Simulation.Checker.HistoryOf(key), row.Record, shell);
-            Node.Disk.Write(rowKey, new Row(filtered, row.Known));
+            Node.Disk.Persist(rowKey, new Row(filtered, row.Known));
         }
     }
 
@@ -159,8 +168,9 @@ internal class SimStorage : IStorePort, IStoreObserver
 
         var isUnseen = reply is ReplicaStored { Unseen.IsEmpty: false };
         if (isUnseen) Simulation.Checker.Sight("write met what it had not seen");
-        var shown = isUnseen ? ask.Became : reply is ReplicaRecord ? Node.Disk.RowOf(RowKey.Of(((ReplicaRead)ask.Request).Key.Span))?.Known : null;
-        _answers.Add((ask, reply, shown));
+        var read = reply is ReplicaRecord ? Node.Disk.RowOf(RowKey.Of(((ReplicaRead)ask.Request).Key.Span)) : null;
+        if (reply is ReplicaRecord record) Node.Disk.Recognize(record.Record, read);
+        _answers.Add((ask, reply, isUnseen ? ask.Became : read?.Known));
     }
 
     void IStorePort.DrainSoon() => Node.Later(Simulation.Chance.Between(0, 100), () =>
@@ -199,7 +209,7 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber)
     {
-        AfterReading(() => ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreReplica.CreateReadResponse(read, Engine.Get(rowKey), purgeNumber))));
+        AfterReading(() => ((IStorePort)this).Respond(caller, new WorkResponse(number, ReplicaReads.ResponseTo(read, Engine.Get(rowKey), purgeNumber))));
         return true;
     }
 
@@ -215,11 +225,12 @@ internal class SimStorage : IStorePort, IStoreObserver
     {
         if (!Simulation.IsModelled) return;
         var ask = (Ask)write.Caller;
+        var rowKey = write.Row.ToRowKey();
         var before = held is null ? DotSet.Empty
-            : _made.TryGetValue(write.RowKey, out var made) || _committing?.TryGetValue(write.RowKey, out made) == true ? made
-            : Node.Disk.RowOf(write.RowKey)?.Known ?? DotSet.Empty;
+            : _made.TryGetValue(rowKey, out var made) || _committing?.TryGetValue(rowKey, out made) == true ? made
+            : Node.Disk.RowOf(rowKey)?.Known ?? DotSet.Empty;
         var known = before.Union(ask.Known);
-        var key = Encoding.UTF8.GetString(RowKey.KeyOf(write.RowKey).Span);
+        var key = Encoding.UTF8.GetString(write.Row.Key.Span);
         if (ask.Request is AssignDotRequest dotRequest)
         {
             var isChanged = !became!.Equals(held);
@@ -229,7 +240,7 @@ internal class SimStorage : IStorePort, IStoreObserver
 
         if (Simulation.Bug == PlantedBug.AcknowledgedByUnsynced && ask.Request is ReplicaStore && became!.Equals(held)) ask.Answer(new ReplicaStored(), null);
         ask.Became = known;
-        _made[write.RowKey] = known;
+        _made[rowKey] = known;
         Simulation.Checker.Holds(Node, key, became!, known);
     }
 

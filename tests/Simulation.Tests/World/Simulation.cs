@@ -61,6 +61,7 @@ internal sealed class Simulation
         HandsOver = TellsHints = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
         HintLimitBytes = Faults.HintLimitBytes;
+        RowCacheBytes = isScripted && isModelled ? 0 : (seed % 3) switch { 0 => 0, 1 => 512, _ => 8 * 1024 };
         Network = new SimNetwork(this);
         Moves = new SimMoves(this);
         Checker = new Checker(this, looksInside);
@@ -90,6 +91,9 @@ internal sealed class Simulation
     /// checker.
     /// </summary>
     public bool IsModelled { get; }
+
+    /// <summary>The size of each row cache: none, one that evicts constantly, or one that holds all keys.</summary>
+    public int RowCacheBytes { get; }
 
     public Faults Faults { get; set; }
 

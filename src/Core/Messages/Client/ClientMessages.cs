@@ -22,6 +22,9 @@ public abstract record ClientRequest : IClientRequest
     /// <summary>True to list the contributing replicas in the response.</summary>
     public bool WantsReplicas { get; init; }
 
+    /// <summary>True if the caller does not use the response's context, ETag or versions, so that the node may leave them empty.</summary>
+    internal bool OmitsMetadata { get; init; }
+
     /// <summary>True for the node's own requests for reserved keys (<c>ReservedKeys</c>). Not serialized.</summary>
     internal bool IsFromNode { get; init; }
 

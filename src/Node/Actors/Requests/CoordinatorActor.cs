@@ -29,6 +29,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly Traffic _traffic;
+    private readonly RequestPath _path;
     private readonly Coordinator _coordinator;
     private readonly Dictionary<ulong, (IActorRef Sender, ulong Number, RequestKind Kind, long StartedAt)> _clients = [];
     private readonly RecentLoad.Part _load;
@@ -54,6 +55,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _node = node;
         _disk = disk;
         _traffic = traffic;
+        _path = path;
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self);
         _load = traffic.Load.NewPart();
@@ -95,6 +97,13 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     }
 
     /// <inheritdoc/>
+    public bool TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        record = default;
+        return _path.ReplicaOnThisLoop(row.Token)?.TryReadCached(row, ringEpoch, out record) == true;
+    }
+
+    /// <inheritdoc/>
     public void Reply(ulong ticket, ClientReply reply)
     {
         if (_clients.Remove(ticket, out var client))
@@ -103,7 +112,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             if (reply is not ContendedRead) Measure(client.Kind, client.StartedAt, reply);
         }
 
-        Warn(reply);
+        if (reply is not PlainReply) Warn(reply);
     }
 
     /// <inheritdoc/>
@@ -112,16 +121,18 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         switch (message)
         {
             case Batch<WorkResponse> batch:
-                foreach (var response in batch.Items) OnResponse(response);
+                foreach (var response in batch.Span) OnResponse(response);
+                batch.Dispose();
                 break;
             case WorkResponse response:
                 OnResponse(response);
                 break;
             case Batch<CoordinatorWork> batch:
-                foreach (var work in batch.Items) OnWork(work);
+                OnWork(batch.Span);
+                batch.Dispose();
                 break;
             case CoordinatorWork work:
-                OnWork(work);
+                OnWork([work]);
                 break;
             case SettleRegister settle:
                 _coordinator.Settle(settle.Key, settle.RingEpoch, settle.Settled.SetResult);
@@ -157,12 +168,16 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         base.PreRestart(reason, message);
     }
 
-    private void OnWork(CoordinatorWork work)
+    private void OnWork(ReadOnlySpan<CoordinatorWork> requests)
     {
-        var ticket = ++_lastTicket;
-        if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
-        _clients.Add(ticket, (Sender, work.Number, RequestMeters.KindOf(work.Request), _node.Time.GetTimestamp()));
-        _coordinator.Start(ticket, work.Request, work.Deadline);
+        var (sender, now) = (Sender, _node.Time.GetTimestamp());
+        foreach (var work in requests)
+        {
+            var ticket = ++_lastTicket;
+            if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
+            _clients.Add(ticket, (sender, work.Number, RequestMeters.KindOf(work.Request), now));
+            _coordinator.Start(ticket, work.Request, work.Deadline);
+        }
     }
 
     private void Measure(RequestKind kind, long startedAt, ClientReply reply)

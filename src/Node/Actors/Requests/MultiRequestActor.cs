@@ -55,7 +55,8 @@ internal sealed class MultiRequestActor : ReceiveActor
         });
         Receive<Batch<WorkResponse>>(batch =>
         {
-            foreach (var response in batch.Items) OnResponse(response);
+            foreach (var response in batch.Span) OnResponse(response);
+            batch.Dispose();
             _toRouter.Flush(Self);
         });
         Receive<Retry>(_ => OnRetry());
@@ -162,7 +163,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     }
 
     private static void Reply(PendingRequest request, ClientReply reply) =>
-        request.Client.Tell(request.ListenerNumber is { } number ? new WorkResponse(number, reply) : reply);
+        request.Client.Tell(request.ListenerNumber is { } number ? new WorkResponse(number, reply) : (object)reply);
 
     /// <summary>The shorter of two timeouts; null if neither is set.</summary>
     private static TimeSpan? Shorter(TimeSpan? own, TimeSpan? all) => own is null || all < own ? all ?? own : own;

@@ -58,7 +58,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
         Receive<WorkResponse>(OnResponse);
         Receive<Batch<WorkResponse>>(batch =>
         {
-            foreach (var response in batch.Items) OnResponse(response);
+            foreach (var response in batch.Span) OnResponse(response);
+            batch.Dispose();
         });
         Receive<PeerLost>(lost =>
             FailAll(pending => pending.Request.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));

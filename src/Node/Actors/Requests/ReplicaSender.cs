@@ -15,9 +15,6 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
 
-    /// <summary>The latest remote request and its encoding. A write sends the same request to each owner, so encode it once.</summary>
-    private (ReplicaRequest? Request, byte[] Bytes) _encoded = (null, []);
-
     /// <summary>Queues a request until the next <see cref="Flush"/>.</summary>
     /// <param name="replica">The target replica; the local replica for this node's stores.</param>
     /// <param name="number">The request's number, with the sender's mark (<see cref="SenderMark"/>).</param>
@@ -29,7 +26,7 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
         if (replica == self)
             _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
         else if (path.LaneOf(replica) is { } lane)
-            _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch, Body = Encoded(request) });
+            _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
         else
             sender.Tell(new WorkResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);
     }
@@ -39,12 +36,5 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     {
         _toStores.Flush(sender);
         _toLanes.Flush(sender);
-        _encoded = (null, []);
-    }
-
-    private byte[] Encoded(ReplicaRequest request)
-    {
-        if (!ReferenceEquals(request, _encoded.Request)) _encoded = (request, ProtocolCodec.Encode(request));
-        return _encoded.Bytes;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class RequestPath
     /// <summary>The storage actors, one for each store.</summary>
     public ImmutableArray<IActorRef> Stores { get; set; } = [];
 
+    /// <summary>For each store, where its actor publishes its replica.</summary>
+    public ImmutableArray<LoopLocal<StoreReplica>> Replicas { get; set; } = [];
+
     public IEnumerable<IActorRef> Lanes => _lanes.Values;
 
     /// <summary>The lane to a member; null if there is none.</summary>
@@ -35,6 +38,9 @@ internal sealed class RequestPath
     /// The coordinator for a key. All requests for a key go to the same coordinator, which runs on the event loop of the key's store.
     /// </summary>
     public IActorRef CoordinatorOf(Token token) => Coordinators[StoreIndex.Of(token, Stores.Length) % Coordinators.Length];
+
+    /// <summary>The replica that holds a token's rows, if its actor is running on the caller's event loop; otherwise null.</summary>
+    public StoreReplica? ReplicaOnThisLoop(Token token) => Replicas.IsEmpty ? null : Replicas[StoreIndex.Of(token, Replicas.Length)].Value;
 
     /// <summary>The store that holds the row of a request.</summary>
     public IActorRef StoreOf(ReplicaRequest request) => request switch

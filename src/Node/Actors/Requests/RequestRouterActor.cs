@@ -11,7 +11,8 @@ namespace AkkaKv.Node;
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
 /// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
-internal sealed record RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining) : INoSerializationVerificationNeeded;
+internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining)
+    : INoSerializationVerificationNeeded;
 
 /// <summary>
 /// <c>/user/kv</c>: routes this node's client requests. The <see cref="RequestRouter{TClient}"/> picks the owner that coordinates a
@@ -77,11 +78,13 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<WorkResponse>(OnResponse);
         Receive<Batch<WorkResponse>>(batch =>
         {
-            foreach (var response in batch.Items) OnResponse(response);
+            foreach (var response in batch.Span) OnResponse(response);
+            batch.Dispose();
         });
         Receive<Batch<RouterRequest>>(batch =>
         {
-            foreach (var request in batch.Items) OnRouterRequest(request);
+            foreach (var request in batch.Span) OnRouterRequest(request);
+            batch.Dispose();
         });
         Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
@@ -118,6 +121,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     public void Reply(Client client, ClientReply reply)
     {
+        reply = DeferredReply.Expand(reply);
+
         // A read-only local store may be the cause, so tell the client about it.
         if (reply is NotEnoughReplicas { Cause: "" } tooFew && _disk.WhyReadOnly is { } outage)
             reply = tooFew with { Cause = $"On {_node.Settings.Name}, {outage}." };

@@ -22,7 +22,9 @@ namespace AkkaKv.Node;
 /// <para>Responses that become ready together are sent to each caller as one <see cref="Batch{T}"/>.</para>
 /// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans; more are rejected.</para>
 /// </remarks>
+#pragma warning disable CA1001 // Akka does not dispose this actor. It disposes its fields when it stops.
 internal sealed class StorageActor : ActorBase, IStorePort
+#pragma warning restore CA1001
 {
     private const int ReadLimit = 4_096;
     private const int ScanLimit = 256;
@@ -38,6 +40,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly MissedReads<byte[]> _fetchers;
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
+    private readonly NativeBuffer _cacheMemory;
+    private readonly LoopLocal<StoreReplica>? _published;
     private int _scans;
     private bool _isRetryScheduled;
 
@@ -51,9 +55,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="hints">Adds hints to the batches; null for a store without hints.</param>
     /// <param name="gate">Rejects requests while the disk cannot be trusted; null to accept all.</param>
     /// <param name="keyIndexes">The key index of each store; the default for stores without one.</param>
+    /// <param name="cacheBytes">The size of the store's row cache.</param>
+    /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default)
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null)
     {
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
@@ -65,7 +72,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
         _tellCommitted = failure => _self.Tell(new Committed(failure), _self);
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, keepsKeys: !_keyIndexes.IsEmpty)
+        _cacheMemory = new NativeBuffer(cacheBytes);
+        _published = published;
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory))
         {
             Hints = hints,
             Gate = gate,
@@ -96,11 +105,20 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default) =>
-        Akka.Actor.Props.Create(() => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes));
+        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null) => Akka.Actor.Props.Create(
+        () => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published));
 
     /// <inheritdoc/>
-    protected override void PostStop() => _replica.Close();
+    protected override void PreStart() => _published?.Value = _replica;
+
+    /// <inheritdoc/>
+    protected override void PostStop()
+    {
+        _published?.Value = null;
+        ((IDisposable)_cacheMemory).Dispose();
+        _replica.Close();
+    }
 
     /// <inheritdoc/>
     protected override bool Receive(object message)
@@ -108,7 +126,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
         switch (message)
         {
             case Batch<ReplicaWork> batch:
-                _replica.Handle(Sender, batch.Items);
+                _replica.Handle(Sender, batch.Span);
+                batch.Dispose();
                 break;
             case ReplicaWork work:
                 _replica.Handle(Sender, work);
@@ -224,7 +243,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         foreach (var ((caller, number, read, purge), value, failure) in rows)
         {
             var reply = failure is null
-                ? StoreReplica.CreateReadResponse(read, value, purge)
+                ? ReplicaReads.ResponseTo(read, value, purge)
                 : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
             responses.Add(caller, new WorkResponse(number, reply));
         }

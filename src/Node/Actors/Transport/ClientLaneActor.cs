@@ -26,7 +26,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 {
     private const long WarningMilliseconds = 10_000;
 
-    private static readonly byte[] Refusal = ProtocolCodec.Encode(new Overloaded(TimeSpan.FromMilliseconds(100)));
+    private static readonly MessageBody Refusal = MessageBody.Of(new Overloaded(TimeSpan.FromMilliseconds(100)));
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -131,10 +131,11 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 OnFrame(frame);
                 return true;
             case Batch<WorkResponse> batch:
-                foreach (var response in batch.Items) OnResponse(response);
+                OnResponses(batch.Span);
+                batch.Dispose();
                 return true;
             case WorkResponse response:
-                OnResponse(response);
+                OnResponses([response]);
                 return true;
             case LanePump:
                 OnPump();
@@ -182,14 +183,14 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void Tell(IProtocolMessage message)
     {
-        if (_connection is null) _client.Tell(message);
+        if (_connection is null) _client.Tell((message as LaneFrame)?.ToOwned() ?? message);
         else _connection.Send(message);
     }
 
     private void OnFrame(LaneFrame frame)
     {
         _lastReceivedAt = Now;
-        if (_inbox.Accept(frame, out var messages) is { } ack && frame.NeedsAck) _heldAck = ack;
+        if (_inbox.TryAccept(frame, out var messages) && frame.NeedsAck) _heldAck = new LaneAck(frame.Session, frame.Sequence);
         foreach (var item in messages)
         {
             // Reject before decoding: an overloaded node may receive many requests, so a rejection must be cheap.
@@ -197,7 +198,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             if (isCounted && !_traffic.Admission.TryEnter())
             {
                 _node.Meters.Overloads.Add(1);
-                SendResponse(item.Number, MessageKind.Failure, Refusal);
+                SendResponse(item.Number, Refusal);
                 continue;
             }
 
@@ -207,7 +208,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 {
                     if (isCounted) _traffic.Admission.Leave();
                     _node.Meters.Overloads.Add(1);
-                    SendResponse(item.Number, MessageKind.Failure, Refusal);
+                    SendResponse(item.Number, Refusal);
                     continue;
                 }
 
@@ -253,7 +254,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _heldAck = null;
     }
 
-    private void Take(LaneItem item, IProtocolMessage request)
+    private void Take(in LaneItem item, IProtocolMessage request)
     {
         if (CoordinatorHere(request) is { } coordinator)
         {
@@ -293,10 +294,14 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         SchedulePump();
     }
 
-    private void OnResponse(WorkResponse response)
+    private void OnResponses(ReadOnlySpan<WorkResponse> responses)
     {
-        if (!Sender.Equals(_router)) OnCoordinated(response.Number);
-        SendResponse(response.Number, response.Message);
+        var isFromCoordinator = !Sender.Equals(_router);
+        foreach (var response in responses)
+        {
+            if (isFromCoordinator) OnCoordinated(response.Number);
+            SendResponse(response.Number, response.Message);
+        }
     }
 
     /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
@@ -313,13 +318,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         Acknowledge();
     }
 
-    private void SendResponse(ulong number, IProtocolMessage reply) =>
-        SendResponse(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
+    private void SendResponse(ulong number, IProtocolMessage reply) => SendResponse(number, MessageBody.Of(reply));
 
-    private void SendResponse(ulong number, MessageKind kind, byte[] reply)
+    private void SendResponse(ulong number, in MessageBody reply)
     {
         if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.AdmittedAt);
-        var isFull = _outbox.QueuedBytes > Admission.LargeBytes && _traffic.Unread.Bytes + reply.Length > _node.Settings.UntakenBytes;
+        var isFull = _outbox.QueuedBytes > Admission.LargeBytes
+            && _traffic.Unread.Bytes + reply.MaximumBytes > _node.Settings.UntakenBytes;
         if (isFull && Now - _lastAckAt >= UnreadResponses.Patience.TotalMilliseconds)
         {
             _log.Warning(
@@ -330,22 +335,22 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        if (reply.Length > _outbox.MessageLimitBytes)
+        if (reply.MaximumBytes > _outbox.MessageLimitBytes)
         {
-            SendResponse(number, new AnswerTooLarge(reply.Length, _outbox.MessageLimitBytes));
+            SendResponse(number, new AnswerTooLarge(reply.MaximumBytes, _outbox.MessageLimitBytes));
             return;
         }
 
         // A response that can be neither queued nor replaced by a rejection is dropped. The client's deadline ends the request.
-        if (!isFull && _outbox.TryEnqueue(number, kind, reply, long.MaxValue))
+        if (!isFull && _outbox.TryEnqueue(number, reply, long.MaxValue))
         {
             CountUnread();
             SchedulePump();
         }
-        else if (!isFull && kind is MessageKind.Found or MessageKind.ScanPage or MessageKind.KeyPage)
+        else if (!isFull && reply.Kind is MessageKind.Found or MessageKind.ScanPage or MessageKind.KeyPage)
         {
             // A burst of large reads has filled the queue. The client retries a rejection much sooner than a missing response.
-            SendResponse(number, MessageKind.Failure, Refusal);
+            SendResponse(number, Refusal);
         }
         else if (Now - _lastWarning > WarningMilliseconds)
         {
@@ -364,7 +369,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private void OnPump()
     {
         _isPumpScheduled = false;
-        while (_outbox.NextFrame(Now, RingEpoch, _node.Clock.Next()) is { } frame) Tell(frame);
+        while (_outbox.BorrowNextFrame(Now, RingEpoch, _node.Clock.Next()) is { } frame) Tell(frame);
         CountUnread();
     }
 

@@ -53,7 +53,7 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
     public bool TrySend(LaneFrame frame)
     {
         if (_outgoing is not null) return _outgoing.Send(frame);
-        address.Lane.Tell(frame, lane);
+        address.Lane.Tell(frame.ToOwned(), lane);
         return true;
     }
 

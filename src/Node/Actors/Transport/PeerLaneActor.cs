@@ -128,13 +128,15 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
                 OnFrame(frame);
                 return true;
             case Batch<LaneWork> batch:
-                foreach (var work in batch.Items) OnWork(work);
+                foreach (var work in batch.Span) OnWork(work);
+                batch.Dispose();
                 return true;
             case LaneWork work:
                 OnWork(work);
                 return true;
             case Batch<WorkResponse> batch:
-                foreach (var response in batch.Items) _lane.SendResponse(response);
+                foreach (var response in batch.Span) _lane.SendResponse(response);
+                batch.Dispose();
                 return true;
             case WorkResponse response:
                 _lane.SendResponse(response);
@@ -338,7 +340,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _localDisk.OnRefused(refused);
     }
 
-    private void OnWork(LaneWork work)
+    private void OnWork(in LaneWork work)
     {
         if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
         else _peer.Activity.RequestSent(work.Deadline);
@@ -346,7 +348,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnPump()
     {
-        while (_lane.NextFrame(_node.Clock.Next()) is { } frame) Send(frame);
+        while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
     }
 
     private void OnAck(LaneAck ack)
@@ -468,7 +470,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void SendHeartbeat()
     {
         _node.Meters.HeartbeatsSent.Add(1, new KeyValuePair<string, object?>("channel", "lane"));
-        Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()));
+        Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()) with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds });
     }
 
     private LaneHello Hello(ulong session) => new(
@@ -500,8 +502,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             _peers.Liveness.AckRequested(_peer.ReplicaId, _frameSentAt);
         }
 
-        var stamped = frame with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds };
-        if (!_connections.TrySend(stamped) && IsOutboundOpen) CloseOutbound("the connection was lost");
+        if (!_connections.TrySend(frame) && IsOutboundOpen) CloseOutbound("the connection was lost");
     }
 
     private void PublishOutbound(bool isOpen, string detail) => _peers.States[_peer.ReplicaId] =

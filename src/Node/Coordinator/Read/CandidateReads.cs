@@ -48,7 +48,7 @@ internal sealed class CandidateReads(
         if (!_byRequest.Remove(number, out var read) || read.Tally.IsEnough(UtcNow)) return;
         if (reply is ReplicaRecord response)
         {
-            read.Tally.Responded(from, record: null, response.PurgeNumber);
+            read.Tally.Responded(from, record: default, response.PurgeNumber);
             if (!response.Record.IsEmpty) read.Records.Add(response.Record);
             page.ObserveRecord(response.Record.Length);
         }
@@ -91,9 +91,10 @@ internal sealed class CandidateReads(
     private void Start(ReadOnlyMemory<byte> key)
     {
         var partition = ring.PartitionOf(Token.Of(key.Span));
-        var owners = QuorumRead.OrderOwners(ring, partition, _localDataCenter, coordinator.Environment, coordinator.Speeds);
+        Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
+        QuorumRead.OrderOwners(ring, partition, _localDataCenter, coordinator.Environment, coordinator.Speeds, owners);
         var requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, _localDataCenter);
-        var read = new KeyRead(key, requirement, new ReadTally(owners, [], requirement, VersionVector.Empty, ring.DataCenterOfMember));
+        var read = new KeyRead(key, requirement, new ReadTally(fallbacks: () => []).Reset(owners, requirement, VersionVector.Empty));
         _window.Enqueue(read);
         SendNext(read);
     }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -14,38 +12,29 @@ internal sealed class QuorumRead
 {
     private readonly Coordinator _coordinator;
     private readonly Operation _operation;
-    private readonly ReadOnlyMemory<byte> _key;
-    private readonly Token _token;
-    private readonly QuorumRequirement _requirement;
     private readonly ReadTally _tally;
-    private readonly ImmutableArray<ReplicaId> _owners;
-    private readonly ReplicaId? _selfIfFirst;
-    private IReadOnlyList<ReplicaId> _waitingForHash = [];
-    private Record? _localRecord;
+    private Ring _ring = null!;
+    private RowId _row;
+    private QuorumRequirement _requirement = null!;
+    private ReplicaId? _selfIfFirst;
+
+    /// <summary>The first replicas to read, including the local one, until its hash is known.</summary>
+    private List<ReplicaId>? _waitingForHash;
+    private LazyRecord _localRecord;
     private ulong _localHash;
     private long _beganAt;
     private long _sentAt;
 
-    public QuorumRead(
-        Coordinator coordinator, Operation operation, Ring ring, ReadOnlyMemory<byte> key, Consistency level, VersionVector floor,
-        bool isStrict)
+    /// <summary>Creates an object that can run one read after another for an operation.</summary>
+    public QuorumRead(Coordinator coordinator, Operation operation)
     {
         _coordinator = coordinator;
         _operation = operation;
-        _key = key;
-        _token = Token.Of(key.Span);
-        var self = coordinator.Environment.Self;
-        var partition = ring.PartitionOf(_token);
-        var localDataCenter = ring.DataCenterOf(self);
-        _owners = OrderOwners(ring, partition, localDataCenter, coordinator.Environment, coordinator.Speeds);
-        _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, localDataCenter);
-        _tally = new ReadTally(_owners, ring.FallbacksOf(partition, localDataCenter), _requirement, floor, ring.DataCenterOfMember)
-        {
-            Policy = ring.Conflicts.Of(key.Span),
-            IsStrict = isStrict,
-        };
-        _selfIfFirst = _owners[0] == self ? self : null;
+        _tally = new ReadTally(Fallbacks);
     }
+
+    /// <inheritdoc cref="ReadTally.PlainRecord"/>
+    public ReadOnlyMemory<byte> PlainRecord => _tally.PlainRecord;
 
     /// <summary>The merge of all records that were read; null if no replica has one.</summary>
     public Record? Merged => _tally.Merged;
@@ -69,42 +58,49 @@ internal sealed class QuorumRead
     /// <inheritdoc cref="ReadTally.IsPurgedSince"/>
     public bool IsPurgedSince(ulong purgeNumber) => _tally.IsPurgedSince(purgeNumber);
 
-    public void Begin()
+    /// <summary>Starts a read. It may be complete on return, if the local replica's cache is enough.</summary>
+    public void Begin(Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict)
     {
-        _beganAt = _coordinator.Now;
-        if (_selfIfFirst is { } self && _requirement.Groups.Sum(group => group.Required) > 1)
-        {
-            // The local replica usually responds within microseconds, so the remote requests wait for its hash. _waitingForHash includes
-            // the local replica.
-            _waitingForHash = Next();
-            Send(self);
-        }
-        else
+        var self = _coordinator.Environment.Self;
+        var (partition, localDataCenter) = (ring.PartitionOf(row.Token), ring.DataCenterOf(self));
+        Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
+        OrderOwners(ring, partition, localDataCenter, _coordinator.Environment, _coordinator.Speeds, owners);
+        _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, localDataCenter);
+        _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict);
+        (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
+        (_waitingForHash, _localRecord, _localHash) = (null, default, 0);
+        _beganAt = _sentAt = _coordinator.Now;
+
+        if (_selfIfFirst is null)
         {
             SendNext();
         }
-
-        foreach (var owner in _owners)
+        else
         {
-            if (_coordinator.Speeds.IsSlow(owner)) _coordinator.Probe(owner, _key);
+            // The local replica usually responds within microseconds, so the remote requests wait for its hash.
+            _waitingForHash = Next();
+            if (_coordinator.TryReadCached(_operation, row, out var cached)) OnRecord(self, cached.Hash, cached.Record, cached.PurgeNumber);
+            else Send(self);
         }
+
+        foreach (var owner in owners)
+        {
+            if (_coordinator.Speeds.IsSlow(owner)) _coordinator.Probe(owner, row.Key);
+        }
+    }
+
+    /// <summary>Releases the key and the records of a finished read.</summary>
+    public void Clear()
+    {
+        (_ring, _row, _localRecord) = (null!, default, default);
+        _tally.Clear();
     }
 
     /// <summary>Handles a response, and reads further replicas if needed.</summary>
     public void OnResponse(ReplicaId from, ReplicaReply reply)
     {
-        if (reply is ReplicaRecord response && TryDecode(response, out var record))
-        {
-            if (from == _selfIfFirst) (_localRecord, _localHash) = (record, response.Hash);
-            _tally.Responded(from, record, response.PurgeNumber);
-        }
-        else
-        {
-            _tally.Failed(from);
-        }
-
-        SendWithHash();
-        if (!_tally.IsEnough(_coordinator.Environment.Time.GetUtcNow())) SendNext();
+        if (reply is ReplicaRecord response) OnRecord(from, response.Hash, response.Record, response.PurgeNumber);
+        else OnFailure(from);
     }
 
     /// <summary>Reads one more replica if the responses are overdue.</summary>
@@ -127,13 +123,13 @@ internal sealed class QuorumRead
     /// </summary>
     public void RepairStale(long ringEpoch)
     {
-        if (_tally.Merged is not { } merged) return;
+        if (!_tally.HasStaleOwners || _tally.Merged is not { } merged) return;
         var environment = _coordinator.Environment;
-        var isBeingPurged = environment.PurgeOf(_token).IsOpen && merged.IsGone(environment.Clocks.DropsBefore);
+        var isBeingPurged = environment.PurgeOf(_row.Token).IsOpen && merged.IsGone(environment.Clocks.DropsBefore);
         var stale = _tally.StaleOwners(includeEmpty: !isBeingPurged);
         if (stale.Count == 0) return;
-        var store = new ReplicaStore(_key, RecordCodec.Encode(merged)) { PurgeNumber = PurgeNumber };
-        foreach (var replica in stale) _coordinator.SendReadRepair(replica, _token, store, ringEpoch);
+        var store = new ReplicaStore(_row.Key, RecordCodec.Encode(merged)) { PurgeNumber = PurgeNumber };
+        foreach (var replica in stale) _coordinator.SendReadRepair(replica, _row.Token, store, ringEpoch);
     }
 
     /// <summary>The failure for a read that has run out of replicas.</summary>
@@ -145,12 +141,11 @@ internal sealed class QuorumRead
     /// Orders the owners: the local replica, the local data center, other data centers, slow replicas, unreachable replicas. Within a data
     /// center, replicas that are catching up come last.
     /// </summary>
-    public static ImmutableArray<ReplicaId> OrderOwners(
-        Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds)
+    public static void OrderOwners(
+        Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds, Span<ReplicaId> order)
     {
         var owners = ring.OwnersOf(partition);
-        var order = new ReplicaId[owners.Length];
-        Span<int> ranks = owners.Length <= 64 ? stackalloc int[owners.Length] : new int[owners.Length];
+        Span<int> ranks = stackalloc int[owners.Length];
         for (var slot = 0; slot < owners.Length; slot++)
         {
             // A stable insertion sort: there are only a few owners, and those of equal rank keep the ring's order.
@@ -168,18 +163,41 @@ internal sealed class QuorumRead
             for (; at > 0 && ranks[at - 1] > rank; at--) (order[at], ranks[at]) = (order[at - 1], ranks[at - 1]);
             (order[at], ranks[at]) = (id, rank);
         }
-
-        return ImmutableCollectionsMarshal.AsImmutableArray(order);
     }
 
-    /// <summary>Decodes a response: no record, the same record as the local replica's, or another record. False if it is corrupt.</summary>
-    private bool TryDecode(ReplicaRecord response, out Record? record)
+    private IEnumerable<(ReplicaId Node, string DataCenter)> Fallbacks() =>
+        _ring.FallbacksOf(_ring.PartitionOf(_row.Token), _ring.DataCenterOf(_coordinator.Environment.Self))
+            .Select(member => (member.ReplicaId, _ring.DataCenterOf(member)));
+
+    private void OnRecord(ReplicaId from, ulong hash, ReadOnlyMemory<byte> encoded, ulong purgeNumber)
     {
-        record = response.Hash == _localHash ? _localRecord : null;
-        if (response.Hash == 0 || response.Record.IsEmpty) return response.Hash == 0 || response.Hash == _localHash;
+        if (!TryRead(hash, encoded, out var record))
+        {
+            OnFailure(from);
+            return;
+        }
+
+        if (from == _selfIfFirst) (_localRecord, _localHash) = (record, hash);
+        _tally.Responded(from, record, purgeNumber);
+        SendWithHash();
+        SendNext();
+    }
+
+    private void OnFailure(ReplicaId from)
+    {
+        _tally.Failed(from);
+        SendWithHash();
+        SendNext();
+    }
+
+    /// <summary>Reads a response: no record, the same record as the local replica's, or another record. False if it is corrupt.</summary>
+    private bool TryRead(ulong hash, ReadOnlyMemory<byte> encoded, out LazyRecord record)
+    {
+        record = hash == _localHash ? _localRecord : default;
+        if (hash == 0 || encoded.IsEmpty) return hash == 0 || hash == _localHash;
         try
         {
-            record = RecordCodec.Decode(response.Record);
+            record = LazyRecord.Read(encoded);
             return true;
         }
         catch (InvalidDataException)
@@ -196,22 +214,22 @@ internal sealed class QuorumRead
     /// <summary>Sends the requests that were waiting for the local hash. They go without it if the local replica is slow.</summary>
     private void SendWithHash()
     {
-        if (_waitingForHash.Count == 0) return;
+        if (_waitingForHash is null) return;
         foreach (var replica in _waitingForHash)
         {
             if (replica != _selfIfFirst) Send(replica);
         }
 
-        _waitingForHash = [];
+        _waitingForHash = null;
     }
 
-    private IReadOnlyList<ReplicaId> Next() => _tally.Next(_coordinator.Environment.Time.GetUtcNow());
+    private List<ReplicaId> Next() => _tally.Next(_coordinator.Environment.Time.GetUtcNow());
 
     private void Send(ReplicaId replica)
     {
         _sentAt = _coordinator.Now;
-        var purgeNumber = _coordinator.Environment.PurgeOf(_token).Number;
-        var read = new ReplicaRead(_key, replica == _selfIfFirst ? 0 : _localHash) { PurgeNumber = purgeNumber };
+        var purgeNumber = _coordinator.Environment.PurgeOf(_row.Token).Number;
+        var read = new ReplicaRead(_row.Key, replica == _selfIfFirst ? 0 : _localHash) { PurgeNumber = purgeNumber };
         _coordinator.Send(_operation, replica, read);
     }
 }

@@ -7,26 +7,36 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class ReadOperation : Operation
 {
-    private readonly Get _request;
-    private readonly Token _token;
-    private QuorumRead? _read;
+    private readonly QuorumRead _read;
+    private Get _request = null!;
+    private RowId _row;
     private ulong _floorPurgeNumber;
 
-    public ReadOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, Get request)
-        : base(coordinator, ticket, ring, deadline)
+    public ReadOperation(Coordinator coordinator)
+        : base(coordinator) => _read = new QuorumRead(coordinator, this);
+
+    protected override TokenRange Tokens => new(_row.Token, _row.Token);
+
+    public ReadOperation Reset(ulong ticket, Ring ring, long deadline, Get request)
     {
-        _request = request;
-        _token = Token.Of(request.Key.Span);
+        Reset(ticket, ring, deadline);
+        (_request, _row, _floorPurgeNumber) = (request, RowId.Of(request.Key), 0);
+        return this;
     }
 
-    protected override TokenRange Tokens => new(_token, _token);
+    public override void Clear()
+    {
+        base.Clear();
+        (_request, _row) = (null!, default);
+        _read.Clear();
+    }
 
     public override void Begin()
     {
         var floor = VersionVector.Empty;
         if (!_request.Context.IsEmpty)
         {
-            if (Contexts.Decode(Ring, _token, _request.Context, out var context) is { } failure)
+            if (Contexts.Decode(Ring, _row.Token, _request.Context, out var context) is { } failure)
             {
                 RespondAndEnd(failure);
                 return;
@@ -35,20 +45,19 @@ internal sealed class ReadOperation : Operation
             (floor, _floorPurgeNumber) = (context.Vector, context.PurgeNumber);
         }
 
-        _read = new QuorumRead(Coordinator, this, Ring, _request.Key, _request.R, floor, _request.IsStrict);
-        _read.Begin();
+        _read.Begin(Ring, _row, _request.R, floor, _request.IsStrict);
         TryComplete();
     }
 
     public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        _read!.OnResponse(from, reply);
+        _read.OnResponse(from, reply);
         TryComplete();
     }
 
-    public override void OnTick() => _read?.HedgeIfSlow();
+    public override void OnTick() => _read.HedgeIfSlow();
 
-    public override ClientReply TimedOut() => _read!.TimedOut();
+    public override ClientReply TimedOut() => _read.TimedOut();
 
     protected override void OnRingChanged()
     {
@@ -61,19 +70,31 @@ internal sealed class ReadOperation : Operation
     private void TryComplete()
     {
         var now = Coordinator.Environment.Time.GetUtcNow();
-        if (_read!.IsEnough(now) || (!_request.Context.IsEmpty && _read.IsPurgedSince(_floorPurgeNumber)))
+        if (_read.IsEnough(now) || (!_request.Context.IsEmpty && _read.IsPurgedSince(_floorPurgeNumber)))
         {
             _read.RecordLatency();
-            var visible = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
-            var failure = CoordinatorChecks.ValidateRecord(Coordinator.Environment, Coordinator.Ring!, visible);
-            var reply = (ClientReply?)failure ?? Presenter.Read(Coordinator.Ring!, _token, visible, _read.PurgeNumber, _read.IsSloppy, now);
-            if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
-            RespondAndEnd(_request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply);
+            RespondAndEnd(ResponseAt(now));
             _read.RepairStale(RingEpoch);
         }
         else if (_read.IsExhausted)
         {
             RespondAndEnd(_read.NotEnough());
         }
+    }
+
+    private ClientReply ResponseAt(DateTimeOffset now)
+    {
+        var (environment, ring) = (Coordinator.Environment, Coordinator.Ring!);
+        if (!_request.IsStrict && !_read.IsSloppy
+            && PlainReply.ToRead(ring, _request, _row.Token, _read.PlainRecord, _read.PurgeNumber, environment.Clocks, now) is { } plain)
+        {
+            return plain;
+        }
+
+        var visible = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
+        var failure = CoordinatorChecks.ValidateRecord(environment, ring, visible);
+        var reply = (ClientReply?)failure ?? Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now);
+        if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
+        return _request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply;
     }
 }

@@ -1,242 +1,215 @@
-using System.Collections.Immutable;
+using System.Numerics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>The tally of one read: which replica to try next, what the responses merge to, and whether they form a quorum.</summary>
 /// <remarks>
-/// A read is complete when each group of owners has as many responses as the consistency level requires, subject to three rules. A fallback
-/// node counts, in its own data center, only if it has the record. "Not found" requires a quorum of owners. The merged record must include
-/// every version in the client's context (the floor), which gives read-your-writes and monotonic reads.
+/// <para>A read is complete when each group of owners has as many responses as the consistency level requires, subject to three rules. A
+/// fallback node counts, in its own data center, only if it has the record. "Not found" requires a quorum of owners. The merged record must
+/// include every version in the client's context (the floor), which gives read-your-writes and monotonic reads.</para>
+/// <para>The bit masks have one bit per owner, in the order in which the owners are tried.</para>
 /// </remarks>
-internal sealed class ReadTally
+/// <param name="fallbacks">Returns the nodes to try when owners fail, with the data center in which each counts. Called only then.</param>
+internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCenter)>> fallbacks)
 {
-    private readonly ImmutableArray<ReplicaId> _owners;
-    private readonly IEnumerable<RingMember> _fallbacks;
-    private readonly QuorumRequirement _requirement;
-    private readonly Func<RingMember, string> _dataCenterOf;
-    private readonly VersionVector _floor;
-    private readonly List<ReplicaId> _pending = new(4);
-    private readonly List<(ReplicaId Replica, Record? Record, ulong PurgeNumber)> _responses = new(4);
+    private readonly GroupMasks _groups = new();
+    private readonly List<ReplicaId> _next = new(2);
+    private ReplicaId[] _owners = [];
+    private VersionVector _floor = VersionVector.Empty;
+    private ConflictPolicy _policy;
+    private bool _isStrict;
 
-    /// <summary>One bit for each owner that was sent a request.</summary>
     private ulong _tried;
+    private ulong _pending;
+    private ulong _responded;
 
-    /// <summary>Untried fallback nodes, and the data center of each. Null until a fallback is needed.</summary>
-    private List<ReplicaId>? _fallbacksLeft;
-    private Dictionary<ReplicaId, string>? _fallbackDataCenters;
+    /// <summary>Owners that responded without a record.</summary>
+    private ulong _empty;
 
-    /// <summary>True if a fallback node may hold a record that the owners lack.</summary>
-    private bool _mayBeAtFallback;
+    /// <summary>Owners whose record equals the merged one.</summary>
+    private ulong _current;
+
+    private LazyRecord _merged;
+    private ulong? _lowestPurgeNumber;
+    private ulong _lowestOwnerPurgeNumber;
+    private FallbackReads? _fallbacks;
     private int _hedges;
 
-    /// <summary>Creates the tally for a new read.</summary>
-    /// <param name="owners">The owners, in the order in which to try them.</param>
-    /// <param name="fallbacks">The nodes to try when owners fail. Enumerated only then.</param>
-    /// <param name="requirement">The consistency level.</param>
-    /// <param name="floor">The versions that the client has already seen.</param>
-    /// <param name="dataCenterOf">The data center in which a fallback node counts.</param>
-    public ReadTally(
-        ImmutableArray<ReplicaId> owners, IEnumerable<RingMember> fallbacks, QuorumRequirement requirement, VersionVector floor,
-        Func<RingMember, string> dataCenterOf)
-    {
-        _owners = owners;
-        _fallbacks = fallbacks;
-        _requirement = requirement;
-        _floor = floor;
-        _dataCenterOf = dataCenterOf;
-    }
-
-    /// <summary>Determines which versions of <see cref="Merged"/> the client sees.</summary>
-    public ConflictPolicy Policy { get; init; }
-
-    /// <summary>
-    /// True if only owners count. Fallback nodes are still read if all owners together are below the floor, to learn whether the missing
-    /// versions were purged or are waiting as hints.
-    /// </summary>
-    public bool IsStrict { get; init; }
-
     /// <summary>The merge of all records that were read; null if no replica has one.</summary>
-    public Record? Merged { get; private set; }
+    public Record? Merged => _merged.Decode();
 
-    public IEnumerable<ReplicaId> Counted =>
-        _responses.Where(response => response.Record is not null || IsOwner(response.Replica)).Select(response => response.Replica);
+    /// <summary>The encoded record, if all responses were the same <see cref="PlainRecord"/>; otherwise empty.</summary>
+    public ReadOnlyMemory<byte> PlainRecord => _merged.Plain;
+
+    public IEnumerable<ReplicaId> Counted => OwnersIn(_responded).Concat(_fallbacks?.Counted ?? []);
 
     /// <summary>The group that is furthest from its quorum.</summary>
-    public GroupCount Weakest => _requirement.Weakest(group => CountIn(group));
+    public GroupCount Weakest => _groups.Weakest(CountIn);
 
     /// <summary>True if a fallback node's record is part of the response.</summary>
-    public bool IsSloppy => _responses.Exists(response => response.Record is not null && !IsOwner(response.Replica));
+    public bool IsSloppy => _fallbacks?.Counted.Any() == true;
+
+    /// <summary>True if an owner that has responded is missing part of <see cref="Merged"/>.</summary>
+    public bool HasStaleOwners => _merged.Exists && _current != _responded;
 
     /// <summary>True if a quorum of owners holds the same record and no response differs.</summary>
-    public bool IsAgreed => Merged is not null && IsMet(ownersOnly: true) && !IsSloppy && StaleOwners().Count == 0;
+    public bool IsAgreed => _merged.Exists && _groups.IsMetBy(_responded) && !IsSloppy && !HasStaleOwners;
 
     /// <summary>The lowest purge number among the responses.</summary>
-    public ulong PurgeNumber => _responses.Count == 0 ? 0 : _responses.Min(response => response.PurgeNumber);
+    public ulong PurgeNumber => _lowestPurgeNumber ?? 0;
+
+    /// <summary>True once no pending or untried replica could complete the read.</summary>
+    public bool IsExhausted => _pending == 0 && _fallbacks is not { HasPending: true } && FindNext(isForSending: false) is null;
+
+    private ulong All => GroupMasks.First(_owners.Length);
+
+    /// <summary>Starts the tally of a new read.</summary>
+    /// <param name="owners">The owners, in the order in which to try them.</param>
+    /// <param name="requirement">The consistency level.</param>
+    /// <param name="floor">The versions that the client has already seen.</param>
+    /// <param name="policy">Determines which versions of <see cref="Merged"/> the client sees.</param>
+    /// <param name="isStrict">
+    /// True if only owners count. Fallback nodes are still read if all owners together are below the floor, to learn whether the missing
+    /// versions were purged or are waiting as hints.
+    /// </param>
+    public ReadTally Reset(
+        ReadOnlySpan<ReplicaId> owners, QuorumRequirement requirement, VersionVector floor, ConflictPolicy policy = default,
+        bool isStrict = false)
+    {
+        if (_owners.Length != owners.Length) _owners = new ReplicaId[owners.Length];
+        owners.CopyTo(_owners);
+        _groups.Reset(owners, requirement);
+        (_floor, _policy, _isStrict) = (floor, policy, isStrict);
+        (_tried, _pending, _responded, _empty, _current, _hedges) = (0, 0, 0, 0, 0, 0);
+        (_lowestPurgeNumber, _lowestOwnerPurgeNumber) = (null, ulong.MaxValue);
+        Clear();
+        return this;
+    }
+
+    /// <summary>Releases the records of a finished read.</summary>
+    public void Clear() => (_merged, _fallbacks) = (default, null);
 
     /// <summary>The owners that are missing part of <see cref="Merged"/>.</summary>
     /// <param name="includeEmpty">Whether owners without a record are included.</param>
-    public IReadOnlyList<ReplicaId> StaleOwners(bool includeEmpty = true)
-    {
-        List<ReplicaId>? stale = null;
-        foreach (var (replica, record, _) in _responses)
-        {
-            var isStale = Merged is not null && IsOwner(replica) && (record is null ? includeEmpty : !record.Equals(Merged));
-            if (isStale) (stale ??= []).Add(replica);
-        }
-
-        return stale ?? (IReadOnlyList<ReplicaId>)[];
-    }
+    public IReadOnlyList<ReplicaId> StaleOwners(bool includeEmpty = true) =>
+        HasStaleOwners ? [.. OwnersIn(_responded & ~_current & (includeEmpty ? All : ~_empty))] : [];
 
     /// <summary>
     /// True if the versions missing from the floor were purged, so the read cannot find more. This is certain once every owner has reported
     /// a higher purge number than the client's context and no fallback node holds a copy, because a purge waits for such copies.
     /// </summary>
     public bool IsPurgedSince(ulong purgeNumber) =>
-        IsExhausted
-        && !_mayBeAtFallback
-        && IsMet(ownersOnly: true)
-        && _owners.All(owner => _responses.Exists(response => response.Replica == owner && response.PurgeNumber > purgeNumber));
-
-    /// <summary>True once no pending or untried replica could complete the read.</summary>
-    public bool IsExhausted => _pending.Count == 0 && FindNext(isForSending: false) is null;
+        IsExhausted && _fallbacks is not { MayHoldMore: true } && _responded == All && _groups.IsMetBy(_responded)
+        && _lowestOwnerPurgeNumber > purgeNumber;
 
     /// <summary>True once the read is complete. <paramref name="now"/> determines which versions have expired.</summary>
     public bool IsEnough(DateTimeOffset now) =>
-        IsMet(ownersOnly: false)
-        && (Merged?.Vector ?? VersionVector.Empty).Descends(_floor)
-        && ((Merged is not null && !Merged.Resolve(Policy).IsDeletedAt(now)) || IsMet(ownersOnly: true));
+        (_groups.IsMetBy(_responded) || (_fallbacks is not null && !IsAnyShort() && _merged.HasValueAt(now, _policy)))
+        && _merged.Descends(_floor);
 
-    /// <summary>The replicas to read now. Each is returned only once.</summary>
-    public IReadOnlyList<ReplicaId> Next(DateTimeOffset now)
+    /// <summary>The replicas to read now. Each is returned only once. The next call reuses the list.</summary>
+    public List<ReplicaId> Next(DateTimeOffset now)
     {
-        if (IsEnough(now)) return [];
-        List<ReplicaId>? next = null;
+        _next.Clear();
+        if (IsEnough(now)) return _next;
         // If every group has its quorum and the read is still incomplete, the record is below the floor or "not found" lacks a quorum of
         // owners. Any remaining replica could complete the read, so all of them are tried.
         while (FindNext(isForSending: true) is { } replica)
         {
-            (next ??= new(2)).Add(replica);
-            _pending.Add(replica);
-            if (_owners.IndexOf(replica) is var slot and >= 0) _tried |= 1UL << slot;
-            else _fallbacksLeft!.Remove(replica);
+            _next.Add(replica);
+            var bit = BitOf(replica);
+            if (bit == 0) _fallbacks!.Sent(replica);
+            (_tried, _pending) = (_tried | bit, _pending | bit);
         }
 
-        return next ?? (IReadOnlyList<ReplicaId>)[];
+        return _next;
     }
 
     /// <summary>Allows one extra request, because a response is overdue.</summary>
     public void Hedge() => _hedges++;
 
-    /// <summary>Counts a response. <paramref name="record"/> is null if the replica has none.</summary>
-    public void Responded(ReplicaId replica, Record? record, ulong purgeNumber = 0)
+    /// <summary>Counts a response.</summary>
+    public void Responded(ReplicaId replica, in LazyRecord record, ulong purgeNumber = 0)
     {
-        if (!_pending.Remove(replica)) return;
-        if (IsStrict && !IsOwner(replica))
+        var bit = BitOf(replica);
+        if (bit == 0)
         {
-            _mayBeAtFallback |= record is not null;
-            return;
+            if (_fallbacks?.End(replica, record.Exists, isCounted: record.Exists && !_isStrict) != true || _isStrict) return;
+        }
+        else
+        {
+            if ((_pending & bit) == 0) return;
+            (_pending, _responded) = (_pending & ~bit, _responded | bit);
+            _lowestOwnerPurgeNumber = Math.Min(_lowestOwnerPurgeNumber, purgeNumber);
         }
 
-        _responses.Add((replica, record, purgeNumber));
-        if (record is not null) Merged = Merged is null ? record : Record.Merge(Merged, record);
+        _lowestPurgeNumber = Math.Min(_lowestPurgeNumber ?? ulong.MaxValue, purgeNumber);
+        if (record.Exists) Merge(record, bit);
+        else _empty |= bit;
     }
 
     public void Failed(ReplicaId replica)
     {
-        _mayBeAtFallback |= _pending.Remove(replica) && !IsOwner(replica);
+        if (BitOf(replica) is var bit and not 0) _pending &= ~bit;
+        else _fallbacks?.End(replica, mayHaveRecord: true, isCounted: false);
     }
 
-    private bool IsOwner(ReplicaId replica) => _owners.Contains(replica);
-
-    private bool IsMet(bool ownersOnly)
+    private void Merge(in LazyRecord record, ulong bit)
     {
-        foreach (var group in _requirement.Groups)
+        var merged = _merged.Merge(record);
+        if (_current != 0 && !merged.IsSameAs(_merged)) _current = 0;
+        if (merged.IsSameAs(record)) _current |= bit;
+        _merged = merged;
+    }
+
+    /// <summary>0 for a fallback node.</summary>
+    private ulong BitOf(ReplicaId replica) => GroupMasks.SlotOf(_owners, replica) is var slot and >= 0 ? 1UL << slot : 0;
+
+    private IEnumerable<ReplicaId> OwnersIn(ulong mask) => _owners.Where((_, slot) => (mask & 1UL << slot) != 0);
+
+    private QuorumGroup GroupAt(int group) => _groups.Requirement.Groups[group];
+
+    private int CountIn(int group) => _groups.CountIn(group, _responded) + (_fallbacks?.CountedIn(GroupAt(group)) ?? 0);
+
+    private int PendingIn(int group) => _groups.CountIn(group, _pending) + (_fallbacks?.PendingIn(GroupAt(group)) ?? 0);
+
+    private bool IsAnyShort()
+    {
+        for (var group = 0; group < _groups.Count; group++)
         {
-            if (CountIn(group, ownersOnly) < group.Required) return false;
+            if (Wants(group, isForSending: false)) return true;
         }
 
-        return true;
+        return false;
     }
 
-    private int CountIn(QuorumGroup group, bool ownersOnly = false)
-    {
-        var count = 0;
-        foreach (var (replica, record, _) in _responses)
-        {
-            if ((IsOwner(replica) || (record is not null && !ownersOnly)) && IsIn(group, replica)) count++;
-        }
-
-        return count;
-    }
-
-    private int PendingIn(QuorumGroup group)
-    {
-        var count = 0;
-        foreach (var replica in _pending)
-        {
-            if (IsIn(group, replica)) count++;
-        }
-
-        return count;
-    }
-
-    private bool IsIn(QuorumGroup group, ReplicaId replica) =>
-        group.Owners.Contains(replica)
-        || (_fallbackDataCenters?.TryGetValue(replica, out var dataCenter) == true && group.TakesFallbackOf(dataCenter));
-
-    private bool IsShort(QuorumGroup group) => CountIn(group) < group.Required;
+    /// <summary>True if a group is short of its quorum and, if <paramref name="isForSending"/>, of requests in flight too.</summary>
+    private bool Wants(int group, bool isForSending) =>
+        GroupAt(group).Required - CountIn(group) is > 0 and var missing && (!isForSending || PendingIn(group) < missing + _hedges);
 
     /// <summary>The next replica that may complete the read; null if there is none.</summary>
     /// <param name="isForSending">True to skip groups that have enough requests in flight.</param>
     private ReplicaId? FindNext(bool isForSending)
     {
-        var isAnyShort = false;
-        foreach (var group in _requirement.Groups) isAnyShort |= IsShort(group);
-        for (var slot = 0; slot < _owners.Length; slot++)
+        var isAnyShort = IsAnyShort();
+        var (useful, isAnyWanting) = isAnyShort ? (0UL, false) : (All, true);
+        for (var group = 0; isAnyShort && group < _groups.Count; group++)
         {
-            if ((_tried & 1UL << slot) == 0 && Helps(_owners[slot])) return _owners[slot];
+            if (Wants(group, isForSending)) (useful, isAnyWanting) = (useful | _groups[group], true);
         }
 
-        if (_fallbacksLeft is null)
+        if ((useful & ~_tried) != 0) return _owners[BitOperations.TrailingZeroCount(useful & ~_tried)];
+        if (!isAnyWanting || (_fallbacks is null && _isStrict && _responded != All)) return null;
+        _fallbacks ??= new FallbackReads(fallbacks());
+        foreach (var (node, dataCenter) in _fallbacks.Untried)
         {
-            if ((isForSending && isAnyShort && !AnyNeedsRequest()) || (IsStrict && _responses.Count < _owners.Length)) return null;
-            (_fallbacksLeft, _fallbackDataCenters) = ([], []);
-            foreach (var fallback in _fallbacks)
+            for (var group = 0; group < _groups.Count; group++)
             {
-                _fallbacksLeft.Add(fallback.ReplicaId);
-                _fallbackDataCenters.Add(fallback.ReplicaId, _dataCenterOf(fallback));
+                if (!isAnyShort || (Wants(group, isForSending) && GroupAt(group).TakesFallbackOf(dataCenter))) return node;
             }
-        }
-
-        foreach (var left in _fallbacksLeft)
-        {
-            if (Helps(left)) return left;
         }
 
         return null;
-
-        bool Helps(ReplicaId replica)
-        {
-            if (!isAnyShort) return true;
-            foreach (var group in _requirement.Groups)
-            {
-                if (IsShort(group) && (!isForSending || NeedsRequest(group)) && IsIn(group, replica)) return true;
-            }
-
-            return false;
-        }
-    }
-
-    private bool NeedsRequest(QuorumGroup group) => CountIn(group) + PendingIn(group) < group.Required + _hedges;
-
-    private bool AnyNeedsRequest()
-    {
-        foreach (var group in _requirement.Groups)
-        {
-            if (IsShort(group) && NeedsRequest(group)) return true;
-        }
-
-        return false;
     }
 }

@@ -24,6 +24,7 @@ internal sealed class ReplicaSpeeds
 
     private readonly Dictionary<ReplicaId, Recent> _replicas = [];
     private long _fastest = 1;
+    private int _slowCount;
 
     /// <summary>The slow replicas and their median latencies.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow =>
@@ -34,15 +35,20 @@ internal sealed class ReplicaSpeeds
     public bool RecordLatency(ReplicaId replica, long milliseconds)
     {
         if (!_replicas.TryGetValue(replica, out var recent)) _replicas.Add(replica, recent = new Recent());
-        recent.Add(Math.Max(1, milliseconds));
-        if (_replicas.Count < 2) return false;
-        _fastest = _replicas.Values.Min(known => known.Median);
-        var wasSlow = recent.IsSlow;
-        recent.IsSlow = recent.Count >= Kept / 2 && recent.Median >= Factor * _fastest;
-        return wasSlow != recent.IsSlow;
+        if (recent.Add(Math.Max(1, milliseconds)))
+        {
+            _fastest = long.MaxValue;
+            foreach (var known in _replicas.Values) _fastest = Math.Min(_fastest, known.Median);
+        }
+
+        var isSlow = recent.Count >= Kept / 2 && recent.Median >= Factor * _fastest;
+        if (isSlow == recent.IsSlow) return false;
+        recent.IsSlow = isSlow;
+        _slowCount += isSlow ? 1 : -1;
+        return true;
     }
 
-    public bool IsSlow(ReplicaId replica) => _replicas.TryGetValue(replica, out var recent) && recent.IsSlow;
+    public bool IsSlow(ReplicaId replica) => _slowCount > 0 && _replicas.TryGetValue(replica, out var recent) && recent.IsSlow;
 
     /// <summary>Returns true at most once per probe interval for a slow replica.</summary>
     public bool IsProbeDue(ReplicaId replica, long now)
@@ -64,15 +70,22 @@ internal sealed class ReplicaSpeeds
 
         public long ProbedAt { get; set; } = long.MinValue / 2;
 
-        public void Add(long milliseconds)
+        /// <summary>Returns true if the median has changed.</summary>
+        public bool Add(long milliseconds)
         {
-            _latest[Count++ % Kept] = milliseconds;
+            ref var oldest = ref _latest[Count++ % Kept];
+            if (Count == 2 * Kept) Count = Kept;
+
+            // Replacing a sample with one on the same side of the median leaves the median as it is.
+            var isUnchanged = oldest != 0 && oldest.CompareTo(Median) == milliseconds.CompareTo(Median);
+            oldest = milliseconds;
+            if (isUnchanged) return false;
             Span<long> sorted = stackalloc long[Kept];
-            var known = Math.Min(Count, Kept);
+            var (known, before) = (Math.Min(Count, Kept), Median);
             _latest.AsSpan(0, known).CopyTo(sorted);
             sorted[..known].Sort();
             Median = sorted[known / 2];
-            if (Count == 2 * Kept) Count = Kept;
+            return Median != before;
         }
     }
 }

@@ -20,18 +20,21 @@ internal sealed class Replication
 {
     private readonly Coordinator _coordinator;
     private readonly Operation _operation;
-    private readonly Ring _ring;
-    private readonly int _partition;
-    private readonly ReadOnlyMemory<byte> _key;
+    private readonly WriteTally _tally = new();
+    private Ring _ring = null!;
+    private int _partition;
+    private ReadOnlyMemory<byte> _key;
 
     /// <summary>During a partition move, both the old and the new owners.</summary>
-    private readonly ImmutableArray<ReplicaId> _owners;
-    private readonly QuorumRequirement _requirement;
-    private readonly bool _isStrict;
-    private readonly WriteTally _tally;
+    private ImmutableArray<ReplicaId> _owners;
+    private QuorumRequirement _requirement = null!;
+    private bool _isStrict;
+
+    /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
+    private bool _collectsUnseen;
 
     /// <summary>Owners that were reachable when replication was planned.</summary>
-    private readonly ulong _reachable;
+    private ulong _reachable;
 
     /// <summary>Owners with a request in flight.</summary>
     private ulong _pending;
@@ -53,7 +56,6 @@ internal sealed class Replication
 
     private List<Fallback>? _fallbacks;
     private List<(ulong Number, ulong Owners)>? _hintRequests;
-    private Record? _record;
     private ReplicaStore? _storeRequest;
     private ulong? _hash;
     private long _sentAt;
@@ -63,31 +65,8 @@ internal sealed class Replication
     private int _localSlot = -1;
     private bool _isLocalCopyDurable;
 
-    public Replication(Coordinator coordinator, Operation operation, Ring ring, in WriteIntent write)
-    {
-        _coordinator = coordinator;
-        _operation = operation;
-        _ring = ring;
-        _partition = ring.PartitionOf(write.Token);
-        _key = write.Key;
-        _owners = ring.WriteOwnerIdsOf(_partition);
-        Invariant.Assert(_owners.Length <= 64);
-
-        // While a key is becoming strong, every write must reach a majority of its owners, whatever the client requested.
-        var isBecomingStrong = ring.Conflicts.IsBecomingStrong(_key.Span);
-        var level = write.Request.W;
-        if (isBecomingStrong && level != Consistency.All && level != Consistency.EachQuorum) level = Consistency.Quorum;
-        _requirement = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, ring.DataCenterOf(Self), isWrite: true);
-        _isStrict = write.Request.IsStrict || isBecomingStrong;
-        _tally = new WriteTally(_owners, _requirement);
-        for (var slot = 0; slot < _owners.Length; slot++)
-        {
-            if (coordinator.Environment.IsReachable(_owners[slot])) _reachable |= Bit(slot);
-        }
-    }
-
-    /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
-    public bool CollectsUnseen { get; init; }
+    /// <summary>Creates an object that can run one replication after another for an operation.</summary>
+    public Replication(Coordinator coordinator, Operation operation) => (_coordinator, _operation) = (coordinator, operation);
 
     /// <summary>A node that stores the write, with a hint, on behalf of a slot's owner.</summary>
     private sealed class Fallback(ReplicaId node, int slot, long sentAt)
@@ -110,12 +89,11 @@ internal sealed class Replication
     /// </summary>
     /// <param name="milliseconds">How long after sending the write to wait for such an owner.</param>
     public bool MayReportUnseen(long milliseconds) =>
-        CollectsUnseen && _pending != 0 && _fallbacks is not null && _coordinator.Now - _sentAt < milliseconds
+        _collectsUnseen && _pending != 0 && _fallbacks is not null && _coordinator.Now - _sentAt < milliseconds
         && !IsMetByOwners;
 
     /// <summary>True once the owners satisfy the consistency level without fallback nodes.</summary>
-    public bool IsMetByOwners =>
-        _requirement.Groups.All(group => group.Count(owner => (_acknowledged & Bit(_owners.IndexOf(owner))) != 0) >= group.Required);
+    public bool IsMetByOwners => _tally.IsQuorum(_acknowledged);
 
     /// <summary>True once W slots can no longer be filled.</summary>
     public bool CannotReachQuorum => _tally.CannotReachQuorum;
@@ -133,11 +111,39 @@ internal sealed class Replication
 
     private ReplicaId Self => _coordinator.Environment.Self;
 
-    private ulong All => _owners.Length == 64 ? ulong.MaxValue : Bit(_owners.Length) - 1;
+    private ulong All => GroupMasks.First(_owners.Length);
 
-    private bool IsOwner => _owners.Contains(Self);
+    private bool IsOwner => SlotOf(Self) >= 0;
 
     private static ulong Bit(int slot) => 1UL << slot;
+
+    /// <summary>Plans a replication from the start, and forgets all responses to the previous one.</summary>
+    public void Reset(Ring ring, in WriteIntent write, bool collectsUnseen)
+    {
+        Clear();
+        (_ring, _partition, _key, _collectsUnseen) = (ring, ring.PartitionOf(write.Token), write.Key, collectsUnseen);
+        _owners = ring.WriteOwnerIdsOf(_partition);
+
+        // While a key is becoming strong, every write must reach a majority of its owners, whatever the client requested.
+        var isBecomingStrong = ring.Conflicts.IsBecomingStrong(_key.Span);
+        var level = write.Request.W;
+        if (isBecomingStrong && level != Consistency.All && level != Consistency.EachQuorum) level = Consistency.Quorum;
+        _requirement = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, ring.DataCenterOf(Self), isWrite: true);
+        _isStrict = write.Request.IsStrict || isBecomingStrong;
+        _tally.Reset(_owners, _requirement);
+        for (var slot = 0; slot < _owners.Length; slot++)
+        {
+            if (_coordinator.Environment.IsReachable(_owners[slot])) _reachable |= Bit(slot);
+        }
+    }
+
+    /// <summary>Releases the write, and restores the initial state.</summary>
+    public void Clear()
+    {
+        _reachable = _pending = _writtenOrHinted = _acknowledged = _filled = _hintedWithWrite = _hintedLater = 0;
+        (_ring, _key, _fallbacks, _hintRequests, _storeRequest, _hash) = (null!, default, null, null, null, null);
+        (_sentAt, _hasLocalWriteFailed, _localSlot, _isLocalCopyDurable) = (0, false, -1, false);
+    }
 
     /// <summary>The failure for the client if too few nodes are reachable to fill W slots; otherwise null.</summary>
     public NotEnoughReplicas? CheckAvailability()
@@ -189,8 +195,7 @@ internal sealed class Replication
     public void Begin(DotAssigned assigned, bool isResend)
     {
         _sentAt = _coordinator.Now;
-        _storeRequest = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = CollectsUnseen };
-        _record = assigned.Record;
+        _storeRequest = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = _collectsUnseen };
         for (var slot = 0; slot < _owners.Length; slot++)
         {
             if (_owners[slot] == Self)
@@ -198,7 +203,7 @@ internal sealed class Replication
                 _pending |= Bit(slot);
                 if (isResend) Send(Self, _storeRequest);
             }
-            else if (IsReachable(_owners[slot]))
+            else if ((_reachable & Bit(slot)) != 0)
             {
                 _pending |= Bit(slot);
                 Send(_owners[slot], _storeRequest);
@@ -220,7 +225,7 @@ internal sealed class Replication
         var target = _fallbacks?.FindLast(fallback => fallback.Node == to) is { } fallback && !_owners.Contains(to)
             ? _owners[fallback.Slot]
             : default;
-        Send(to, store with { HintFor = target, AsksForUnseen = CollectsUnseen });
+        Send(to, store with { HintFor = target, AsksForUnseen = _collectsUnseen });
     }
 
     public void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
@@ -232,7 +237,7 @@ internal sealed class Replication
             else _hintedLater &= ~_hintRequests[index].Owners;
             _hintRequests.RemoveAt(index);
         }
-        else if (_owners.IndexOf(from) is var slot and >= 0)
+        else if (SlotOf(from) is var slot and >= 0)
         {
             if (isStored) OnOwnerAcknowledged(slot);
             else OnOwnerFailed(slot);
@@ -271,11 +276,13 @@ internal sealed class Replication
     /// <summary>Makes the local replica store hints for all owners that are not covered.</summary>
     public void StoreHints() => StoreHints(All & ~_writtenOrHinted & ~_hintedLater);
 
+    private int SlotOf(ReplicaId replica) => GroupMasks.SlotOf(_owners.AsSpan(), replica);
+
     private int HintRequestOf(ulong number) => _hintRequests!.FindIndex(request => request.Number == number);
 
     private Fallback? FallbackAt(ReplicaId node) => _fallbacks?.Find(fallback => fallback.Node == node);
 
-    private bool IsReachable(ReplicaId owner) => (_reachable & Bit(_owners.IndexOf(owner))) != 0;
+    private bool IsReachable(ReplicaId owner) => (_reachable & Bit(SlotOf(owner))) != 0;
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
@@ -426,7 +433,7 @@ internal sealed class Replication
 
     private void WithdrawHint(ReplicaId holder, int slot)
     {
-        _hash ??= _record!.Hash(_key.Span);
+        _hash ??= RecordHashReader.Hash(_storeRequest!.Record, _key.Span);
         _coordinator.SendOneWay(holder, new HintSettled(_key, _owners[slot], _hash.Value), _operation.RingEpoch);
     }
 }

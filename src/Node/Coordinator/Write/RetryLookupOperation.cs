@@ -43,6 +43,6 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
     {
         var current = Coordinator.Ring!;
         if (RingFence.ChangedIn(current, Tokens) > RingEpoch) RespondAndEnd(new StaleRing(current.Epoch));
-        else Coordinator.Continue(this, new WriteOperation(Coordinator, Ticket, current, Deadline, write));
+        else Coordinator.Continue(this, Coordinator.Operations.Writes.Take().Reset(Ticket, current, Deadline, write));
     }
 }

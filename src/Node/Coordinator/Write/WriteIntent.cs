@@ -48,31 +48,20 @@ internal readonly struct WriteIntent
     /// <param name="observed">What the coordinator has read from other replicas.</param>
     /// <param name="previousDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
     /// <param name="clocks">The clock for expiration times.</param>
-    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot previousDot, ClockWatch clocks)
+    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot previousDot, ClockWatch clocks) => new()
     {
-        var put = Request as Put;
-        return new AssignDotRequest
-        {
-            Key = Key,
-            WriteId = Id,
-            Supersedes = supersedes,
-            Seen = observed.Record,
-            SeenPurgeNumber = observed.PurgeNumber,
+        Write = Request,
+        Supersedes = supersedes,
+        Observed = observed.Record is null && previousDot == default
+            ? Observations.None
+            : new Observations(observed.Record, observed.PurgeNumber, previousDot),
 
-            // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes
-            // them.
-            SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
-            KeepsSiblings = KeepsSiblings,
-            ExpiredBy = clocks.CanCheckExpiry ? clocks.PhysicalMilliseconds : null,
-            IsConditional = IsConditional,
-            SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
-            PreviousDot = previousDot,
-            IsTombstone = put is null,
-            Value = put?.Value ?? ReadOnlyMemory<byte>.Empty,
-            ContentType = put?.ContentType ?? "",
-            ExpiresAtUnixMilliseconds = put?.TimeToLive is { } ttl
-                ? put.ExpiresAtUnixMilliseconds ?? clocks.PhysicalMilliseconds + (long)Math.Ceiling(ttl.TotalMilliseconds)
-                : null,
-        };
-    }
+        // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes them.
+        SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
+        KeepsSiblings = KeepsSiblings,
+        Now = clocks.PhysicalMilliseconds,
+        CanCheckExpiry = clocks.CanCheckExpiry,
+        IsConditional = IsConditional,
+        SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
+    };
 }

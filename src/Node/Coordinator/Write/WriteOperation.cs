@@ -24,22 +24,22 @@ namespace AkkaKv.Node;
 /// <para>Ring changes. While a partition moves, the write must reach its consistency level on both the old and the new replicas. If the
 /// replicas change during the write, the current state starts over. A record that was already sent is sent to all replicas again, because
 /// an earlier acknowledgment does not prove that the new replicas received it.</para>
-/// <para>The common case allocates nothing for the rare ones: <see cref="UnseenVersions"/> and <see cref="PurgeResends"/> are created on
-/// first use.</para>
+/// <para>The object is pooled, and the common case allocates nothing for the rare ones: <see cref="QuorumRead"/>,
+/// <see cref="UnseenVersions"/> and <see cref="PurgeResends"/> are created on first use.</para>
 /// </remarks>
 internal sealed class WriteOperation : Operation
 {
     private const int MaxHintAttempts = 8;
 
-    private readonly WriteIntent _write;
+    private readonly Replication _replication;
+    private WriteIntent _write;
 
     /// <summary>Whether this node owned the key when the write arrived.</summary>
-    private readonly bool _wasOwner;
+    private bool _wasOwner;
     private State _state;
 
-    // Replaced when the ring changes.
+    /// <summary>Replaced when the ring changes.</summary>
     private ImmutableArray<ReplicaId> _owners;
-    private Replication _replication = null!;
 
     /// <summary>The versions that the write supersedes: the client's context, or what the coordinator read. Null until known.</summary>
     private VersionVector? _supersedes;
@@ -60,13 +60,8 @@ internal sealed class WriteOperation : Operation
     private PurgeResends? _purgeResends;
     private int _hintAttempts;
 
-    public WriteOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, WriteRequest request)
-        : base(coordinator, ticket, ring, deadline)
-    {
-        _write = new WriteIntent(request, ring);
-        PlanReplication();
-        _wasOwner = _owners.Contains(Self);
-    }
+    public WriteOperation(Coordinator coordinator)
+        : base(coordinator) => _replication = new Replication(coordinator, this);
 
     private enum State
     {
@@ -101,6 +96,27 @@ internal sealed class WriteOperation : Operation
     private ReplicaId Self => Environment.Self;
 
     private ObservedRecord Observed => _read is null ? _observedEarlier : _observedEarlier.Merge(new(_read.Merged, _read.PurgeNumber));
+
+    private bool IsOwner => GroupMasks.SlotOf(_owners.AsSpan(), Self) >= 0;
+
+    public WriteOperation Reset(ulong ticket, Ring ring, long deadline, WriteRequest request)
+    {
+        Reset(ticket, ring, deadline);
+        _write = new WriteIntent(request, ring);
+        PlanReplication();
+        _wasOwner = IsOwner;
+        return this;
+    }
+
+    /// <summary>Also restores the initial state, which <see cref="Reset"/> relies on.</summary>
+    public override void Clear()
+    {
+        base.Clear();
+        _replication.Clear();
+        (_write, _state, _supersedes, _read, _observedEarlier) = (default, State.Validating, null, null, ObservedRecord.None);
+        (_dotRingEpoch, _assigned, _siblingWarning, _sentAt, _isDurableLocally) = (0, null, "", 0, false);
+        (_unseen, _purgeResends, _hintAttempts) = (null, null, 0);
+    }
 
     // Events, dispatched by state. The states follow in protocol order.
 
@@ -200,7 +216,7 @@ internal sealed class WriteOperation : Operation
     /// <summary>True if another node may have coordinated writes of this key that have not arrived here yet.</summary>
     private bool MayHaveMissedWrites()
     {
-        if (!_owners.Contains(Self) || Environment.IsCatchingUp(_write.Token)) return true;
+        if (!IsOwner || Environment.IsCatchingUp(_write.Token)) return true;
 
         // A partition move has just made this node the key's coordinator.
         var partition = Ring.PartitionAt(Ring.PartitionOf(_write.Token));
@@ -219,8 +235,8 @@ internal sealed class WriteOperation : Operation
 
         // The new timestamp must exceed that of every version in the context, so the read must find all of them.
         var mustFind = NeedsLatestTimestamp() && !_write.IsConditional && _supersedes is not null ? _supersedes : VersionVector.Empty;
-        _read = new QuorumRead(Coordinator, this, Ring, _write.Key, Consistency.Default, mustFind, isStrict: false);
-        _read.Begin();
+        _read ??= new QuorumRead(Coordinator, this);
+        _read.Begin(Ring, new RowId(_write.Token, _write.Key), Consistency.Default, mustFind, isStrict: false);
         TryCompleteRead();
     }
 
@@ -285,7 +301,7 @@ internal sealed class WriteOperation : Operation
 
         // The key has moved away, so the router should retry at a new owner. A write that already has a dot must stay here, because no
         // other node knows that it needs a second one.
-        if (_wasOwner && !_owners.Contains(Self) && _assigned is null)
+        if (_wasOwner && !IsOwner && _assigned is null)
         {
             Fail(new StaleRing(RingEpoch));
             return;
@@ -376,17 +392,14 @@ internal sealed class WriteOperation : Operation
     private void PlanReplication()
     {
         _owners = Ring.OwnerIdsOf(Ring.PartitionOf(_write.Token));
-        _replication = new Replication(Coordinator, this, Ring, _write)
-        {
-            CollectsUnseen = _write.SupersedesAcknowledgedWrites && (_unseen?.HasAttemptsLeft ?? true),
-        };
+        _replication.Reset(Ring, _write, collectsUnseen: _write.SupersedesAcknowledgedWrites && (_unseen?.HasAttemptsLeft ?? true));
     }
 
     private void Replicate(DotAssigned assigned)
     {
         _assigned = assigned;
         _sentAt = Coordinator.Now;
-        _siblingWarning = Environment.Siblings.WarningOf(assigned.Record);
+        _siblingWarning = assigned.HasSiblings ? Environment.Siblings.WarningOf(assigned.Record) : "";
         if (_siblingWarning.Length > 0) Environment.Meters.SiblingWarnings.Add(1);
         _replication.Begin(assigned, isResend: false);
         Advance();
@@ -467,6 +480,13 @@ internal sealed class WriteOperation : Operation
     private void OnQuorum()
     {
         if (_replication.MayReportUnseen(SlowAfterMilliseconds())) return;
+
+        if (_unseen is not { MustSupersede: true } && _assigned!.Superseded <= 1
+            && PlainReply.ToWrite(Coordinator.Ring!, _write.Request, _write.Token, _assigned.Encoded, _assigned.PurgeNumber) is { } plain)
+        {
+            Respond(plain);
+            return;
+        }
 
         // The record has a dot from a new member. The response's context can only be encoded once this node's ring lists that member.
         if (!Coordinator.Ring!.ContextCodec.Knows(_assigned!.Record.Vector)) return;

@@ -10,85 +10,58 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class WriteTally
 {
-    private readonly ImmutableArray<ReplicaId> _owners;
-    private readonly QuorumRequirement _requirement;
+    private readonly GroupMasks _groups = new();
+    private ImmutableArray<ReplicaId> _owners;
 
-    /// <summary>Per slot: whether it can still be filled, and the node that filled it.</summary>
-    private readonly bool[] _isWaiting;
-    private readonly ReplicaId?[] _durable;
+    /// <summary>The slots that can still be filled.</summary>
+    private ulong _waiting;
+    private ulong _filled;
 
-    public WriteTally(ImmutableArray<ReplicaId> owners, QuorumRequirement requirement)
-    {
-        _owners = owners;
-        _requirement = requirement;
-        _durable = new ReplicaId?[owners.Length];
-        _isWaiting = new bool[owners.Length];
-        Array.Fill(_isWaiting, true);
-    }
+    /// <summary>The slots that fallback nodes have filled; usually null.</summary>
+    private List<(ReplicaId Node, int Slot)>? _fallbacks;
 
-    public IEnumerable<ReplicaId> Durable => _durable.OfType<ReplicaId>();
+    public IEnumerable<ReplicaId> Durable => Enumerable.Range(0, _owners.Length).Where(slot => (_filled & 1UL << slot) != 0).Select(
+        slot => _fallbacks?.FindIndex(fallback => fallback.Slot == slot) is >= 0 and var index ? _fallbacks[index].Node : _owners[slot]);
 
     /// <summary>True once every group has its quorum.</summary>
-    public bool HasQuorum
-    {
-        get
-        {
-            foreach (var group in _requirement.Groups)
-            {
-                if (CountIn(group) < group.Required) return false;
-            }
-
-            return true;
-        }
-    }
+    public bool HasQuorum => _groups.IsMetBy(_filled);
 
     /// <summary>True once some group can no longer reach its quorum.</summary>
-    public bool CannotReachQuorum
-    {
-        get
-        {
-            foreach (var group in _requirement.Groups)
-            {
-                if (CountIn(group, orWaiting: true) < group.Required) return true;
-            }
-
-            return false;
-        }
-    }
+    public bool CannotReachQuorum => !_groups.IsMetBy(_filled | _waiting);
 
     /// <summary>The group that is furthest from its quorum.</summary>
-    public GroupCount Weakest => _requirement.Weakest(group => CountIn(group));
+    public GroupCount Weakest => _groups.Weakest(group => _groups.CountIn(group, _filled));
+
+    /// <summary>Starts the tally of a new write.</summary>
+    public WriteTally Reset(ImmutableArray<ReplicaId> owners, QuorumRequirement requirement)
+    {
+        _groups.Reset(owners.AsSpan(), requirement);
+        (_owners, _waiting, _filled, _fallbacks) = (owners, GroupMasks.First(owners.Length), 0, null);
+        return this;
+    }
+
+    /// <summary>True if these slots would form a quorum.</summary>
+    public bool IsQuorum(ulong slots) => _groups.IsMetBy(slots);
 
     /// <summary>An owner has synced the write.</summary>
-    public void Acknowledged(ReplicaId owner) => Fill(owner, owner);
+    public void Acknowledged(ReplicaId owner) => _filled |= StopWaiting(owner);
 
     /// <summary>A fallback node has synced the write with a hint for the owner.</summary>
     public void Acknowledged(ReplicaId fallback, ReplicaId owner)
     {
-        if (!_durable.AsSpan().Contains(fallback)) Fill(owner, fallback);
+        if (Durable.Contains(fallback) || StopWaiting(owner) is not (var slot and not 0)) return;
+        _filled |= slot;
+        (_fallbacks ??= []).Add((fallback, _owners.IndexOf(owner)));
     }
 
     /// <summary>Neither the owner nor a fallback node will fill the slot.</summary>
-    public void Failed(ReplicaId owner)
-    {
-        if (_owners.IndexOf(owner) is var slot and >= 0) _isWaiting[slot] = false;
-    }
+    public void Failed(ReplicaId owner) => StopWaiting(owner);
 
-    private void Fill(ReplicaId owner, ReplicaId node)
+    /// <summary>Returns the bit of the owner's slot if it could still be filled; otherwise 0.</summary>
+    private ulong StopWaiting(ReplicaId owner)
     {
-        if (_owners.IndexOf(owner) is not (var slot and >= 0) || !_isWaiting[slot]) return;
-        _isWaiting[slot] = false;
-        _durable[slot] = node;
-    }
-
-    private int CountIn(QuorumGroup group, bool orWaiting = false)
-    {
-        var count = 0;
-        foreach (var owner in group.Owners)
-        {
-            if (_owners.IndexOf(owner) is var slot and >= 0 && (_durable[slot] is not null || (orWaiting && _isWaiting[slot]))) count++;
-        }
-
-        return count;
+        var bit = GroupMasks.SlotOf(_owners.AsSpan(), owner) is var slot and >= 0 ? _waiting & 1UL << slot : 0;
+        _waiting &= ~bit;
+        return bit;
     }
 }

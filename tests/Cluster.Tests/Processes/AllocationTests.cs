@@ -1,0 +1,77 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Protocol;
+using Xunit.Abstractions;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>Holds the request path to its allocation budget, summed over three node processes with default settings.</summary>
+[Trait("Category", "Slow")]
+public sealed class AllocationTests(ITestOutputHelper output)
+{
+    private const int WriteBudgetBytes = 1_500;
+    private const int ReadBudgetBytes = 700;
+    private const int Keys = 5_000;
+    private const int RequestsPerRound = 40_000;
+    private const int RoundLimit = 6;
+
+    /// <summary>Nodes admit this many requests however slow the machine is.</summary>
+    private const int InFlight = 256;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly byte[][] AllKeys =
+        [.. Enumerable.Range(0, Keys).Select(key => Encoding.ASCII.GetBytes(key.ToString("d16", CultureInfo.InvariantCulture)))];
+
+    [Fact]
+    public async Task Requests_should_stay_within_their_allocation_budget()
+    {
+        await using var cluster = await ProcessCluster.StartAsync();
+        await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = Limit });
+        var value = new byte[100];
+
+        await HoldAsync(cluster, "write", WriteBudgetBytes, async key => Assert.IsType<Written>(await client.SendAsync(new Put(key, value))));
+        await HoldAsync(cluster, "read", ReadBudgetBytes, async key => Assert.IsType<Found>(await client.SendAsync(new Get(key))));
+    }
+
+    /// <summary>Reads each node's counter once it has passed its earlier value, because nodes cache their metrics briefly.</summary>
+    private static async Task<long[]> AllocatedBytesAsync(ProcessCluster cluster, long[] earlier)
+    {
+        const string Metric = "dotnet_gc_heap_total_allocated_bytes_total";
+        using var http = new HttpClient();
+        var counters = new long[earlier.Length];
+        foreach (var node in Enumerable.Range(0, counters.Length))
+        {
+            await Wait.UntilAsync(Limit, async () =>
+            {
+                var lines = (await http.GetStringAsync(cluster.HttpOf(node, "/metrics"))).Split('\n');
+                var line = lines.Single(line => line.StartsWith(Metric, StringComparison.Ordinal));
+                return (counters[node] = (long)double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture)) > earlier[node];
+            }, "the allocation counter has advanced");
+        }
+
+        return counters;
+    }
+
+    /// <summary>
+    /// The counter includes everything else that the nodes do, such as starting up and filling their pools. That only adds bytes, so one round
+    /// within the budget is proof.
+    /// </summary>
+    private async Task HoldAsync(ProcessCluster cluster, string request, int budget, Func<byte[], Task> send)
+    {
+        List<long> rounds = [];
+        var after = await AllocatedBytesAsync(cluster, new long[3]);
+        while (rounds.Count < RoundLimit && !rounds.Exists(bytes => bytes <= budget))
+        {
+            var before = after;
+            await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async first =>
+            {
+                for (var next = first; next < RequestsPerRound; next += InFlight) await send(AllKeys[next % Keys]);
+            }));
+            after = await AllocatedBytesAsync(cluster, before);
+            rounds.Add((after.Sum() - before.Sum()) / RequestsPerRound);
+        }
+
+        output.WriteLine($"Bytes per {request}: {string.Join(", ", rounds)}");
+        Assert.True(rounds[^1] <= budget, $"A {request} allocated {string.Join(", ", rounds)} bytes; the budget is {budget}.");
+    }
+}
