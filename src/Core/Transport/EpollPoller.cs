@@ -51,9 +51,9 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void WatchWritable(ILoopSocket socket, bool isWanted)
+    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
     {
-        if (_keys.TryGetValue(socket, out var key)) TryControl(ChangeSocket, socket, isWanted ? CanRead | CanSend : CanRead, key);
+        if (_keys.TryGetValue(socket, out var key)) TryControl(ChangeSocket, socket, (wantsRead ? CanRead : 0) | (wantsWrite ? CanSend : 0), key);
     }
 
     /// <inheritdoc/>

@@ -113,11 +113,11 @@ internal sealed class EventLoop : IDisposable
         _poller.Remove(socket);
     }
 
-    /// <summary>Sets whether a socket is also watched for free space in its send buffer.</summary>
-    public void WatchWritable(ILoopSocket socket, bool isWanted)
+    /// <summary>Sets whether an added socket is watched for incoming data, and for free space in its send buffer.</summary>
+    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
     {
         Debug.Assert(IsHere);
-        _poller.WatchWritable(socket, isWanted);
+        _poller.Watch(socket, wantsRead, wantsWrite);
     }
 
     /// <summary>Schedules <see cref="ILoopSocket.EndIteration"/> for the end of the current iteration.</summary>

@@ -28,8 +28,9 @@ internal interface ISocketPoller : IDisposable
     /// <summary>Stops watching a socket.</summary>
     void Remove(ILoopSocket socket);
 
-    /// <summary>Sets whether a socket is also watched for free space in its send buffer.</summary>
-    void WatchWritable(ILoopSocket socket, bool isWanted);
+    /// <summary>Sets whether an added socket is watched for incoming data, and for free space in its send buffer.</summary>
+    /// <remarks>A connection that has failed may be reported as readable even if it is not watched for incoming data.</remarks>
+    void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite);
 
     /// <summary>Waits, then calls <see cref="ILoopSocket.Ready"/> on each socket that is ready.</summary>
     /// <param name="milliseconds">How long to wait for a socket or for <see cref="Wake"/>; -1 for no limit.</param>

@@ -7,7 +7,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// A TCP connection that carries one lane's frames and acknowledgments, bypassing Akka.Remote. Its I/O runs on an <see cref="EventLoop"/>
-/// (<see cref="LoopConnection"/>), or on the thread pool if it uses TLS or there is no loop (<see cref="StreamConnection"/>).
+/// (<see cref="LoopConnection"/>).
 /// </summary>
 /// <remarks>
 /// <para>Each end first sends the bytes <c>AKL1</c>. The connecting end then sends a <see cref="LaneHello"/>. If the session was opened
@@ -42,17 +42,15 @@ internal abstract class LaneConnection : IDisposable
     /// <param name="port">The node's lane port.</param>
     /// <param name="tls">The mutual TLS options; null for plaintext.</param>
     /// <param name="hello">The session's hello.</param>
-    /// <param name="loop">Runs the I/O of a plaintext connection; null to use the thread pool.</param>
+    /// <param name="loop">Runs the connection's I/O.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <exception cref="IOException">The node cannot be reached, or fails authentication.</exception>
     public static async Task<LaneConnection> ConnectAsync(
-        string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, EventLoop? loop, CancellationToken cancellationToken)
+        string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, EventLoop loop, CancellationToken cancellationToken)
     {
         try
         {
-            return loop is not null && tls is null
-                ? await LoopConnection.ConnectAsync(host, port, hello, loop, cancellationToken).ConfigureAwait(false)
-                : await StreamConnection.ConnectAsync(host, port, tls, hello, cancellationToken).ConfigureAwait(false);
+            return await LoopConnection.DialAsync(host, port, tls, hello, loop, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (IsConnectionError(e))
         {
@@ -68,11 +66,16 @@ internal abstract class LaneConnection : IDisposable
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            var stream = await StreamConnection.OpenAsync(socket, host, port, tls, cancellationToken).ConfigureAwait(false);
-            var first = new ArrayBufferWriter<byte>();
-            first.Write(Preface);
-            Write(first, hello with { OpensStream = true });
-            await stream.WriteAsync(first.WrittenMemory, cancellationToken).ConfigureAwait(false);
+            await socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (tls is not null)
+            {
+                var encrypted = new SslStream(stream, leaveInnerStreamOpen: false);
+                await encrypted.AuthenticateAsClientAsync(tls, cancellationToken).ConfigureAwait(false);
+                stream = encrypted;
+            }
+
+            await stream.WriteAsync(Greeting(hello with { OpensStream = true }), cancellationToken).ConfigureAwait(false);
             return stream;
         }
         catch (Exception e) when (IsConnectionError(e))
@@ -85,18 +88,18 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>Accepts a connection and reads its hello.</summary>
     /// <param name="socket">The accepted socket; closed if this method throws.</param>
     /// <param name="tls">The mutual TLS options; null for plaintext.</param>
-    /// <param name="loop">Runs the I/O of a plaintext connection; null to use the thread pool.</param>
+    /// <param name="loop">Runs the connection's I/O.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <exception cref="IOException">The other end does not speak this protocol, or fails authentication.</exception>
     public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(
-        Socket socket, SslServerAuthenticationOptions? tls, EventLoop? loop, CancellationToken cancellationToken)
+        Socket socket, SslServerAuthenticationOptions? tls, EventLoop loop, CancellationToken cancellationToken)
     {
         try
         {
             socket.NoDelay = true;
-            return loop is not null && tls is null
-                ? await LoopConnection.AcceptAsync(socket, loop, cancellationToken).ConfigureAwait(false)
-                : await StreamConnection.AcceptAsync(socket, tls, cancellationToken).ConfigureAwait(false);
+            return tls is null
+                ? await LoopConnection.AcceptPlaintextAsync(socket, loop, cancellationToken).ConfigureAwait(false)
+                : await LoopConnection.AcceptTlsAsync(socket, tls, loop, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (IsConnectionError(e))
         {
@@ -141,6 +144,15 @@ internal abstract class LaneConnection : IDisposable
     protected static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or ObjectDisposedException or InvalidDataException or OperationCanceledException
             or System.Security.Authentication.AuthenticationException or InvalidOperationException;
+
+    /// <summary>The first bytes that the connecting end sends.</summary>
+    protected static ReadOnlyMemory<byte> Greeting(LaneHello hello)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        bytes.Write(Preface);
+        Write(bytes, hello);
+        return bytes.WrittenMemory;
+    }
 
     /// <summary>Appends a message to the send buffer.</summary>
     protected static void Write(ArrayBufferWriter<byte> waiting, IProtocolMessage message)

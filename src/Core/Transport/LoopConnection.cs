@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Security;
 using System.Net.Sockets;
 
 namespace AkkaKv.Protocol;
@@ -8,7 +9,8 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <remarks>
 /// The socket never uses the runtime's asynchronous calls: after the first one, the runtime's poller would also watch the socket and wake
-/// up for every packet. Connecting is therefore a blocking call. All other state belongs to the loop's thread.
+/// up for every packet. Connecting and the TLS handshake are therefore blocking calls on a short-lived thread. Afterward, all state belongs
+/// to the loop's thread.
 /// </remarks>
 internal sealed class LoopConnection : LaneConnection, ILoopSocket
 {
@@ -17,7 +19,10 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     /// <summary>The loop that accepted the connection, until <see cref="Listen"/> is called on another one.</summary>
     private EventLoop _loop;
     private readonly LaneReceiver _received = new();
+    private readonly LoopTls? _tls;
     private ArrayBufferWriter<byte> _waiting = new(FirstBufferBytes);
+
+    /// <summary>How much of <see cref="Output"/> has been sent.</summary>
     private int _sent;
     private bool _needsPreface = true;
     private bool _isWatched;
@@ -29,51 +34,60 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private Action<string>? _onEnded;
     private volatile bool _isClosed;
 
-    private LoopConnection(Socket socket, EventLoop loop)
-    {
-        socket.Blocking = false;
-        (Socket, _loop) = (socket, loop);
-    }
+    private LoopConnection(Socket socket, LoopTls? tls, EventLoop loop) => (Socket, _tls, _loop) = (socket, tls, loop);
 
     /// <inheritdoc/>
     public Socket Socket { get; }
 
-    /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
-    /// <remarks>
-    /// Blocks a dedicated thread. Otherwise, addresses behind a firewall that drops packets would starve the thread pool.
-    /// </remarks>
-    public static Task<LoopConnection> ConnectAsync(
-        string host, int port, LaneHello hello, EventLoop loop, CancellationToken cancellationToken) => Task.Factory.StartNew(
-        () =>
-        {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                using (cancellationToken.Register(socket.Dispose))
-                {
-                    socket.Connect(host, port);
-                    var first = new ArrayBufferWriter<byte>();
-                    first.Write(Preface);
-                    Write(first, hello);
-                    socket.Send(first.WrittenSpan);
-                }
+    /// <summary>The bytes for the socket.</summary>
+    private ArrayBufferWriter<byte> Output => _tls?.Records.Output ?? _waiting;
 
-                return new LoopConnection(socket, loop);
-            }
-            catch
+    /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
+    public static Task<LoopConnection> DialAsync(
+        string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, EventLoop loop, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        return RunBlockingAsync(socket, Connect, cancellationToken);
+
+        LoopConnection Connect()
+        {
+            socket.Connect(host, port);
+            if (tls is null)
             {
-                socket.Dispose();
-                throw;
+                socket.Send(Greeting(hello).Span);
+                return new LoopConnection(socket, null, loop);
             }
-        },
-        cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+            var session = new LoopTls(socket);
+            session.Stream.AuthenticateAsClient(tls);
+            session.Stream.Write(Greeting(hello).Span);
+            return new LoopConnection(socket, session, loop);
+        }
+    }
 
     /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
-    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptAsync(
+    public static Task<(LaneConnection Connection, LaneHello Hello)> AcceptTlsAsync(
+        Socket socket, SslServerAuthenticationOptions tls, EventLoop loop, CancellationToken cancellationToken)
+    {
+        return RunBlockingAsync(socket, Accept, cancellationToken);
+
+        (LaneConnection, LaneHello) Accept()
+        {
+            var session = new LoopTls(socket);
+            session.Stream.AuthenticateAsServer(tls);
+            var connection = new LoopConnection(socket, session, loop) { _needsPreface = false };
+            connection._waiting.Write(Preface);
+            return (connection, ReadHello(session.Stream, connection._received));
+        }
+    }
+
+    /// <inheritdoc cref="LaneConnection.AcceptAsync"/>
+    public static async Task<(LaneConnection Connection, LaneHello Hello)> AcceptPlaintextAsync(
         Socket socket, EventLoop loop, CancellationToken cancellationToken)
     {
         var hello = new TaskCompletionSource<LaneHello>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var connection = new LoopConnection(socket, loop) { _hello = hello };
+        socket.Blocking = false;
+        var connection = new LoopConnection(socket, null, loop) { _hello = hello };
         connection._waiting.Write(Preface);
         // From here on only the loop touches the connection.
         loop.Post(_watch, connection);
@@ -94,9 +108,11 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     {
         try
         {
-            // The loop stopped watching the socket when the hello arrived.
+            // The loop does not watch the socket between the hello and Listen.
             Socket.Blocking = true;
-            return new NetworkStream(Socket, ownsSocket: true);
+            if (_tls is null) return new NetworkStream(Socket, ownsSocket: true);
+            _tls.Records.Detach();
+            return _tls.Stream;
         }
         catch (Exception e) when (IsConnectionError(e))
         {
@@ -145,7 +161,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         if (canSend)
         {
             _isBlocked = false;
-            _loop.WatchWritable(this, false);
+            _loop.Watch(this, wantsRead: true, wantsWrite: false);
             Do(static connection => connection.Flush());
         }
 
@@ -159,10 +175,56 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         Do(static connection => connection.Flush());
     }
 
+    /// <summary>
+    /// Opens a connection with blocking calls, then makes its socket non-blocking. Uses a dedicated thread, because peers that do not
+    /// respond would starve the thread pool. A failure or cancellation closes the socket.
+    /// </summary>
+    private static Task<T> RunBlockingAsync<T>(Socket socket, Func<T> open, CancellationToken cancellationToken) => Task.Factory.StartNew(
+        () =>
+        {
+            try
+            {
+                T opened;
+                using (cancellationToken.Register(socket.Dispose)) opened = open();
+                socket.Blocking = false;
+                return opened;
+            }
+            catch
+            {
+                socket.Dispose();
+                cancellationToken.ThrowIfCancellationRequested();
+                throw;
+            }
+        },
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static LaneHello ReadHello(SslStream stream, LaneReceiver received)
+    {
+        while (!received.TryTakePreface()) ReadMore();
+        IProtocolMessage? first;
+        while ((first = received.Next()) is null) ReadMore();
+        return first as LaneHello ?? throw new IOException("the first message is not a hello");
+
+        void ReadMore()
+        {
+            var count = stream.Read(received.GetMemory().Span);
+            if (count == 0) throw new IOException("the peer closed the connection");
+            received.Advance(count);
+        }
+    }
+
+    /// <summary>Empties a send buffer, or replaces it if a burst has enlarged it.</summary>
+    private static ArrayBufferWriter<byte> Emptied(ArrayBufferWriter<byte> buffer)
+    {
+        if (buffer.Capacity > 16 * FirstBufferBytes) return new ArrayBufferWriter<byte>(FirstBufferBytes);
+        buffer.ResetWrittenCount();
+        return buffer;
+    }
+
     private bool SendHere(IProtocolMessage message)
     {
         Write(_waiting, message);
-        if (_waiting.WrittenCount - _sent > WaitingLimit)
+        if (_waiting.WrittenCount + (_tls?.Records.Output.WrittenCount ?? 0) - _sent > WaitingLimit)
         {
             Dispose();
             return false;
@@ -180,21 +242,29 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private void Watch()
     {
         // The buffer may hold messages that arrived with the hello, and no further packet may come to trigger a read.
-        Do(static connection => connection.TakeAll());
+        Do(static connection => connection.Deliver());
         if (_hasEnded || _isClosed || _isWatched) return;
         _isWatched = true;
         Do(static connection => connection._loop.Add(connection));
-        if (_isBlocked) _loop.WatchWritable(this, true);
+        if (_isBlocked) _loop.Watch(this, wantsRead: true, wantsWrite: true);
     }
 
     private void Read()
     {
-        var count = Socket.Receive(_received.GetMemory().Span, SocketFlags.None, out var error);
+        var buffer = _tls is null ? _received.GetMemory() : _tls.Records.GetMemory();
+        var count = Socket.Receive(buffer.Span, SocketFlags.None, out var error);
         if (error == SocketError.WouldBlock) return;
         if (error != SocketError.Success) throw new SocketException((int)error);
         if (count == 0) throw new IOException("the connection was closed");
-        _received.Advance(count);
-        TakeAll();
+        if (_tls is null) _received.Advance(count);
+        else _tls.Records.Advance(count);
+        Deliver();
+    }
+
+    private void Deliver()
+    {
+        do TakeAll();
+        while (_tls is not null && _tls.TryDecrypt(_received));
     }
 
     private void TakeAll()
@@ -221,24 +291,33 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
 
     private void Flush()
     {
-        if (_isBlocked || _isClosed) return;
-        while (_sent < _waiting.WrittenCount)
+        if (_isBlocked || _isClosed || !TrySendOutput() || _tls is null || _waiting.WrittenCount == 0) return;
+        _tls.Encrypt(_waiting.WrittenMemory);
+        _waiting = Emptied(_waiting);
+        TrySendOutput();
+    }
+
+    /// <summary>Sends <see cref="Output"/>. Returns false if the socket's buffer filled up first.</summary>
+    private bool TrySendOutput()
+    {
+        var output = Output;
+        while (_sent < output.WrittenCount)
         {
-            _sent += Socket.Send(_waiting.WrittenSpan[_sent..], SocketFlags.None, out var error);
+            _sent += Socket.Send(output.WrittenSpan[_sent..], SocketFlags.None, out var error);
             if (error == SocketError.WouldBlock)
             {
                 _isBlocked = true;
-                _loop.WatchWritable(this, true);
-                return;
+                _loop.Watch(this, wantsRead: true, wantsWrite: true);
+                return false;
             }
 
             if (error != SocketError.Success) throw new SocketException((int)error);
         }
 
         _sent = 0;
-        // Release a buffer that a burst has enlarged.
-        if (_waiting.Capacity > 16 * FirstBufferBytes) _waiting = new ArrayBufferWriter<byte>(FirstBufferBytes);
-        else _waiting.ResetWrittenCount();
+        if (_tls is null) _waiting = Emptied(output);
+        else _tls.Records.Output = Emptied(output);
+        return true;
     }
 
     private void Do(Action<LoopConnection> step)
@@ -260,6 +339,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         _isClosed = true;
         if (_isWatched) _loop.Remove(this);
         Socket.Dispose();
+        _tls?.Dispose();
         _hello?.TrySetException(new IOException(reason));
         _onEnded?.Invoke(reason);
     }

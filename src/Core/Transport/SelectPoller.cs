@@ -10,7 +10,7 @@ namespace AkkaKv.Protocol;
 internal sealed class SelectPoller : ISocketPoller
 {
     private readonly Socket _wake = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-    private readonly Dictionary<Socket, (ILoopSocket Socket, bool WantsWrite)> _sockets = [];
+    private readonly Dictionary<Socket, (ILoopSocket Socket, bool WantsRead, bool WantsWrite)> _sockets = [];
     private readonly List<Socket> _toRead = [];
     private readonly List<Socket> _toSend = [];
 
@@ -23,15 +23,15 @@ internal sealed class SelectPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Add(ILoopSocket socket) => _sockets.Add(socket.Socket, (socket, false));
+    public void Add(ILoopSocket socket) => _sockets.Add(socket.Socket, (socket, true, false));
 
     /// <inheritdoc/>
     public void Remove(ILoopSocket socket) => _sockets.Remove(socket.Socket);
 
     /// <inheritdoc/>
-    public void WatchWritable(ILoopSocket socket, bool isWanted)
+    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
     {
-        if (_sockets.ContainsKey(socket.Socket)) _sockets[socket.Socket] = (socket, isWanted);
+        if (_sockets.ContainsKey(socket.Socket)) _sockets[socket.Socket] = (socket, wantsRead, wantsWrite);
     }
 
     /// <inheritdoc/>
@@ -40,9 +40,9 @@ internal sealed class SelectPoller : ISocketPoller
         _toRead.Clear();
         _toSend.Clear();
         _toRead.Add(_wake);
-        foreach (var (socket, (_, wantsWrite)) in _sockets)
+        foreach (var (socket, (_, wantsRead, wantsWrite)) in _sockets)
         {
-            _toRead.Add(socket);
+            if (wantsRead) _toRead.Add(socket);
             if (wantsWrite) _toSend.Add(socket);
         }
 

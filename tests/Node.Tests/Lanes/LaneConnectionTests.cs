@@ -29,7 +29,7 @@ public sealed class LaneConnectionTests : IDisposable
     }
 
     /// <summary>The ways in which a connection can be read and written.</summary>
-    public static TheoryData<string> Ways => ["the pool", "the pool, encrypted", "a loop", "a loop without epoll"];
+    public static TheoryData<string> Ways => ["a loop", "a loop, encrypted", "a loop without epoll", "a loop without epoll, encrypted"];
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -74,7 +74,10 @@ public sealed class LaneConnectionTests : IDisposable
     public async Task Many_threads_should_be_able_to_send(string way)
     {
         using var loop = LoopOf(way);
-        var (near, far, _) = await ConnectAsync(null, null, loop);
+        using var authority = new TestAuthority();
+        var tls = way.Contains("encrypted", StringComparison.Ordinal) ? authority.Peer("node") : null;
+        var (near, far, _) = await ConnectAsync(tls, tls, loop);
+        near.Listen(_ => { }, _ => { }, readsPreface: true);
         var frames = new Collected();
         far.Listen(frames.Add, frames.End, readsPreface: false);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(thread => Task.Run(() =>
@@ -90,27 +93,14 @@ public sealed class LaneConnectionTests : IDisposable
     public static TheoryData<string> Strangers =>
         ["GET / HTTP/1.1\r\n\r\n", "AKL1\0\0\0\0\0\0\0\0", "AKL1\u007f\u007f\u007f\u007f", "AKL1\u0003\0\0\0\u002c\0x", ""];
 
-    [Theory]
-    [MemberData(nameof(Strangers))]
-    public Task Invalid_hello_should_close_the_connection(string said) => CloseAsync(said, null);
+    private static EventLoop LoopOf(string way) =>
+        way.Contains("without epoll", StringComparison.Ordinal) ? new EventLoop("test", new SelectPoller()) : new EventLoop("test");
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task Invalid_hello_should_close_the_connection_on_an_event_loop(string said)
+    public async Task Invalid_hello_should_close_the_connection(string said)
     {
         using var loop = LoopOf("a loop");
-        await CloseAsync(said, loop);
-    }
-
-    private static EventLoop? LoopOf(string way) => way switch
-    {
-        "a loop" => new EventLoop("test"),
-        "a loop without epoll" => new EventLoop("test", new SelectPoller()),
-        _ => null,
-    };
-
-    private async Task CloseAsync(string said, EventLoop? loop)
-    {
         using var stranger = new TcpClient();
         await stranger.ConnectAsync(IPAddress.Loopback, Port, _limit.Token);
         var accepted = await _listener.AcceptAsync(_limit.Token);
@@ -123,7 +113,8 @@ public sealed class LaneConnectionTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Ways))]
+    [InlineData("a loop")]
+    [InlineData("a loop without epoll")]
     public async Task Oversized_frame_should_close_the_connection(string way)
     {
         using var loop = LoopOf(way);
@@ -151,15 +142,75 @@ public sealed class LaneConnectionTests : IDisposable
     {
         using var own = new TestAuthority();
         using var foreign = new TestAuthority();
+        using var loop = LoopOf("a loop");
         foreach (var tls in new[] { foreign.Peer("stranger"), null })
         {
-            var connecting = LaneConnection.ConnectAsync("127.0.0.1", Port, tls?.ToConnect("127.0.0.1"), Hello, loop: null, _limit.Token);
+            var connecting = LaneConnection.ConnectAsync("127.0.0.1", Port, tls?.ToConnect("127.0.0.1"), Hello, loop, _limit.Token);
             await Assert.ThrowsAsync<IOException>(async () => await LaneConnection.AcceptAsync(
-                await _listener.AcceptAsync(_limit.Token), own.Peer("node").ToAccept(), loop: null, _limit.Token));
+                await _listener.AcceptAsync(_limit.Token), own.Peer("node").ToAccept(), loop, _limit.Token));
             // The connecting side may briefly consider itself accepted.
             if (await Xunit.Record.ExceptionAsync(() => connecting) is { } refused) Assert.IsType<IOException>(refused);
             else (await connecting).Dispose();
         }
+    }
+
+    [Fact]
+    public async Task Stalled_handshake_should_not_block_the_loop_and_should_end_when_canceled()
+    {
+        using var authority = new TestAuthority();
+        using var loop = LoopOf("a loop");
+        using var silent = new TcpClient();
+        await silent.ConnectAsync(IPAddress.Loopback, Port, _limit.Token);
+        using var cancellation = new CancellationTokenSource();
+        var tls = authority.Peer("node");
+        var stalled = LaneConnection.AcceptAsync(await _listener.AcceptAsync(_limit.Token), tls.ToAccept(), loop, cancellation.Token);
+
+        var (near, far, _) = await ConnectAsync(tls, tls, loop);
+        var frames = new Collected();
+        far.Listen(frames.Add, frames.End, readsPreface: false);
+        near.Send(Frame(1, 10));
+        await Eventually.HoldsAsync(() => frames.Messages.Count == 1, "the frame has arrived");
+        near.Dispose();
+
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAsync<IOException>(() => stalled.WaitAsync(Eventually.Limit));
+        Assert.Equal(0, await ReadAsync(silent.GetStream()));
+    }
+
+    [Fact]
+    public async Task Detached_TLS_connection_should_carry_bytes_in_both_directions()
+    {
+        using var authority = new TestAuthority();
+        using var loop = LoopOf("a loop");
+        var tls = authority.Peer("node");
+        var opening = LaneConnection.OpenStreamAsync("127.0.0.1", Port, tls.ToConnect("127.0.0.1"), Hello, _limit.Token);
+        var (connection, hello) = await LaneConnection.AcceptAsync(await _listener.AcceptAsync(_limit.Token), tls.ToAccept(), loop, _limit.Token);
+        Assert.True(hello.OpensStream);
+        await using var near = await opening;
+        await using var far = connection.Detach();
+
+        var sent = Enumerable.Range(0, 300_000).Select(number => (byte)number).ToArray();
+        foreach (var (source, target) in new[] { (far, near), (near, far) })
+        {
+            var received = new byte[sent.Length];
+            await Task.WhenAll(source.WriteAsync(sent, _limit.Token).AsTask(), target.ReadExactlyAsync(received, _limit.Token).AsTask());
+            Assert.Equal(sent, received);
+        }
+    }
+
+    [Fact]
+    public async Task Invalid_TLS_record_should_end_the_connection()
+    {
+        using var authority = new TestAuthority();
+        using var loop = LoopOf("a loop");
+        var tls = authority.Peer("node");
+        var (near, far, _) = await ConnectAsync(tls, tls, loop);
+        var frames = new Collected();
+        far.Listen(frames.Add, frames.End, readsPreface: false);
+        ((LoopConnection)near).Socket.Send([23, 3, 3, 0, 32, .. new byte[32]]);
+        await Eventually.CompletesAsync(frames.Ended, "the connection has ended");
+        Assert.Empty(frames.Messages);
+        near.Dispose();
     }
 
     private static LaneFrame Frame(ulong sequence, int bytes)
@@ -170,7 +221,7 @@ public sealed class LaneConnectionTests : IDisposable
     }
 
     private async Task<(
-        LaneConnection Near, LaneConnection Far, LaneHello Hello)> ConnectAsync(PeerTls? near, PeerTls? far, EventLoop? loop)
+        LaneConnection Near, LaneConnection Far, LaneHello Hello)> ConnectAsync(PeerTls? near, PeerTls? far, EventLoop loop)
     {
         var connecting = LaneConnection.ConnectAsync("127.0.0.1", Port, near?.ToConnect("127.0.0.1"), Hello, loop, _limit.Token);
         var (accepted, hello) =

@@ -138,7 +138,8 @@ public sealed class RowStreamTests : IDisposable
     {
         _connections++;
         var opening = LaneConnection.OpenStreamAsync(route.Host, route.Port, tls: null, route.Hello, cancellation);
-        var (connection, hello) = await LaneConnection.AcceptAsync(await _listener.AcceptSocketAsync(cancellation), null, null, cancellation);
+        using var loop = new EventLoop("test");
+        var (connection, hello) = await LaneConnection.AcceptAsync(await _listener.AcceptSocketAsync(cancellation), null, loop, cancellation);
         Assert.True(hello.OpensStream);
         _ = _server.ServeAsync(connection.Detach(), hello, CancellationToken.None);
         return new CorruptingStream(((NetworkStream)await opening).Socket, _corruptAt);

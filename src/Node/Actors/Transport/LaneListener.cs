@@ -12,6 +12,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
+/// With TLS, each of them occupies a thread.
 /// </remarks>
 internal sealed class LaneListener : IDisposable
 {
@@ -26,7 +27,7 @@ internal sealed class LaneListener : IDisposable
     private readonly StreamServer _streams;
     private readonly ILoggingAdapter _log;
     private readonly Descriptors _descriptors;
-    private readonly EventLoop? _loop;
+    private readonly EventLoop _loop;
     private readonly CancellationTokenSource _closing = new();
     private int _handshakes;
 
@@ -40,11 +41,11 @@ internal sealed class LaneListener : IDisposable
     /// <param name="streams">Serves the connections that carry row streams.</param>
     /// <param name="log">The log.</param>
     /// <param name="descriptors">Tells whether a file descriptor is available beyond those reserved for the stores.</param>
-    /// <param name="loop">Reads and writes the connections; null to use the thread pool.</param>
+    /// <param name="loop">Reads and writes the connections.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
     public LaneListener(
         string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, StreamServer streams,
-        ILoggingAdapter log, Descriptors descriptors, EventLoop? loop = null)
+        ILoggingAdapter log, Descriptors descriptors, EventLoop loop)
     {
         (_tls, _path, _clients, _streams, _log, _descriptors, _loop) = (tls, path, clients, streams, log, descriptors, loop);
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];

@@ -84,11 +84,12 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
 
     private async Task<object> ConnectAsync(string host, LaneWelcome welcome, LaneHello hello)
     {
+        if (EventLoop.Current is not { } loop) return new ConnectionNotMade(welcome, "the lane's dispatcher is not an event loop");
         using var timeout = new CancellationTokenSource(ConnectTimeout);
         try
         {
             var connection = await LaneConnection
-                .ConnectAsync(host, welcome.Self.LanePort, tls?.ToConnect(host), hello, EventLoop.Current, timeout.Token)
+                .ConnectAsync(host, welcome.Self.LanePort, tls?.ToConnect(host), hello, loop, timeout.Token)
                 .ConfigureAwait(false);
             return new ConnectionMade(connection, welcome);
         }
