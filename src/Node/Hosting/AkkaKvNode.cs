@@ -83,7 +83,9 @@ public sealed class AkkaKvNode : IAsyncDisposable
         builder.Logging.ClearProviders().SetMinimumLevel(settings.LogLevel)
             .AddFilter("Microsoft", Max(settings.LogLevel, LogLevel.Warning))
             // StartAsync already throws a one-sentence reason for a failed start. The host would log it again with a stack trace.
-            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
+            // While this category is enabled at any level, every request allocates an activity and a logging scope.
+            .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         if (settings.Telemetry.LogsJson)
             builder.Logging.AddJsonConsole(
                 console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
@@ -101,8 +103,11 @@ public sealed class AkkaKvNode : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => HttpServer.Configure(kestrel, settings, addresses));
         NodeParts? node = null;
         var descriptors = Descriptors.OfThisProcess();
+        builder.Services.AddSingleton<LoopTransport>();
         builder.Services.AddSingleton<IConnectionListenerFactory>(provider => new BoundedTransport(
-            ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
+            LoopTransport.IsSupported
+                ? provider.GetRequiredService<LoopTransport>()
+                : ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
             new ConnectionLimiter(settings.HttpConnections, () => node?.Traffic.Descriptors ?? descriptors),
             provider.GetRequiredService<ILoggerFactory>()));
 
@@ -113,6 +118,8 @@ public sealed class AkkaKvNode : IAsyncDisposable
             app.Use(next => http => ServerErrors.InvokeAsync(http, next));
             var early = new EarlyResponses();
             app.Use(next => http => early.InvokeAsync(http, next));
+            app.Use(next => new KeyShortcut(app.Services, next).InvokeAsync);
+            app.UseRouting();
             app.MapAkkaKv();
             NodeTelemetry.Map(app, settings);
             // Start the HTTP server before opening the stores, so that health checks get a response during log replay after a crash.

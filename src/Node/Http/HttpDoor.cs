@@ -22,9 +22,9 @@ public static class HttpDoor
         var own = HeadRoutes.Before(AdminGate.Before(PageGate.Before(routes)));
         foreach (var pattern in new[] { "/kv", "/kv/{**key}" })
         {
-            own.MapPut(pattern, http => HandleAsync(http, PutAsync));
-            own.MapGet(pattern, http => HandleAsync(http, GetAsync));
-            own.MapDelete(pattern, http => HandleAsync(http, DeleteAsync));
+            own.MapPut(pattern, HandleKeyAsync);
+            own.MapGet(pattern, HandleKeyAsync);
+            own.MapDelete(pattern, HandleKeyAsync);
         }
 
         MultiEndpoints.Map(own);
@@ -51,10 +51,30 @@ public static class HttpDoor
         return routes;
     }
 
-    private static Task HandleAsync(HttpContext http, Func<HttpContext, KvRequest, Task> handler)
+    /// <summary>Handles GET, HEAD, PUT and DELETE under <c>/kv</c>. It must not block, because it may run on an HTTP loop.</summary>
+    internal static async Task HandleKeyAsync(HttpContext http)
     {
         CacheHeaders.Add(http);
-        return GuardAsync(http, () => handler(http, new KvRequest(http.Request)));
+        try
+        {
+            var (request, method) = (new KvRequest(http.Request), http.Request.Method);
+            ClientRequest? message = HttpMethods.IsPut(method) ? await request.ReadPutAsync().ConfigureAwait(false)
+                : HttpMethods.IsDelete(method) ? request.ReadDelete()
+                : request.Key is null ? null
+                : request.ReadGet();
+            if (message is null)
+            {
+                await ListingEndpoint.HandleAsync(http, request).ConfigureAwait(false);
+                return;
+            }
+
+            var reply = await AskAsync(http, message, message.Timeout).ConfigureAwait(false);
+            await RespondAsync(http, request, message, reply).ConfigureAwait(false);
+        }
+        catch (BadHttpInput input)
+        {
+            await FailAsync(http, input.Failure).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Runs a handler and turns a <see cref="BadHttpInput"/> exception into an error response.</summary>
@@ -70,65 +90,34 @@ public static class HttpDoor
         }
     }
 
-    private static async Task PutAsync(HttpContext http, KvRequest request)
+    private static Task RespondAsync(HttpContext http, KvRequest request, ClientRequest message, ClientReply reply)
     {
-        var limit = http.RequestServices.GetRequiredService<NodeSettings>().ValueBytesLimit;
-        var put = await request.ReadPutAsync(limit).ConfigureAwait(false);
-        await WrittenAsync(http, request, await AskAsync(http, put, put.Timeout).ConfigureAwait(false)).ConfigureAwait(false);
-    }
-
-    private static async Task DeleteAsync(HttpContext http, KvRequest request)
-    {
-        var delete = request.ReadDelete();
-        await WrittenAsync(http, request, await AskAsync(http, delete, delete.Timeout).ConfigureAwait(false)).ConfigureAwait(false);
-    }
-
-    private static async Task WrittenAsync(HttpContext http, KvRequest request, ClientReply reply)
-    {
-        if (reply is not WriteDone done)
-        {
-            await FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
-            return;
-        }
-
-        Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
-        if (done.Warning.Length + request.PlusNote.Length > 0)
-            http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
-        if (done.UnseenReplaced > 0)
-            http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
-    }
-
-    private static async Task GetAsync(HttpContext http, KvRequest request)
-    {
-        if (request.Key is null)
-        {
-            await ListingEndpoint.HandleAsync(http, request).ConfigureAwait(false);
-            return;
-        }
-
-        var get = request.ReadGet();
-        switch (await AskAsync(http, get, get.Timeout).ConfigureAwait(false))
+        switch (reply)
         {
             case Found found:
-                await FoundResponse.SendAsync(http, get, found).ConfigureAwait(false);
-                break;
+                return FoundResponse.SendAsync(http, (Get)message, found);
             case NotFound notFound:
                 Describe(http, notFound.Context, "", "", notFound.Replicas);
-                var message = $"The key has no value. {request.PlusNote}".TrimEnd();
-                await JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", message)).ConfigureAwait(false);
-                break;
-            case RequestFailure failure:
-                await FailAsync(http, failure).ConfigureAwait(false);
-                break;
+                var text = $"The key has no value. {request.PlusNote}".TrimEnd();
+                return JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
+            case WriteDone done:
+                Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
+                if (done.Warning.Length + request.PlusNote.Length > 0)
+                    http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
+                if (done.UnseenReplaced > 0)
+                    http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
+                http.Response.StatusCode = StatusCodes.Status204NoContent;
+                return Task.CompletedTask;
+            default:
+                return FailAsync(http, (RequestFailure)reply);
         }
     }
 
     /// <summary>Sends a request to the node's router, and returns the reply.</summary>
-    internal static async Task<ClientReply> AskAsync(HttpContext http, IProtocolMessage request, TimeSpan? timeout)
+    internal static Task<ClientReply> AskAsync(HttpContext http, IProtocolMessage request, TimeSpan? timeout)
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        return await node.Traffic.Router.AskAsync(request, timeout ?? node.Context.Settings.RequestTimeout).ConfigureAwait(false);
+        return node.Traffic.Router.AskAsync(request, timeout ?? node.Context.Settings.RequestTimeout, resumeOn: EventLoop.Current);
     }
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>

@@ -43,6 +43,28 @@ public sealed class RouterHandleTests : TestKit
     }
 
     [Fact]
+    public async Task Requests_of_one_loop_iteration_should_reach_the_router_as_one_message()
+    {
+        using var loop = new EventLoop("test");
+        var router = CreateTestProbe();
+        _handle.Use(router);
+        Task<ClientReply>[] replies = [];
+        loop.Post(_ => replies = [_handle.AskAsync(new Get("a"), Eventually.Limit, loop), _handle.AskAsync(new Put("b", "v"), Eventually.Limit, loop)], this);
+        var calls = await router.ExpectMsgAsync<HttpCalls>(Eventually.Limit);
+        Assert.Equal([typeof(Get), typeof(Put)], calls.Items.Select(item => item.Request.GetType()));
+
+        loop.Post(
+            _ =>
+            {
+                calls.Items[1].Call.Tell(new Written(default, "", "[n1,1]"), router);
+                calls.Items[0].Call.Tell(new NotFound(default), router);
+            },
+            this);
+        Assert.IsType<NotFound>(await Eventually.CompletesAsync(replies[0], "the reply to the read"));
+        Assert.IsType<Written>(await Eventually.CompletesAsync(replies[1], "the reply to the write"));
+    }
+
+    [Fact]
     public async Task Withdrawal_should_wait_for_in_flight_requests()
     {
         var router = CreateTestProbe();

@@ -21,6 +21,7 @@ internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Req
 /// <remarks>
 /// <code>
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
+/// HttpCalls                from an HTTP loop     -> ClientReply to each call
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
 /// RouterRequest            from HTTP or a lane   -> WorkResponse(ClientReply) to its sender
@@ -73,6 +74,10 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
+        Receive<HttpCalls>(calls =>
+        {
+            foreach (var (request, call) in calls.Items) _router.Accept(request, new Client(call, null), request.Timeout);
+        });
         Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
         Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
         Receive<WorkResponse>(OnResponse);

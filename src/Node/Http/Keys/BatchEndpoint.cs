@@ -47,7 +47,7 @@ internal static class BatchEndpoint
         const int limit = BatchFormat.MaximumRequestBytes;
         if (request.ContentType != BatchFormat.ContentType)
             throw new BadHttpInput($"This route requires the content type {BatchFormat.ContentType}. For JSON, use /kv:get or /kv:put.");
-        var body = await RequestBody.ReadAsync(request, limit, bytes => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
+        var body = await RequestBody.ReadAsync(request, limit, (bytes, most) => new RequestTooLarge(bytes, most)).ConfigureAwait(false);
         try
         {
             return BatchFormat.Decode(body);

@@ -9,7 +9,7 @@ internal static class FoundResponse
 {
     private const string BytesType = "application/octet-stream";
 
-    public static async Task SendAsync(HttpContext http, Get get, Found found)
+    public static Task SendAsync(HttpContext http, Get get, Found found)
     {
         var only = found.Versions is [var single] ? single : null;
         var isRaw = only is not null && WantsBytes(http.Request, only.ContentType);
@@ -24,22 +24,20 @@ internal static class FoundResponse
             http.Response.Headers["X-AkkaKv-Ttl"] = RowJson.SecondsOf(only).ToString(CultureInfo.InvariantCulture);
         }
 
-        if (http.Request.Headers.IfNoneMatch.Any(tags => tags?.Trim() == "*" || tags?.Contains(tag, StringComparison.Ordinal) == true))
+        if (IsCurrent(http.Request, tag))
         {
             http.Response.StatusCode = StatusCodes.Status304NotModified;
-            return;
+            return Task.CompletedTask;
         }
 
         if (isRaw)
         {
             http.Response.ContentType = ContentTypeOf(only!.ContentType);
-            await ResponseBody.SendAsync(http, only.Value).ConfigureAwait(false);
-            return;
+            return ResponseBody.SendAsync(http, only.Value);
         }
 
         var status = only is null ? StatusCodes.Status300MultipleChoices : StatusCodes.Status200OK;
-        var body = RowJson.Object(json => RowJson.Row(json, get.Key, found, withContentType: false));
-        await HttpDoor.JsonAsync(http, status, body).ConfigureAwait(false);
+        return HttpDoor.JsonAsync(http, status, RowJson.Object(json => RowJson.Row(json, get.Key, found, withContentType: false)));
     }
 
     /// <summary>
@@ -49,10 +47,25 @@ internal static class FoundResponse
     internal static string ContentTypeOf(string stored) =>
         stored.Length > 0 && ContentTypeLimits.IsCarriedByHttp(stored) ? stored : BytesType;
 
+    /// <summary>True if <c>If-None-Match</c> says that the client already has this representation.</summary>
+    private static bool IsCurrent(HttpRequest request, string tag)
+    {
+        foreach (var tags in request.Headers.IfNoneMatch)
+        {
+            if (tags?.Trim() == "*" || tags?.Contains(tag, StringComparison.Ordinal) == true) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>True if <c>Accept</c> ranks the value's content type or <c>application/octet-stream</c> above JSON.</summary>
     private static bool WantsBytes(HttpRequest request, string contentType)
     {
-        if (!MediaTypeHeaderValue.TryParseList(request.Headers.Accept, out var accepted)) return false;
+        // The common values need no parsing.
+        var header = request.Headers.Accept;
+        if (header is [] or ["*/*" or "application/json"]) return false;
+        if (header is [BytesType]) return true;
+        if (!MediaTypeHeaderValue.TryParseList(header, out var accepted)) return false;
         var own = MediaTypeHeaderValue.TryParse(contentType, out var parsed) ? parsed.MediaType.Value : null;
         foreach (var type in accepted.OrderByDescending(type => type.Quality ?? 1))
         {

@@ -47,7 +47,7 @@ internal sealed class KvRequest
             : HttpMethods.IsDelete(http.Method) ? DeleteParameters
             : Key is null ? ListParameters
             : GetParameters;
-        if (_target.Parameters.FirstOrDefault(name => !known.Contains(name)) is { } unknown)
+        if (_target.FirstParameterNotIn(known) is { } unknown)
             throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
         if (_target.PathKey is not null && _target.BytesOf("key") is not null)
             throw new BadHttpInput("The key is given both in the path and in the query.");
@@ -82,12 +82,13 @@ internal sealed class KvRequest
     }
 
     /// <summary>Reads a put. Its value is the body or the parameter <c>value</c>.</summary>
-    public async Task<Put> ReadPutAsync(int valueBytesLimit)
+    public async ValueTask<Put> ReadPutAsync()
     {
+        var valueBytesLimit = _http.HttpContext.RequestServices.GetRequiredService<NodeSettings>().ValueBytesLimit;
         var inQuery = _target.BytesOf("value");
         if (_http.Headers.ContentRange.Count > 0)
             throw new BadHttpInput("Content-Range is not supported: a PUT replaces the whole value. Send the request without it.");
-        var body = await RequestBody.ReadAsync(_http, valueBytesLimit, bytes => new ValueTooLarge(bytes, valueBytesLimit))
+        var body = await RequestBody.ReadAsync(_http, valueBytesLimit, static (bytes, limit) => new ValueTooLarge(bytes, limit))
             .ConfigureAwait(false);
         if (inQuery is not null && body.Length > 0) throw new BadHttpInput("The value is given both in the body and in the query.");
         return new Put(RequiredKey(), inQuery ?? body)
@@ -264,8 +265,10 @@ internal sealed class KvRequest
 
     private WriteCondition Condition()
     {
+        var version = _target.TextOf("version");
+        if (version is null && _http.Headers.IfMatch.Count + _http.Headers.IfNoneMatch.Count == 0) return default;
         var conditions = new List<WriteCondition>();
-        if (_target.TextOf("version") is { } version) conditions.Add(new WriteCondition(WriteConditionKind.VersionIs, version));
+        if (version is not null) conditions.Add(new WriteCondition(WriteConditionKind.VersionIs, version));
         if (_http.Headers.IfMatch.Count > 1 || _http.Headers.IfNoneMatch.Count > 1)
             throw new BadHttpInput("A write can have only one condition, but If-Match or If-None-Match is given twice.");
         if (_http.Headers.IfMatch is [{ } match])

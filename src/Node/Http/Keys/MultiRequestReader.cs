@@ -136,7 +136,7 @@ internal sealed class MultiRequestReader
 
     private async Task<JsonDocument> ParseAsync()
     {
-        var body = await RequestBody.ReadAsync(_http, BodyLimit, bytes => new RequestTooLarge(bytes, BodyLimit)).ConfigureAwait(false);
+        var body = await RequestBody.ReadAsync(_http, BodyLimit, (bytes, limit) => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
         try
         {
             return JsonDocument.Parse(body, new JsonDocumentOptions { AllowDuplicateProperties = false });
@@ -162,7 +162,7 @@ internal sealed class MultiRequestReader
     private Consistency Level(string name, string[] known)
     {
         if (_target.PathKey is not null) throw new BadHttpInput("The keys belong in the body, not in the path.");
-        if (_target.Parameters.FirstOrDefault(parameter => !known.Contains(parameter)) is { } unknown)
+        if (_target.FirstParameterNotIn(known) is { } unknown)
             throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
         return _target.TextOf(name) is not { } text ? Consistency.Default
             : Consistency.TryParse(text, out var level) ? level

@@ -11,12 +11,15 @@ internal static class RequestBody
     /// <summary>Reads the whole body.</summary>
     /// <param name="request">The request.</param>
     /// <param name="limit">The maximum body size in bytes.</param>
-    /// <param name="tooLarge">Creates the failure for an oversized body from the number of bytes received or announced.</param>
+    /// <param name="tooLarge">Creates the failure for an oversized body from the bytes received or announced, and the limit.</param>
     /// <exception cref="BadHttpInput">The body is compressed or too large, or the node is overloaded.</exception>
-    public static async Task<byte[]> ReadAsync(HttpRequest request, int limit, Func<long, RequestFailure> tooLarge)
+    public static async ValueTask<byte[]> ReadAsync(HttpRequest request, int limit, Func<long, int, RequestFailure> tooLarge)
     {
         if (UnsupportedContentEncoding.Of(request) is { } encoded) throw new BadHttpInput(encoded);
-        if (request.ContentLength > limit) throw new BadHttpInput(tooLarge(request.ContentLength.Value));
+        if (request.ContentLength > limit) throw new BadHttpInput(tooLarge(request.ContentLength.Value, limit));
+        // Admission control does not count small bodies.
+        if (request.ContentLength is < Admission.LargeBytes and var small)
+            return await ReadAnnouncedAsync(request, (int)small, null).ConfigureAwait(false);
         var reservation = new Reservation(request.HttpContext.RequestServices.GetRequiredService<NodeParts>());
         request.HttpContext.Response.RegisterForDispose(reservation);
         var body = request.ContentLength is { } announced
@@ -27,24 +30,24 @@ internal static class RequestBody
     }
 
     /// <summary>Reads a body of known length. The server delivers exactly as many bytes as <c>Content-Length</c> announces.</summary>
-    private static async Task<byte[]> ReadAnnouncedAsync(HttpRequest request, int bytes, Reservation reservation)
+    private static async ValueTask<byte[]> ReadAnnouncedAsync(HttpRequest request, int bytes, Reservation? reservation)
     {
         if (bytes == 0) return [];
-        reservation.Take(bytes);
+        reservation?.Take(bytes);
         var body = new byte[bytes];
         await request.Body.ReadExactlyAsync(body, request.HttpContext.RequestAborted).ConfigureAwait(false);
         return body;
     }
 
     private static async Task<byte[]> ReadToEndAsync(
-        HttpRequest request, int limit, Func<long, RequestFailure> tooLarge, Reservation reservation)
+        HttpRequest request, int limit, Func<long, int, RequestFailure> tooLarge, Reservation reservation)
     {
         using var body = new MemoryStream();
         var buffer = new byte[Admission.LargeBytes];
         int read;
         while ((read = await request.Body.ReadAsync(buffer, request.HttpContext.RequestAborted).ConfigureAwait(false)) > 0)
         {
-            if (body.Length + read > limit) throw new BadHttpInput(tooLarge(body.Length + read));
+            if (body.Length + read > limit) throw new BadHttpInput(tooLarge(body.Length + read, limit));
             body.Write(buffer, 0, read);
             if (body.Length >= reservation.Bytes + Admission.LargeBytes) reservation.Take(body.Length - reservation.Bytes);
         }

@@ -34,9 +34,9 @@ internal sealed class RequestTarget
     public static bool TryParse(string raw, string prefix, [NotNullWhen(true)] out RequestTarget? target, out string error)
     {
         target = null;
-        var path = PathOf(raw);
-        var question = path.IndexOf('?', StringComparison.Ordinal);
-        var query = question < 0 ? "" : path[(question + 1)..];
+        var path = PathOf(raw).AsSpan();
+        var question = path.IndexOf('?');
+        var query = question < 0 ? [] : path[(question + 1)..];
         if (question >= 0) path = path[..question];
 
         // Routing matched the decoded, normalized path. The prefix is removed from the raw path, so it must appear there literally.
@@ -46,7 +46,7 @@ internal sealed class RequestTarget
             return false;
         }
 
-        var parsed = new RequestTarget { HasPlus = query.Contains('+', StringComparison.Ordinal) };
+        var parsed = new RequestTarget { HasPlus = query.Contains('+') };
         if (path.Length > prefix.Length + 1)
         {
             if (Decoded(path[(prefix.Length + 1)..]) is not { } key)
@@ -58,11 +58,13 @@ internal sealed class RequestTarget
             parsed.PathKey = key;
         }
 
-        foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var range in query.Split('&'))
         {
-            var equals = pair.IndexOf('=', StringComparison.Ordinal);
-            var name = equals < 0 ? pair : pair[..equals];
-            if (Decoded(equals < 0 ? "" : pair[(equals + 1)..]) is not { } value)
+            var pair = query[range];
+            if (pair.IsEmpty) continue;
+            var equals = pair.IndexOf('=');
+            var name = (equals < 0 ? pair : pair[..equals]).ToString();
+            if (Decoded(equals < 0 ? [] : pair[(equals + 1)..]) is not { } value)
             {
                 error = $"The parameter '{name}' contains a '%' that is not followed by two hex digits.";
                 return false;
@@ -80,8 +82,19 @@ internal sealed class RequestTarget
         return true;
     }
 
+    /// <summary>The name of the first unknown parameter; null if all are known.</summary>
+    public string? FirstParameterNotIn(ReadOnlySpan<string> known)
+    {
+        foreach (var (name, _) in _query)
+        {
+            if (!known.Contains(name)) return name;
+        }
+
+        return null;
+    }
+
     /// <summary>The decoded value of a parameter; null if it is absent.</summary>
-    public byte[]? BytesOf(string parameter) => _query.GetValueOrDefault(parameter);
+    public byte[]? BytesOf(string parameter) => _query.TryGetValue(parameter, out var bytes) ? bytes : null;
 
     /// <summary>The value of a parameter as text; null if it is absent.</summary>
     public string? TextOf(string parameter) => _query.TryGetValue(parameter, out var bytes) ? Encoding.UTF8.GetString(bytes) : null;
@@ -94,9 +107,11 @@ internal sealed class RequestTarget
         return slash < 0 ? "/" : raw[slash..];
     }
 
-    private static byte[]? Decoded(string text)
+    private static byte[]? Decoded(ReadOnlySpan<char> text)
     {
-        var bytes = Encoding.UTF8.GetBytes(text);
+        var bytes = new byte[Encoding.UTF8.GetByteCount(text)];
+        Encoding.UTF8.GetBytes(text, bytes);
+        if (!text.Contains('%')) return bytes;
         var length = 0;
         for (var at = 0; at < bytes.Length; at++)
         {

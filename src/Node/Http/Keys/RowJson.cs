@@ -9,19 +9,27 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class RowJson
 {
+    /// <summary>A thread keeps its buffer for the next object only up to this size.</summary>
+    private const int KeptBufferBytes = 16 * 1024;
+
+    /// <summary>This thread's writer and its buffer; null while they are in use.</summary>
+    [ThreadStatic]
+    private static (Utf8JsonWriter, ArrayBufferWriter<byte>)? _spare;
 
     /// <summary>Returns a JSON object whose properties are written by the callback.</summary>
     public static byte[] Object(Action<Utf8JsonWriter> content)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, ApiJson.WriterOptions))
-        {
-            writer.WriteStartObject();
-            content(writer);
-            writer.WriteEndObject();
-        }
-
-        return buffer.WrittenSpan.ToArray();
+        var (writer, buffer) = _spare ?? NewWriter();
+        _spare = null;
+        writer.WriteStartObject();
+        content(writer);
+        writer.WriteEndObject();
+        writer.Flush();
+        var json = buffer.WrittenSpan.ToArray();
+        writer.Reset();
+        buffer.ResetWrittenCount();
+        if (buffer.Capacity <= KeptBufferBytes) _spare = (writer, buffer);
+        return json;
     }
 
     /// <summary>Writes a key with its value, or with its siblings.</summary>
@@ -47,6 +55,12 @@ internal static class RowJson
 
     /// <summary>The remaining TTL of a value in seconds, with millisecond precision.</summary>
     public static decimal SecondsOf(VersionedValue version) => (decimal)(version.TimeToLive?.TotalMilliseconds ?? 0) / 1000;
+
+    private static (Utf8JsonWriter, ArrayBufferWriter<byte>) NewWriter()
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        return (new Utf8JsonWriter(buffer, ApiJson.WriterOptions), buffer);
+    }
 
     private static void Version(Utf8JsonWriter json, VersionedValue version, bool withContentType, bool withValues)
     {

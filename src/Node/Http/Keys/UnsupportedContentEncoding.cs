@@ -20,6 +20,7 @@ internal sealed record UnsupportedContentEncoding(string Coding) : RequestFailur
     public static UnsupportedContentEncoding? Of(HttpRequest request)
     {
         var codings = request.Headers.ContentEncoding;
+        if (codings.Count == 0) return null;
         return codings.SelectMany(line => (line ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             .Any(coding => !coding.Equals(None, StringComparison.OrdinalIgnoreCase))
             ? new UnsupportedContentEncoding(codings.ToString())

@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AkkaKv.Node;
 
@@ -55,9 +54,9 @@ internal sealed class ConnectionLimiter(int limit, Func<Descriptors> descriptors
 /// <param name="Reason">A clause whose subject is the node, such as "it has reached its limit".</param>
 internal sealed record RefusedConnection(string Reason);
 
-/// <summary>Wraps Kestrel's socket transport to check a <see cref="ConnectionLimiter"/> before any other work on a connection.</summary>
-internal sealed class BoundedTransport(SocketTransportFactory sockets, ConnectionLimiter bound, ILoggerFactory loggers)
-    : IConnectionListenerFactory, IConnectionListenerFactorySelector
+/// <summary>Wraps a Kestrel transport to check a <see cref="ConnectionLimiter"/> before any other work on a connection.</summary>
+internal sealed class BoundedTransport(IConnectionListenerFactory sockets, ConnectionLimiter bound, ILoggerFactory loggers)
+    : IConnectionListenerFactory
 {
     /// <summary>Rejections are logged at most once per interval.</summary>
     private const long LogIntervalMilliseconds = 10_000;
@@ -67,9 +66,6 @@ internal sealed class BoundedTransport(SocketTransportFactory sockets, Connectio
 
     private readonly ILogger _log = loggers.CreateLogger<BoundedTransport>();
     private long _loggedAt = long.MinValue / 2;
-
-    /// <inheritdoc/>
-    public bool CanBind(EndPoint endpoint) => sockets.CanBind(endpoint);
 
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>

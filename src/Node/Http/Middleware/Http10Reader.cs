@@ -100,6 +100,4 @@ internal sealed class Http10Reader(PipeReader inner) : PipeReader
 
         return null;
     }
-
-    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

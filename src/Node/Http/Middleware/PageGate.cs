@@ -31,10 +31,13 @@ internal static class PageGate
     {
         if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route) return;
         if (route.RoutePattern.RawText?.StartsWith(Open, StringComparison.OrdinalIgnoreCase) == true) return;
-        route.RequestDelegate = http => RejectionOf(http) is { } rejection
-            ? HttpDoor.JsonAsync(http, rejection.Status, ApiJson.Error(rejection.Error, rejection.Message))
-            : inner(http);
+        route.RequestDelegate = http => Reject(http) ?? inner(http);
     });
+
+    /// <summary>Sends an error response if the request is not allowed. Returns null if it is.</summary>
+    public static Task? Reject(HttpContext http) => RejectionOf(http) is { } rejection
+        ? HttpDoor.JsonAsync(http, rejection.Status, ApiJson.Error(rejection.Error, rejection.Message))
+        : null;
 
     /// <summary>Adds headers that stop a browser from sniffing a stored value's content type or running it in this node's origin.</summary>
     public static void SandboxValue(HttpResponse response)
@@ -49,7 +52,7 @@ internal static class PageGate
         var request = http.Request;
         var isChange = !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method);
         var isGuarded = IsLoopback(http.Connection.RemoteIpAddress) || (isChange && request.Headers.Origin.Count > 0);
-        if (isGuarded && request.Host.HasValue && !IsOwnName(request.Host.Host, settings) && !IsUpstreamName(request))
+        if (isGuarded && request.Host is { HasValue: true } host && !IsOwnName(host.Host, settings) && !IsUpstreamName(request))
         {
             return (StatusCodes.Status421MisdirectedRequest, "UnknownHost",
                 $"'{request.Host.Host}' is not a known host name for this node. To prevent DNS rebinding, local callers and web pages "
@@ -78,7 +81,7 @@ internal static class PageGate
     private static bool IsOwnName(string host, NodeSettings settings)
     {
         var name = host.TrimEnd('.');
-        return IPAddress.TryParse(name, out _) || IsSame(name, "localhost")
+        return IPAddress.IsValid(name) || IsSame(name, "localhost")
             || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
             || settings.OwnNames.Contains(name) || settings.HttpHosts.Contains(name);
     }

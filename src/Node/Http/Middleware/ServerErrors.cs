@@ -22,7 +22,7 @@ internal static class ServerErrors
         catch (Exception error) when (IsAwaited(http))
         {
             http.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(ServerErrors))
-                .LogError(error, "A request failed: {Route}", http.GetEndpoint()?.DisplayName);
+                .LogError(error, "A request failed: {Route}", http.GetEndpoint()?.DisplayName ?? $"{http.Request.Method} /kv");
             await ReplaceAsync(
                 http, StatusCodes.Status500InternalServerError, "InternalError",
                 "Internal error; see the node's log for details. A write may have taken effect, so read the key or retry on another node.")

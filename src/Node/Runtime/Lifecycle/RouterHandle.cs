@@ -13,7 +13,6 @@ internal sealed class RouterHandle
     private readonly ReadLimiter _reads;
     private volatile Tenure _tenure = new();
     private volatile bool _isClosed;
-    private int _inFlight;
 
     /// <param name="grace">Added to a request's timeout before it is abandoned. A running router always replies sooner.</param>
     /// <param name="reads">Limits concurrent reads from HTTP clients.</param>
@@ -27,8 +26,7 @@ internal sealed class RouterHandle
     {
         public TaskCompletionSource<IActorRef> Router { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>Canceled when the router will no longer reply.</summary>
-        public CancellationTokenSource End { get; } = new();
+        public PendingCalls Calls { get; } = new();
     }
 
     /// <summary>Sends new and waiting requests to this router.</summary>
@@ -44,9 +42,9 @@ internal sealed class RouterHandle
         last.Router.TrySetCanceled();
         var until = Environment.TickCount64 + (long)gracePeriod.TotalMilliseconds;
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (Volatile.Read(ref _inFlight) > 0 && Environment.TickCount64 < until)
+        while (!last.Calls.IsEmpty && Environment.TickCount64 < until)
             await poll.WaitForNextTickAsync().ConfigureAwait(false);
-        await last.End.CancelAsync().ConfigureAwait(false);
+        last.Calls.Close();
     }
 
     /// <summary>
@@ -62,17 +60,41 @@ internal sealed class RouterHandle
     /// <summary>
     /// Sends a request to the router. If the router stops before it replies to a read, the read is retried on the next one.
     /// </summary>
-    public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout)
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">The request's timeout.</param>
+    /// <param name="resumeOn">The calling HTTP loop, if the caller may continue on it; null to continue on the thread pool.</param>
+    public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null)
     {
-        if (IsWrite(request)) return await AskAsync(request, timeout, null).ConfigureAwait(false);
-        if (!await _reads.TryEnterAsync(timeout).ConfigureAwait(false)) return new Overloaded(TimeSpan.FromSeconds(1));
+        var reads = IsWrite(request) ? null : _reads;
+        if (reads is not null && !await reads.TryEnterAsync(timeout).ConfigureAwait(false)) return new Overloaded(TimeSpan.FromSeconds(1));
         try
         {
-            return await AskAsync(request, timeout, _reads).ConfigureAwait(false);
+            var deadline = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;
+            while (true)
+            {
+                if (_isClosed) return new NotReady("it is stopping");
+                var tenure = _tenure;
+                if (!tenure.Router.Task.IsCompletedSuccessfully)
+                {
+                    if (await WaitAsync(tenure, deadline).ConfigureAwait(false)) continue;
+                    return new NotReady("its actor system is restarting");
+                }
+
+                var router = await tenure.Router.Task.ConfigureAwait(false);
+                var call = new HttpCall(router.Path, reads, resumeOn);
+                if (tenure.Calls.TryAdd(call, deadline) is not { } entry) continue;
+                if (resumeOn is { IsHere: true } && request is ClientRequest single) HttpCalls.Add(resumeOn, router, single, call);
+                else router.Tell(request, call);
+                var reply = await call.Reply.ConfigureAwait(false);
+                tenure.Calls.Remove(entry);
+                if (reply is not null) return reply;
+                if (IsWrite(request)) return new RequestTimeout(0, 0);
+                if (!tenure.Calls.IsClosed) return new NotReady("its router did not respond");
+            }
         }
         finally
         {
-            _reads.Leave();
+            reads?.Leave();
         }
     }
 
@@ -82,48 +104,11 @@ internal sealed class RouterHandle
     /// </summary>
     private static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
 
-    private async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, ReadLimiter? reads)
+    /// <summary>Waits until a tenure has its router or is withdrawn. Returns false at the deadline.</summary>
+    private static async Task<bool> WaitAsync(Tenure tenure, long deadline)
     {
-        var until = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;
-        while (true)
-        {
-            if (_isClosed) return new NotReady("it is stopping");
-            var tenure = _tenure;
-            IActorRef router;
-            try
-            {
-                router = await tenure.Router.Task.WaitAsync(Left()).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                continue;
-            }
-            catch (TimeoutException)
-            {
-                return new NotReady("its actor system is restarting");
-            }
-
-            Interlocked.Increment(ref _inFlight);
-            try
-            {
-                var call = new HttpCall(router.Path, reads);
-                router.Tell(request, call);
-                return await call.Reply.WaitAsync(Left(), tenure.End.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (tenure.End.IsCancellationRequested)
-            {
-                if (IsWrite(request)) return new RequestTimeout(0, 0);
-            }
-            catch (TimeoutException)
-            {
-                return IsWrite(request) ? new RequestTimeout(0, 0) : new NotReady("its router did not respond");
-            }
-            finally
-            {
-                Interlocked.Decrement(ref _inFlight);
-            }
-        }
-
-        TimeSpan Left() => TimeSpan.FromMilliseconds(Math.Max(1, until - Environment.TickCount64));
+        Task wait = tenure.Router.Task.WaitAsync(TimeSpan.FromMilliseconds(Math.Max(1, deadline - Environment.TickCount64)));
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !wait.IsFaulted;
     }
 }

@@ -48,11 +48,12 @@ internal sealed class ReadLimiter
         }
     }
 
-    /// <summary>Updates the estimate with a response's size.</summary>
-    public void RecordResponse(ClientReply response)
+    /// <summary>Updates the estimate with a response's size, and returns that size in bytes.</summary>
+    public long RecordResponse(ClientReply response)
     {
         var bytes = BytesOf(response);
         lock (_gate) _estimate += bytes > _estimate ? (bytes - _estimate + 1) / 2 : (bytes - _estimate) / 16;
+        return bytes;
     }
 
     /// <summary>Ends a read and admits waiting ones.</summary>
