@@ -86,7 +86,7 @@ public sealed class LivenessActorTests
         {
             var dispatcher = await DispatcherAsync(path);
             Assert.NotEqual("akkakv.dispatchers.loop", dispatcher);
-            Assert.Equal("fork-join-executor", system.Settings.Config.GetString($"{dispatcher}.executor"));
+            Assert.Equal(typeof(DedicatedExecutorConfigurator), Type.GetType(system.Settings.Config.GetString($"{dispatcher}.executor")));
         }
 
         async Task<string?> DispatcherAsync(string path)

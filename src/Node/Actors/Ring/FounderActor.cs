@@ -72,7 +72,12 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
     private void OnStep()
     {
         // A node that belongs to a cluster but has no ring has lost the file. It gets the ring from the other nodes.
-        if (_node.Ring is not null || _isFounded || _disk.Directory.ClusterId is not null) return;
+        if (_node.Ring is not null || _isFounded || _disk.Directory.ClusterId is not null)
+        {
+            Timers.Cancel(nameof(Step));
+            return;
+        }
+
         foreach (var member in _cluster.State.Members)
             Context.ActorSelection(new RootActorPath(member.Address) + RingKeeperActor.Path).Tell(new RingQuery(_life.Card()));
         _proposal.Step(Now);

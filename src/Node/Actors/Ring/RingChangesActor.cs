@@ -102,7 +102,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         Akka.Actor.Props.Create(() => new RingChangesActor(node, disk, peers, moves, repairs));
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
+    protected override void PreStart() => StartSteps();
 
     /// <inheritdoc/>
     protected override void PostStop()
@@ -120,7 +120,14 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
         var timeout = ChangeTimeout + (_node.Ring is { } ring ? ExtraTimeFor(ring) : TimeSpan.Zero);
         _waiting.Enqueue((proposal, Now + (long)timeout.TotalMilliseconds));
+        StartSteps();
         if (_waiting.Count == 1) Begin();
+    }
+
+    /// <summary>Starts the timer. It stops itself once no change is queued and the ring is settled.</summary>
+    private void StartSteps()
+    {
+        if (!Timers.IsTimerActive(nameof(Step))) Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
     }
 
     /// <summary>Starts an attempt for the first queued change that is valid and still needed, and completes the ones before it.</summary>
@@ -209,6 +216,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private void OnRing(Ring ring)
     {
+        StartSteps();
         _reports.Use(ring.Document);
         _lacksReplicas = !RingCopies.IsComplete(ring.Document) || RingCopies.Lowered(ring.Document) is not null;
         if (_attempt is null || ring.Epoch < _attempt.Epoch) return;
@@ -234,7 +242,13 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     {
         if (_attempt is not null && Now >= _attemptEnds) Begin();
         else if (_attempt is null && _waiting.Count > 0) Begin();
-        if (_node.Ring is not { } ring || (!_lacksReplicas && !IsUnsettled(ring.Document)) || !LeadsMoves(ring)) return;
+        if (_node.Ring is not { } ring || (!_lacksReplicas && !IsUnsettled(ring.Document)))
+        {
+            if (_attempt is null && _waiting.Count == 0) Timers.Cancel(nameof(Step));
+            return;
+        }
+
+        if (!LeadsMoves(ring)) return;
         _reports.Take(OwnReport(), Now);
         foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
             Context.ActorSelection(new RootActorPath(AddressOf(member)) + Path).Tell(new MoveReportQuery(ring.Epoch));
