@@ -49,10 +49,11 @@ internal sealed class HeartbeatSchedule(ReplicaId self, LivenessSettings setting
         while (predecessor > successor && _circle[predecessor].Evidence.IsSuspected) predecessor--;
         bool IsNeighbor(int index) => index <= successor || index >= predecessor;
 
-        var hasNews = false;
+        var (hasNews, hasSuspicions) = (false, false);
         for (var index = 0; index < _circle.Length; index++)
         {
             var (replica, evidence) = _circle[index];
+            hasSuspicions |= evidence.IsSuspected || evidence.SuspectsThisNode;
             if (evidence.IsSuspected) hasNews |= IsNeighbor(index) && _announced.Add(replica);
             else if (_announced.Count > 0) _announced.Remove(replica);
         }
@@ -65,7 +66,9 @@ internal sealed class HeartbeatSchedule(ReplicaId self, LivenessSettings setting
         for (var index = 0; index < _circle.Length; index++)
         {
             var (replica, evidence) = _circle[index];
-            evidence.Monitor.Tick(isFullMesh || IsNeighbor(index) || evidence.NeedsWatching, evidence.RespondedAt, now);
+            var isWatched = isFullMesh || IsNeighbor(index) || evidence.NeedsWatching;
+            // Only heartbeats carry suspicions and their refutations.
+            evidence.Monitor.Tick(isWatched, mayUseLane: !hasSuspicions && !evidence.NeedsWatching, evidence.RespondedAt, now);
             if (evidence.Monitor.IsHeartbeatDue) recipients.Add(replica);
         }
 

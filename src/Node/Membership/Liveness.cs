@@ -164,6 +164,7 @@ internal sealed class Liveness
             if (!_peers.TryGetValue(peer, out var evidence)) return;
             evidence.Heard(now);
             evidence.Responded(now);
+            evidence.Monitor.Acknowledged(now);
         }
     }
 
@@ -228,8 +229,8 @@ internal sealed class Liveness
     }
 
     /// <summary>Handles a member's heartbeat.</summary>
-    /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds. Null if this heartbeat is the first from
-    /// its process, is ignored, or was not expected at a regular interval.</returns>
+    /// <returns>The time since the previous heartbeat in excess of the interval, in milliseconds; for a reply from a member that is watched
+    /// through its lane, the round-trip time. Null for a process's first heartbeat, and for ignored or unexpected ones.</returns>
     public long? OnHeartbeat(SignOfLife heartbeat, long now)
     {
         lock (_gate)
@@ -238,7 +239,8 @@ internal sealed class Liveness
             var (before, known) = (evidence.HeartbeatAt, evidence.Known);
             if (!evidence.OnHeartbeat(heartbeat, now)) return null;
             RecordSuspicions(heartbeat, evidence, now);
-            var isRegular = before >= evidence.Monitor.WatchedSince && heartbeat.Incarnation.Starts == known.Starts;
+            if (heartbeat.IsReply && evidence.Monitor.IsWatchedByLane) return Math.Max(0, now - heartbeat.Echo);
+            var isRegular = before >= evidence.Monitor.RegularSince && heartbeat.Incarnation.Starts == known.Starts;
             return isRegular ? Math.Max(0, now - before!.Value - _settings.Interval) : null;
         }
     }

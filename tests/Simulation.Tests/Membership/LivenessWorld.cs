@@ -37,6 +37,9 @@ internal sealed class LivenessWorld
     /// <summary>False if a lane does not notice a cut, as when it is idle. Only a killed process then closes lanes.</summary>
     public bool CutsCloseLanes { get; init; } = true;
 
+    /// <summary>True while open lanes send heartbeats to monitored members. False is the same as stalled event loops.</summary>
+    public bool LanesSendHeartbeats { get; set; }
+
     public Chance Chance { get; }
 
     public int Nodes => _hosts.Count;
@@ -135,8 +138,10 @@ internal sealed class LivenessWorld
         foreach (var other in _hosts)
         {
             if (other == host) continue;
-            host.Liveness.Lane(IdOf(other.Place), IsLaneOpen(host, other), Now, supportsGossip: !other.IsReleased);
-            if (_links[host.Place, other.Place].IsBusy) After(Chance.Between(1, 20), () => SendFrame(host, other));
+            var isOpen = IsLaneOpen(host, other);
+            host.Liveness.Lane(IdOf(other.Place), isOpen, Now, supportsGossip: !other.IsReleased);
+            var sendsHeartbeat = LanesSendHeartbeats && isOpen && host.Liveness.IsMonitored(IdOf(other.Place), Now);
+            if (sendsHeartbeat || _links[host.Place, other.Place].IsBusy) After(Chance.Between(1, 20), () => SendFrame(host, other));
         }
 
         foreach (var changed in host.Liveness.Tick(Now)) Changes.Add((Now, host.Place, PlaceOf(changed.Replica), changed.Kind));

@@ -44,6 +44,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     /// <summary>How often the hello is repeated on an open lane to report the stores' sync progress.</summary>
     private const long ProgressMilliseconds = 2_000;
 
+    /// <summary>How often a lane that may not become idle repeats a hello that has nothing new.</summary>
+    private const long UnchangedHelloMilliseconds = 10_000;
+
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
@@ -99,11 +102,11 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
 
     /// <summary>
-    /// True if heartbeats and hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
+    /// True if unchanged hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
     /// readings from idle peers may predate an adjustment of all clocks.
     /// </summary>
-    private bool MayIdle => _peer.SupportsGossip && !_peers.Liveness.IsMonitored(_peer.ReplicaId, Now)
-        && _disk.Identity is { IsConfirmed: true, IsVerified: true } && _node.Clocks.CanCheckExpiry;
+    private bool MaySkipHellos =>
+        _peer.SupportsGossip && _disk.Identity is { IsConfirmed: true, IsVerified: true } && _node.Clocks.CanCheckExpiry;
 
     /// <summary>Why this node keeps the lane closed on purpose; null if it does not.</summary>
     private string? DisabledReason => _peer.IsRemovedFrom(_node.Ring) ? "it was removed from the ring"
@@ -411,9 +414,10 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        var (now, mayIdle, activity) = (Now, MayIdle, _peer.Activity);
-        var hasNews = !mayIdle || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
-        if (hasNews && now - _helloSentAt >= ProgressMilliseconds) SendHello();
+        var (now, maySkipHellos, activity) = (Now, MaySkipHellos, _peer.Activity);
+        var mayIdle = maySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
+        var hasNews = !maySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
+        if ((hasNews || !mayIdle) && now - _helloSentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds)) SendHello();
         activity.Tick(mayIdle, now);
         SetAsleep(activity.IsIdle && !hasNews);
         var silent = activity.SilentFor(_peer.ReceivedAt, now);
