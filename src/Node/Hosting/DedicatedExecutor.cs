@@ -33,7 +33,7 @@ internal sealed class DedicatedExecutor : ExecutorService
 {
     private readonly Action<Exception> _onFailure;
 
-    /// <summary>Released once for each thread that is subtracted from <see cref="_sleepers"/>. Unlike the slim one, it never spins.</summary>
+    /// <summary>Released once for each thread subtracted from <see cref="_sleepers"/>. Unlike SemaphoreSlim, it never spins.</summary>
     private readonly Semaphore _wakeUps = new(0, int.MaxValue);
 
     /// <summary>Guards the following fields.</summary>
