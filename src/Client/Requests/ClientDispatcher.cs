@@ -11,8 +11,12 @@ namespace AkkaKv.Protocol;
 /// <para>A transient failure that had no effect is retried with backoff until the deadline, on another node if possible. Overload
 /// rejections are retried only as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late response to an earlier
 /// attempt is ignored.</para>
-/// <para>Only the loss of a link or an outage iterates over all requests. If regular work did, a client that falls behind
-/// would never catch up.</para>
+/// <para>When a node goes silent while others respond (<see cref="SilenceDetector{TNode}"/>), its requests are hedged: they are sent to the
+/// next node in the same way, and new requests avoid the node. The caller gets the hedge's response even if the first one arrives sooner,
+/// because a retry that is still in flight could overwrite the caller's next write. If the hedge is rejected, the request goes back to
+/// waiting for the silent node.</para>
+/// <para>Only a tick or the loss of a link iterates over all requests. If sending or receiving did, a client that falls behind would never
+/// catch up.</para>
 /// <para>Single-threaded code without a network: time and randomness are passed in, so that tests control them. Bounds:
 /// <see cref="ClientSettings.RequestsInFlight"/> requests are sent at a time; the caller bounds how many wait.</para>
 /// </remarks>
@@ -32,9 +36,15 @@ internal sealed class ClientDispatcher
     /// <summary>Requests in backoff, ordered by retry time.</summary>
     private readonly PriorityQueue<PendingRequest, long> _delayed = new();
 
-    /// <summary>Scheduled deadline checks. Holds numbers, not requests, so that completed requests can be garbage-collected.</summary>
-    private readonly PriorityQueue<ulong, long> _checks = new();
+    /// <summary>The requests that have a <see cref="PendingRequest.Hedged"/> attempt, by that attempt's number.</summary>
+    private readonly Dictionary<ulong, PendingRequest> _hedged = [];
+    private readonly SilenceDetector<LaneLink> _silence;
     private readonly RetryBudget _retries = new();
+    private readonly long _responseLimit;
+
+    /// <summary>No request reaches its deadline or its response limit before this time.</summary>
+    private long _nextCheckAt = long.MaxValue;
+    private long _endedCount;
     private int _inFlight;
     private ulong _lastNumber;
 
@@ -42,7 +52,10 @@ internal sealed class ClientDispatcher
     public ClientDispatcher(IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random)
     {
         (_settings, _port, _random) = (settings, port, random);
+        _responseLimit = (long)settings.AnswerLimit.TotalMilliseconds;
         Links = new ClusterLinks(contacts, settings, port, random, Requeue);
+        _silence = new SilenceDetector<LaneLink>(
+            (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
     }
 
     public ClusterLinks Links { get; }
@@ -62,6 +75,7 @@ internal sealed class ClientDispatcher
         }
 
         (request.IsTaken, request.TakenAt) = (true, Now);
+        _nextCheckAt = Math.Min(_nextCheckAt, request.Deadline);
         AssignNumber(request);
         _waiting.Enqueue(request);
     }
@@ -91,6 +105,7 @@ internal sealed class ClientDispatcher
     {
         if (Links.LaneOf(frame.Session) is not { } link || link.Inbox.Accept(frame, out var messages) is not { } ack) return;
         link.LastReceivedAt = Now;
+        _silence.Heard(link);
         if (frame.NeedsAck) _port.Send(link, ack);
         if (frame.RingEpoch > Links.RingEpoch) Links.QueryRing(link, Now);
         foreach (var item in messages) HandleResponse(link, item);
@@ -109,6 +124,8 @@ internal sealed class ClientDispatcher
         if (Links.LaneOf(ack.Session) is not { } link) return;
         link.LastReceivedAt = Now;
         link.Outbox.Acknowledge(ack.Session, ack.Through);
+        if (link.TryEndProbe(ack)) _silence.ProbeAnswered(link, link.LastReceivedAt);
+        else _silence.Heard(link);
     }
 
     /// <summary>An HTTP request has ended. Retries the requests of the batch that have no response.</summary>
@@ -123,7 +140,7 @@ internal sealed class ClientDispatcher
             {
                 case BatchResult.Failed failed:
                     (link.AvoidUntil, request.TransportError) = (now + AvoidMilliseconds, failed.Reason);
-                    if (failed.MayHaveExecuted) request.MayHaveTakenEffect();
+                    if (failed.MayHaveExecuted) Abandon(request);
                     RetryAt(request, now + BackOffOf(request));
                     break;
                 case BatchResult.TooLarge when batch.Count > 1:
@@ -145,11 +162,14 @@ internal sealed class ClientDispatcher
         while (_delayed.TryPeek(out _, out var time) && time <= now) _waiting.Enqueue(_delayed.Dequeue());
         if (_waiting.Count > 0 && Links.OutageReason is { } reason) FailFast(NotReady.Unreachable(reason), now);
         Links.Tick(now, hasWaitingRequests: _waiting.Count > 0);
-        while (_checks.TryPeek(out var number, out var time) && time <= now)
+        if (now >= _nextCheckAt) CheckDeadlines(now);
+        foreach (var link in Links.All)
         {
-            _checks.Dequeue();
-            if (_pending.TryGetValue(number, out var request)) CheckDeadline(request, now);
+            if (link is LaneLink { RequestsInFlight: > 0 } lane && _endedCount >= SilenceDetector<LaneLink>.WarmUpRequests)
+                _silence.Expect(lane);
         }
+
+        _silence.Tick(now);
     }
 
     /// <summary>Closes all lanes and fails all requests.</summary>
@@ -187,6 +207,7 @@ internal sealed class ClientDispatcher
         (link as HttpLink)?.AdaptWindow(reply);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
+        else if (_hedged.TryGetValue(item.Number, out request)) request.Hedged!.Reply = reply;
     }
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
@@ -197,13 +218,22 @@ internal sealed class ClientDispatcher
             return;
         }
 
+        if (reply is not RequestFailure failure)
+        {
+            _retries.Earn();
+            End(request, reply);
+            return;
+        }
+
         var now = Now;
         var wait = BackOffOf(request);
-        if (reply is not RequestFailure) _retries.Earn();
-        if (reply is not RequestFailure { IsTransient: true } || reply is RequestTimeout || now + wait >= request.Deadline
-            || (reply is Overloaded && !_retries.TrySpend(now)))
+        if (failure is Overloaded) _silence.Overloaded(now);
+        if (!failure.IsTransient || failure is RequestTimeout || now + wait >= request.Deadline
+            || (failure is Overloaded && !_retries.TrySpend(now)))
         {
-            End(request, request.IsUncertain && reply is RequestFailure { CoversAllAttempts: false } ? new RequestTimeout(0, 0) : reply);
+            if (!request.IsUncertain || failure.CoversAllAttempts) End(request, failure);
+            else if (request.Hedged is not null && failure is not RequestTimeout) WithdrawHedge(request);
+            else End(request, new RequestTimeout(0, 0));
             return;
         }
 
@@ -228,8 +258,10 @@ internal sealed class ClientDispatcher
     /// </summary>
     private void Requeue(NodeLink link, IReadOnlyList<ulong> dropped)
     {
-        if (link is LaneLink)
+        if (link is LaneLink lane)
         {
+            _silence.Forget(lane);
+            foreach (var request in _hedged.Values.Where(request => request.Hedged!.Link == link).ToList()) ForgetHedged(request);
             var unsent = dropped.ToHashSet();
             foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == link).ToList())
                 SendAgain(request, isCertain: unsent.Contains(request.Number));
@@ -238,18 +270,29 @@ internal sealed class ClientDispatcher
         while (link.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
     }
 
-    /// <summary>
-    /// Ends a request whose deadline has passed, and sends it again if its node has not responded in time. Otherwise schedules the next
-    /// check.
-    /// </summary>
-    private void CheckDeadline(PendingRequest request, long now)
+    /// <summary>Ends the requests whose deadline has passed, and resends those whose node has not responded in time.</summary>
+    private void CheckDeadlines(long now)
     {
-        // The limit doubles with each attempt, so that an overloaded cluster does not get even more requests.
-        var limit = (long)_settings.AnswerLimit.TotalMilliseconds << Math.Clamp(request.Attempts - 1, 0, 6);
-        if (request.Deadline <= now) End(request, DeadlineFailure(request));
-        else if (request.IsSent && now - request.SentAt > limit) SendAgain(request, isCertain: false);
-        else _checks.Enqueue(request.Number, Math.Min(request.Deadline, (request.IsSent ? request.SentAt : now) + limit + 1));
+        List<PendingRequest> due = [];
+        _nextCheckAt = long.MaxValue;
+        foreach (var request in _pending.Values)
+        {
+            var time = CheckTimeOf(request);
+            if (time <= now) due.Add(request);
+            _nextCheckAt = Math.Min(_nextCheckAt, time);
+        }
+
+        foreach (var request in due)
+        {
+            if (request.Deadline <= now) End(request, DeadlineFailure(request));
+            else SendAgain(request, isCertain: false);
+        }
     }
+
+    /// <summary>The response limit doubles with each attempt, so that an overloaded cluster does not get even more requests.</summary>
+    private long CheckTimeOf(PendingRequest request) => request.IsSent
+        ? Math.Min(request.Deadline, request.SentAt + (_responseLimit << Math.Clamp(request.Attempts - 1, 0, 6)) + 1)
+        : request.Deadline;
 
     /// <summary>Names the connection problem if the request has certainly had no effect.</summary>
     private RequestFailure DeadlineFailure(PendingRequest request) =>
@@ -259,9 +302,49 @@ internal sealed class ClientDispatcher
 
     private void SendAgain(PendingRequest request, bool isCertain)
     {
-        if (!isCertain) request.MayHaveTakenEffect();
+        if (!isCertain) Abandon(request);
         BeginNextAttempt(request);
         _waiting.Enqueue(request);
+    }
+
+    /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
+    private void Abandon(PendingRequest request)
+    {
+        ForgetHedged(request);
+        request.MayHaveTakenEffect();
+    }
+
+    private void OnSilenceChanged(LaneLink lane, bool isSilent)
+    {
+        lane.IsSilent = isSilent;
+        if (!isSilent) return;
+        foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == lane && request.CanBeHedged).ToList())
+        {
+            var attempt = new HedgedRequest(request.Number, request.Body, lane, request.SentAt);
+            SendAgain(request, isCertain: false);
+            request.Hedged = attempt;
+            _hedged.Add(attempt.Number, request);
+        }
+
+        while (lane.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
+    }
+
+    /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
+    private void WithdrawHedge(PendingRequest request)
+    {
+        var attempt = request.Hedged!;
+        ForgetHedged(request);
+        Remove(request);
+        request.Restore(attempt);
+        _pending.Add(request.Number = attempt.Number, request);
+        MarkSent(request, attempt.Link, attempt.SentAt);
+        if (attempt.Reply is { } reply) HandleReply(attempt.Link, request, reply);
+    }
+
+    private void ForgetHedged(PendingRequest request)
+    {
+        if (request.Hedged is { } attempt) _hedged.Remove(attempt.Number);
+        request.Hedged = null;
     }
 
     /// <summary>Finds the next request to send. Returns false if the queue is empty or the in-flight limit is reached.</summary>
@@ -280,11 +363,17 @@ internal sealed class ClientDispatcher
     private bool TrySend(PendingRequest request, NodeLink link, long now)
     {
         if (!link.TryEnqueue(request.Number, request.Kind, request.Body, request.Deadline, now)) return false;
-        (request.Link, request.SentAt, request.IsSent, request.TransportError) = (link, now, true, null);
-        link.RequestsInFlight++;
         request.Attempts++;
-        _inFlight++;
+        MarkSent(request, link, now);
         return true;
+    }
+
+    private void MarkSent(PendingRequest request, NodeLink link, long sentAt)
+    {
+        (request.Link, request.SentAt, request.IsSent, request.TransportError) = (link, sentAt, true, null);
+        link.RequestsInFlight++;
+        _inFlight++;
+        _nextCheckAt = Math.Min(_nextCheckAt, CheckTimeOf(request));
     }
 
     /// <summary>Gives a request a new number, so that responses to its last attempt are ignored.</summary>
@@ -297,6 +386,8 @@ internal sealed class ClientDispatcher
     private void End(PendingRequest request, ClientReply reply)
     {
         Remove(request);
+        ForgetHedged(request);
+        _endedCount++;
         _port.Complete(request, reply);
     }
 
@@ -304,7 +395,6 @@ internal sealed class ClientDispatcher
     {
         request.Number = ++_lastNumber;
         _pending.Add(request.Number, request);
-        _checks.Enqueue(request.Number, Math.Min(request.Deadline, Now + (long)_settings.AnswerLimit.TotalMilliseconds + 1));
     }
 
     private void Remove(PendingRequest request)

@@ -21,6 +21,9 @@ internal sealed record ClientSettings
     /// <summary>How long a node may be silent before its lane is closed.</summary>
     public required TimeSpan SilenceLimit { get; init; }
 
+    /// <summary>How long a node may be silent, while others respond, before its requests are hedged.</summary>
+    public TimeSpan FailoverAfter => SilenceLimit / 10;
+
     /// <summary>The bounds of each lane.</summary>
     public required LaneSettings Lane { get; init; }
 

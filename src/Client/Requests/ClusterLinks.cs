@@ -55,6 +55,8 @@ internal sealed class ClusterLinks
     /// <summary>0 until the client has a ring.</summary>
     public long RingEpoch => _owners?.Epoch ?? 0;
 
+    public IEnumerable<LaneLink> OpenLanes => _lanes.Values.Where(lane => lane.IsOpen);
+
     public bool IsConnected => All.Any(link => link.IsOpen);
 
     /// <summary>Why no link is open; null if one is, or if a client without endpoints has seen no error.</summary>
@@ -68,7 +70,9 @@ internal sealed class ClusterLinks
 
     private bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
 
-    /// <summary>The first available owner, else any lane, else an endpoint. The link of the previous attempt is the last choice.</summary>
+    /// <summary>
+    /// The first available owner, else any lane, else an endpoint. The link of the previous attempt and silent links are the last choices.
+    /// </summary>
     public NodeLink? Choose(PendingRequest request, long now)
     {
         NodeLink? fallback = null;
@@ -93,8 +97,8 @@ internal sealed class ClusterLinks
         bool IsPreferred(NodeLink link)
         {
             if (!link.IsOpen) return false;
-            fallback ??= link;
-            return link.AvoidUntil <= now && request.Link != link;
+            if (fallback is null || (fallback.IsSilent && !link.IsSilent)) fallback = link;
+            return link.AvoidUntil <= now && request.Link != link && !link.IsSilent;
         }
     }
 

@@ -13,6 +13,10 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     private int _reconnectMilliseconds = FirstReconnectMilliseconds;
     private long _attemptedAt = long.MinValue / 2;
     private bool _hasOpened;
+    private bool _isProbeDue;
+
+    /// <summary>The frame whose acknowledgment answers the outstanding probe; 0 if there is none.</summary>
+    private ulong _probeSequence;
 
     public LaneOutbox Outbox { get; } = new(settings);
 
@@ -44,6 +48,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     {
         (Connection, Error, _hasOpened) = (connection, null, true);
         (LastReceivedAt, LastSent, AvoidUntil, _reconnectMilliseconds) = (now, now, 0, FirstReconnectMilliseconds);
+        (_isProbeDue, _probeSequence) = (false, 0);
         Outbox.Open(Session);
         Inbox.Open(Session);
     }
@@ -60,6 +65,17 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
         }
     }
 
+    /// <summary>Sends a heartbeat with the next flush. The node acknowledges it immediately, unless it is overloaded.</summary>
+    public void Probe() => (_isProbeDue, _probeSequence) = (true, 0);
+
+    /// <summary>True if an acknowledgment answers the outstanding probe.</summary>
+    public bool TryEndProbe(LaneAck ack)
+    {
+        if (_probeSequence == 0 || ack.Through < _probeSequence) return false;
+        _probeSequence = 0;
+        return true;
+    }
+
     /// <summary>Ends the session.</summary>
     /// <returns>The numbers of the requests that were not sent.</returns>
     public IReadOnlyList<ulong> Close(long now)
@@ -70,6 +86,11 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
         return Outbox.Close();
     }
 
-    private LaneFrame? DueHeartbeat(long ringEpoch, long now) =>
-        IsOpen && now - LastSent > HeartbeatMilliseconds ? Outbox.Heartbeat(ringEpoch, default) : null;
+    private LaneFrame? DueHeartbeat(long ringEpoch, long now)
+    {
+        if (!IsOpen || !(_isProbeDue || now - LastSent > HeartbeatMilliseconds)) return null;
+        var heartbeat = Outbox.Heartbeat(ringEpoch, default);
+        if (_isProbeDue) (_isProbeDue, _probeSequence) = (false, heartbeat.Sequence);
+        return heartbeat;
+    }
 }

@@ -19,6 +19,9 @@ internal abstract class NodeLink(string address)
     /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
 
+    /// <summary>True while the node has stopped responding and others have not (<see cref="SilenceDetector{TNode}"/>).</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>The latest failure, as a clause for error messages.</summary>
     public string? Error { get; set; }
 

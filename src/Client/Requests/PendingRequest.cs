@@ -59,6 +59,14 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>True for a write that a node may have executed without responding.</summary>
     public bool IsUncertain { get; private set; }
 
+    /// <summary>The attempt that a hedge has replaced, for as long as no other attempt can have taken effect.</summary>
+    public HedgedRequest? Hedged { get; set; }
+
+    /// <summary>
+    /// False for a write that is already a retry. A silent node may run it much later, when it could overwrite a newer write.
+    /// </summary>
+    public bool CanBeHedged => !IsWrite || ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false };
+
     public int BackOffMilliseconds { get; private set; } = FirstBackOffMilliseconds;
 
     /// <summary>True if the caller is no longer waiting.</summary>
@@ -96,6 +104,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 
+    /// <summary>Undoes <see cref="MayHaveTakenEffect"/> after a hedge that had no effect.</summary>
+    public void Restore(HedgedRequest attempt) => (Body, IsUncertain) = (attempt.Body, false);
+
     /// <summary>Gives a rejected write a later ID. False if the caller set the ID, or an earlier attempt may have taken effect.</summary>
     public bool TryRestamp(StaleWrite stale)
     {
@@ -122,6 +133,13 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     protected abstract void SetResult(ClientReply reply);
 
     protected abstract void Cancel(CancellationToken cancelled);
+}
+
+/// <summary>An attempt at a silent node. The request returns to it if the hedge is rejected.</summary>
+internal sealed record HedgedRequest(ulong Number, byte[] Body, NodeLink Link, long SentAt)
+{
+    /// <summary>The node's response, if it arrived while the hedge was in flight.</summary>
+    public ClientReply? Reply { get; set; }
 }
 
 /// <summary>A request whose caller waits for one kind of reply.</summary>

@@ -32,7 +32,7 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>How long a write that is short of W acknowledgments waits for a replica before it uses a fallback node.</summary>
     public long FallbackAfterMilliseconds { get; init; } = 500;
 
-    /// <summary>Whether this node still holds hints for a replica. Reads prefer other replicas until it has caught up.</summary>
+    /// <summary>Whether this node still holds hints for a replica, or the replica is silent. Reads prefer other replicas.</summary>
     public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
 
     /// <summary>Whether a node is known to support <see cref="NodeFeature.KeyIndex"/>.</summary>

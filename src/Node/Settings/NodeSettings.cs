@@ -42,6 +42,7 @@ public sealed record NodeSettings
         QueueTime = read.Duration("akkakv.limits.queue-time", TimeSpan.FromMilliseconds(5), MaximumTimeout);
         RequestTimeout = read.Duration("akkakv.request.timeout", TimeSpan.FromMilliseconds(10), MaximumTimeout);
         HedgeAfter = read.Duration("akkakv.request.hedge-after", TimeSpan.FromMilliseconds(1), MaximumTimeout);
+        FailoverAfter = read.Duration("akkakv.request.failover-after", TimeSpan.FromMilliseconds(50), MaximumTimeout);
         Loops = read.Number("akkakv.loops", 1, 16);
         Lanes = new LaneSettings
         {
@@ -151,6 +152,9 @@ public sealed record NodeSettings
 
     /// <summary>A read is also sent to another replica (a hedged read) if a response takes longer than this.</summary>
     public TimeSpan HedgeAfter { get; }
+
+    /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests go to the next owner.</summary>
+    public TimeSpan FailoverAfter { get; }
 
     /// <summary>The number of event loop threads that handle requests. Each serves the keys of a subset of the stores.</summary>
     public int Loops { get; }

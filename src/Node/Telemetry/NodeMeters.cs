@@ -45,6 +45,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
 
+    public Counter<long> Hedges => field ??= _meter.CreateCounter<long>(
+        "akkakv.requests.hedged", "{request}", "Client requests sent to another owner because their coordinator was silent");
+
     public Counter<long> ValuesDropped => field ??= _meter.CreateCounter<long>(
         "akkakv.expiry.values_dropped", "{value}", "Expired values dropped by compaction");
 

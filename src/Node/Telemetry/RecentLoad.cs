@@ -24,6 +24,17 @@ internal sealed class RecentLoad
 
     public RecentLoad(TimeProvider time) => _time = time;
 
+    /// <summary>The number of requests that the current coordinators have completed.</summary>
+    public long Total
+    {
+        get
+        {
+            var total = 0L;
+            foreach (var part in _parts) total += part.Total;
+            return total;
+        }
+    }
+
     /// <summary>Creates a part for one coordinator.</summary>
     public Part NewPart()
     {
@@ -77,9 +88,12 @@ internal sealed class RecentLoad
         private readonly int[] _reads = new int[Slots * Buckets];
         private readonly int[] _writes = new int[Slots * Buckets];
 
+        public long Total { get; private set; }
+
         /// <summary>Records a completed request.</summary>
         public void Add(bool isWrite, long startedAt, long endedAt)
         {
+            Total++;
             var second = SecondOf(time, endedAt);
             var slot = (int)(second % Slots);
             if (_seconds[slot] != second)

@@ -23,7 +23,10 @@ public sealed record AkkaKvClientOptions
     /// </summary>
     public TimeSpan AnswerLimit { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a node may be silent before the client closes the connection. The default is 2 seconds.</summary>
+    /// <summary>
+    /// How long a node may be silent before the client closes the connection. If other nodes are responding, requests move to them after a
+    /// tenth of this time. The default is 2 seconds.
+    /// </summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Flow control limits for each lane (the multiplexed channel between the client and one node).</summary>

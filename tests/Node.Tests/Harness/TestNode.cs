@@ -13,6 +13,7 @@ internal sealed class TestNode : IAsyncDisposable
         akkakv.cluster.partitions = 64
         akkakv.lanes { heartbeat-interval = 50ms, silence-limit = 3s }
         akkakv.liveness { interval = 50ms, suspect-after = 3s, trust-after = 200ms }
+        akkakv.request.failover-after = 3s
         akkakv.disks { confirm-within = 20s, look-interval = 50ms }
         akkakv.storage.memtable-bytes = 4194304
         akkakv.log-level = error

@@ -66,6 +66,7 @@ public sealed class NodeSettingsTests
     [InlineData("request.timeout", "soon", "'soon'")]
     [InlineData("request.timeout", "infinite", "'infinite'")]
     [InlineData("request.timeout", "999999999999999999d", "a duration")]
+    [InlineData("request.failover-after", "49ms", "from 50 to 60000 ms")]
     [InlineData("request.hedge-after", "0ms", "from 1 to 60000 ms")]
     [InlineData("lanes.window-bytes", "1024", "from 65536")]
     [InlineData("lanes.queue-bytes", "1048576", "from 4259840")]

@@ -168,6 +168,17 @@ internal sealed class FakeNodes : IClientPort
         }
     }
 
+    /// <summary>Advances the time while only these nodes acknowledge frames.</summary>
+    public void AdvanceWith(int milliseconds, params string[] responsive)
+    {
+        for (; milliseconds > 0; milliseconds -= 20)
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(20));
+            Do(Dispatcher.Tick);
+            foreach (var node in responsive) AcknowledgeFrames(node);
+        }
+    }
+
     /// <summary>Runs one iteration of the client's loop.</summary>
     private void Do(Action step)
     {

@@ -10,14 +10,18 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     private static readonly ReplicaId A = new(1);
     private static readonly ReplicaId B = new(2);
     private static readonly ReplicaId C = new(3);
+    private static readonly Written Done = new(ReadOnlyMemory<byte>.Empty, "", "");
 
     private readonly EventQueue _events = new();
     private readonly Dictionary<int, ClientReply> _replies = [];
     private readonly Queue<(ReplicaId Target, ulong Number, WriteId? Id, long RingEpoch)> _sent = new();
+    private readonly List<(ReplicaId Peer, ulong Number, long SentAt)> _probes = [];
     private readonly HashSet<ReplicaId> _lost = [];
+    private readonly HashSet<ReplicaId> _hung = [];
     private readonly RingDocument _ring;
     private readonly RequestRouter<int> _router;
     private readonly string _key;
+    private Func<ReplicaId, long> _roundTripOf = _ => 0;
 
     public RequestRouterTests()
     {
@@ -40,6 +44,9 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         _sent.Enqueue((request.Target, request.Number, (request.Request as WriteRequest)?.WriteId, request.RingEpoch));
         return true;
     }
+
+    void IRequestRouterPort<int>.Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline) =>
+        _probes.Add((peer, number, _events.Now / 1_000));
 
     void IRequestRouterPort<int>.Reply(int client, ClientReply reply) => _replies.Add(client, reply);
 
@@ -153,6 +160,173 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.Equal([2], _replies.Keys);
         Wait(1);
         Assert.Equal([2, 1], _replies.Keys);
+    }
+
+    [Fact]
+    public void Write_at_a_silent_owner_should_be_hedged_and_wait_for_the_hedge()
+    {
+        var first = PutAtHungOwner();
+        Assert.Equal((B, first.Id!.Value.AsRetry()), (_sent.Peek().Target, _sent.Peek().Id));
+
+        // The hedge could otherwise overwrite the client's next write.
+        _router.OnResponse(first.Number, Done);
+        Assert.Empty(_replies);
+        Answer(B, Done);
+        Assert.IsType<Written>(_replies[1]);
+    }
+
+    [Fact]
+    public void Read_at_a_silent_owner_should_be_hedged()
+    {
+        _hung.Add(A);
+        _router.Accept(new Get(_key), 1, remaining: null);
+        _sent.Dequeue();
+        Run(220);
+        Answer(B, new NotFound(default));
+        Assert.IsType<NotFound>(_replies[1]);
+    }
+
+    [Fact]
+    public void New_requests_should_avoid_a_silent_owner_until_it_responds_promptly()
+    {
+        PutAtHungOwner();
+        Answer(B, Done);
+        _router.Accept(new Put(_key, "v"), 2, remaining: null);
+        Assert.Equal((B, false), (_sent.Peek().Target, _sent.Dequeue().Id!.Value.IsRetry));
+
+        // The first answer is for the probe that waited through the pause.
+        _hung.Clear();
+        Run(10);
+        _router.Accept(new Put(_key, "v"), 3, remaining: null);
+        Assert.Equal(B, _sent.Dequeue().Target);
+        Run(10);
+        _router.Accept(new Put(_key, "v"), 4, remaining: null);
+        Assert.Equal(A, _sent.Dequeue().Target);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rejected_hedge_should_leave_the_outcome_to_the_first_attempt(bool isFirstEarlier)
+    {
+        var first = PutAtHungOwner();
+        if (isFirstEarlier) _router.OnResponse(first.Number, Done);
+        Answer(B, new PreconditionFailed("", ""));
+        if (!isFirstEarlier) _router.OnResponse(first.Number, Done);
+        Assert.IsType<Written>(_replies[1]);
+        Assert.Equal(0, _router.Count);
+    }
+
+    [Fact]
+    public void Failure_of_the_first_attempt_should_prove_nothing_if_the_hedge_was_lost()
+    {
+        var first = PutAtHungOwner();
+        _router.OnResponse(first.Number, new PreconditionFailed("", ""));
+        _sent.Dequeue();
+        Lose(B);
+        Answer(C, new PreconditionFailed("", ""));
+        Assert.IsType<RequestTimeout>(_replies[1]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Retry_should_be_forwarded_only_to_an_owner_that_answers_a_probe(bool isHung)
+    {
+        if (isHung) _hung.Add(A);
+        _router.Accept(new Put(_key, "v") { WriteId = new WriteId(Guid.Empty, 1, IsRetry: true) }, 1, remaining: null);
+        Assert.Empty(_sent);
+        Run(160);
+        Assert.Equal(isHung ? B : A, Assert.Single(_sent).Target);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Retry_should_be_hedged_only_on_a_strong_key(bool isStrong)
+    {
+        if (isStrong) _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        _hung.Add(B);
+        Put();
+        Lose(A);
+        var id = _sent.Last().Id;
+        _sent.Clear();
+        Run(500);
+        Assert.Equal(isStrong ? [(C, id)] : [], _sent.Select(sent => (sent.Target, sent.Id)));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400)]
+    [InlineData(5_000)]
+    public void Slow_request_should_not_be_hedged_if_all_nodes_answer_equally_fast(long roundTrip)
+    {
+        _roundTripOf = _ => roundTrip;
+        Put();
+        Run(990);
+        Assert.Single(_sent);
+    }
+
+    [Fact]
+    public void Distant_owner_should_not_be_silent_once_its_round_trip_is_known()
+    {
+        _roundTripOf = peer => peer == A ? 300 : 0;
+        Put();
+        Run(700);
+        _sent.Clear();
+        _router.Accept(new Put(_key, "v"), 2, remaining: null);
+        Run(900);
+        Assert.Equal(A, Assert.Single(_sent).Target);
+    }
+
+    [Fact]
+    public void Pause_of_the_router_should_not_count_as_silence()
+    {
+        _hung.Add(A);
+        Put();
+        Run(70);
+        Wait(600);
+        Run(20);
+        _hung.Clear();
+        Run(200);
+        Assert.Single(_sent);
+    }
+
+    [Fact]
+    public void Requests_should_not_be_hedged_while_the_cluster_is_overloaded()
+    {
+        _router.Accept(new Get(_key), 2, remaining: null);
+        foreach (var owner in (ReplicaId[])[A, B, C]) Answer(owner, new Overloaded(TimeSpan.FromMilliseconds(5)));
+        _hung.Add(A);
+        Put();
+        Run(900);
+        Assert.Single(_sent);
+    }
+
+    private (ulong Number, WriteId? Id) PutAtHungOwner()
+    {
+        _hung.Add(A);
+        Put();
+        var (_, number, id, _) = _sent.Dequeue();
+        Run(190);
+        Assert.Empty(_sent);
+        Run(30);
+        return (number, id);
+    }
+
+    /// <summary>Sweeps as the actor does, and answers the probes of the nodes that are not hung.</summary>
+    private void Run(long milliseconds)
+    {
+        for (; milliseconds > 0; milliseconds -= 10)
+        {
+            Wait(10);
+            foreach (var probe in _probes.ToList())
+            {
+                if (_hung.Contains(probe.Peer) || (_events.Now / 1_000) - probe.SentAt < _roundTripOf(probe.Peer)) continue;
+                _probes.Remove(probe);
+                _router.OnResponse(probe.Number, new ReplicaRecord(0, default));
+            }
+        }
     }
 
     private bool IsReachable(ReplicaId replica) => !_lost.Contains(replica);

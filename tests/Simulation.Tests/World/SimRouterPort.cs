@@ -32,6 +32,9 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
                 node.Time, ValueBytesLimit: 1 << 20, Timeout: TimeSpan.FromMilliseconds(250), new Admission(1_000, TimeSpan.FromSeconds(1), node.Time))
             {
                 WriteIds = port._writeIds,
+                FailoverAfterMilliseconds = 60,
+                IsWarm = () => node.Simulation.Hedges,
+                SilenceChanged = (_, isSilent) => node.Simulation.Checker.Sight(isSilent ? "coordinator silent" : "silence ended"),
             },
             port)
         {
@@ -55,6 +58,12 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         return true;
     }
 
+    public void Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline)
+    {
+        _node.Later(10, _node.Sweep);
+        _node.LaneTo(Simulation.NodeOf(peer)).Ask(SimAsker.Router, number, request, deadline, long.MaxValue, new Sent());
+    }
+
     public void Reply(SimCaller client, ClientReply reply) => client.Reply(reply);
 
     /// <summary>The request to send, altered by the planted bug if there is one.</summary>
@@ -63,7 +72,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         var request = (ClientRequest)routed.Request;
         if (Simulation.Bug == PlantedBug.FloorIgnored && request is Get) return request with { Context = ReadOnlyMemory<byte>.Empty };
         if (!routed.IsUncertain) return request;
-        Simulation.Checker.Sight("coordinator lost");
+        Simulation.Checker.Sight(routed.Hedged is null ? "coordinator lost" : "write hedged");
         return request is not WriteRequest { WriteId: { } id } write ? request : Simulation.Bug switch
         {
             PlantedBug.RetryAsNewWrite => write with { WriteId = _writeIds.Next() },

@@ -58,7 +58,7 @@ internal sealed class Simulation
         Bug = bug;
         IsScripted = isScripted;
         IsModelled = isModelled;
-        HandsOver = TellsHints = !isScripted;
+        HandsOver = TellsHints = Hedges = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
         HintLimitBytes = Faults.HintLimitBytes;
         RowCacheBytes = isScripted && isModelled ? 0 : (seed % 3) switch { 0 => 0, 1 => 512, _ => 8 * 1024 };
@@ -120,6 +120,9 @@ internal sealed class Simulation
 
     /// <summary>Whether nodes replay hints. A scripted test enables this explicitly.</summary>
     public bool HandsOver { get; set; }
+
+    /// <summary>Whether routers hedge the requests of a silent coordinator. A scripted test enables this explicitly.</summary>
+    public bool Hedges { get; set; }
 
     public ImmutableArray<string> Keys { get; private set; } = [];
 

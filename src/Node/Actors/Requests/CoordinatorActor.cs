@@ -72,7 +72,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
-                IsBehind = disk.Hints.HoldsFor,
+                IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),
                 HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
                 AdoptPurge = AdoptPurge,

@@ -29,7 +29,7 @@ internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Req
 /// Batch                    of RouterRequest or WorkResponse
 /// PeerLost                 retries that peer's requests at the next owner
 /// RingChanged              applies to new requests, and to those waiting for a newer ring
-/// Sweep                    checks deadlines, every 50 ms while there are requests
+/// Sweep                    checks deadlines and silent coordinators, every 10 ms while there are requests
 /// </code>
 /// </remarks>
 internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<RequestRouterActor.Client>
@@ -48,12 +48,15 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly Outgoing<WorkResponse> _toListeners = new();
     private readonly ulong _mark;
     private readonly IActorRef _multi;
-    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(50));
+    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
+    private readonly PeerTable _peers;
+    private long _sentCount;
 
     public RequestRouterActor(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path)
     {
         _node = node;
         _disk = disk;
+        _peers = peers;
         _traffic = traffic;
         _life = life;
         _path = path;
@@ -64,6 +67,9 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
                 node.Settings.RequestTimeout, traffic.Admission)
             {
                 AllNodesSupport = peers.Features.AllKnow,
+                FailoverAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds,
+                IsWarm = () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests,
+                SilenceChanged = peers.SetSilent,
                 Meters = node.Meters,
             },
             this)
@@ -114,6 +120,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     public bool TrySend(RoutedRequest<Client> request)
     {
         var number = _mark | request.Number;
+        _sentCount++;
         if (request.Target == _node.Self)
             _toCoordinators.Add(_path.CoordinatorOf(request.Token), new CoordinatorWork(number, request.Request, request.Deadline));
         else if (_path.LaneOf(request.Target) is { } lane)
@@ -121,6 +128,12 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         else
             return false;
         return true;
+    }
+
+    /// <inheritdoc/>
+    public void Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline)
+    {
+        if (_path.LaneOf(peer) is { } lane) _toLanes.Add(lane, new LaneWork(_mark | number, request, deadline));
     }
 
     /// <inheritdoc/>
@@ -147,7 +160,11 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     }
 
     /// <inheritdoc/>
-    protected override void PostStop() => _traffic.Admission.Leave(_router.Count);
+    protected override void PostStop()
+    {
+        _traffic.Admission.Leave(_router.Count);
+        _peers.ClearSilent();
+    }
 
     private void OnRouterRequest(RouterRequest request)
     {

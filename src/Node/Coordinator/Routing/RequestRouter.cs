@@ -13,6 +13,11 @@ internal interface IRequestRouterPort<TClient>
     /// <returns>False if there is no open connection to that node.</returns>
     bool TrySend(RoutedRequest<TClient> request);
 
+    /// <summary>
+    /// Sends a request to a peer's replica. A response, if any, arrives through <see cref="RequestRouter{TClient}.OnResponse"/>.
+    /// </summary>
+    void Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline);
+
     void Reply(TClient client, ClientReply reply);
 }
 
@@ -43,18 +48,32 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>Whether every member of the ring supports a feature.</summary>
     public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
 
+    /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
+    public long FailoverAfterMilliseconds { get; init; } = 200;
+
+    /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
+    public Func<bool> IsWarm { get; init; } = () => true;
+
+    /// <summary>Called with true when a peer becomes silent, and with false when it no longer is.</summary>
+    public Action<ReplicaId, bool> SilenceChanged { get; init; } = (_, _) => { };
+
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 }
 
 /// <summary>
 /// Validates a client request, forwards it to the owner that should coordinate it, and fails over to the next owner if that one is
-/// unreachable or cannot serve it.
+/// unreachable, silent or cannot serve it.
 /// </summary>
 /// <remarks>
 /// <para>Every write gets an ID here at the latest, so that attempts at several owners can be deduplicated. On an ordinary key, a retry
 /// without a context or condition can still overwrite a later write. An owner that became unreachable may have applied it, so a failure at
 /// the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>. The exception is a failure on a strong key that
 /// proves that no attempt took effect, such as a failed condition recorded under the write ID.</para>
+/// <para>When an owner goes silent (<see cref="SilenceDetector{TNode}"/>), its requests are hedged to the next owner, and new ones avoid
+/// it. The silent owner may still run its attempt after the client has moved on. That is harmless only for a first attempt, because an
+/// ordinary key remembers superseded retries but not superseded first attempts. So a retry must never be left behind: the client gets the
+/// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
+/// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
 /// ring. If that owner becomes unreachable first, the next one is tried.</para>
 /// <para>An actor drives the router in production, and the simulation drives it from a seed. It is not thread-safe. <see cref="Admission"/>
@@ -66,11 +85,22 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Coordinators enforce the deadline. The router times out a request only after this additional delay.</summary>
     private const long GraceMilliseconds = 100;
 
+    /// <summary>A replica of any release answers a read of a missing key, normally from memory.</summary>
+    private static readonly ReplicaRead _probe = new("\0probe"u8.ToArray());
+
     private readonly RequestRouterEnvironment _environment;
     private readonly IRequestRouterPort<TClient> _port;
     private readonly Dictionary<ulong, RoutedRequest<TClient>> _inFlight = [];
     private readonly List<RoutedRequest<TClient>> _expired = [];
+
+    /// <summary>The requests that have a <see cref="RoutedRequest{TClient}.Hedged"/> attempt, by that attempt's number.</summary>
+    private readonly Dictionary<ulong, RoutedRequest<TClient>> _hedged = [];
+
+    /// <summary>The number of each peer's outstanding probe.</summary>
+    private readonly Dictionary<ReplicaId, ulong> _probes = [];
+    private readonly SilenceDetector<ReplicaId> _silence;
     private readonly Func<ReplicaId, bool> _isEligible;
+    private readonly Func<ReplicaId, bool> _isResponsive;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
     private ulong _lastNumber;
@@ -78,14 +108,13 @@ internal sealed class RequestRouter<TClient>
     /// <summary>The request being routed, held in a field so that <see cref="_isEligible"/> needs no closure.</summary>
     private RoutedRequest<TClient>? _routing;
 
-    /// <summary>A lower bound on the deadlines of all requests in flight.</summary>
-    private long _firstDeadline = long.MaxValue;
-
     public RequestRouter(RequestRouterEnvironment environment, IRequestRouterPort<TClient> port)
     {
         _environment = environment;
         _port = port;
         _isEligible = IsEligible;
+        _isResponsive = replica => IsEligible(replica) && !_silence!.IsSilent(replica);
+        _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
         _writers = new RegisterWriters(environment.Time);
     }
 
@@ -149,17 +178,55 @@ internal sealed class RequestRouter<TClient>
             Token = Routing.TokenOf(request)!.Value,
             ReceivedAt = now,
             Deadline = now + (long)(remaining ?? _environment.Timeout).TotalMilliseconds,
+            NeedsProbe = request is WriteRequest { WriteId.IsRetry: true },
         };
-        _firstDeadline = Math.Min(_firstDeadline, routed.Deadline);
         Route(routed);
     }
 
     /// <summary>
-    /// Handles a coordinator's <see cref="ClientReply"/>, or a <see cref="ReplicaRefusal"/> for a request that was never sent.
+    /// Handles a coordinator's <see cref="ClientReply"/>, a <see cref="ReplicaRefusal"/> for a request that was never sent, or the response
+    /// to a probe.
     /// </summary>
     public void OnResponse(ulong number, IProtocolMessage response)
     {
-        if (!_inFlight.TryGetValue(number, out var routed)) return;
+        if (_inFlight.TryGetValue(number, out var routed)) HandleResponse(routed, response);
+        else if (_hedged.TryGetValue(number, out routed)) routed.Hedged!.Response = response;
+        else if (response is ReplicaReply reply) OnProbeResponse(number, reply);
+    }
+
+    /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
+    public void OnPeerLost(ReplicaId replica)
+    {
+        _probes.Remove(replica);
+        _silence.Forget(replica);
+        foreach (var routed in _hedged.Values.Where(routed => routed.Hedged!.Target == replica).ToList()) ForgetHedged(routed);
+        foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
+        {
+            Abandon(routed);
+            TryNext(routed);
+        }
+    }
+
+    /// <summary>Times out overdue requests, and looks for silent coordinators. Called every few milliseconds.</summary>
+    public void Sweep()
+    {
+        var (now, isWarm) = (Now, _environment.IsWarm());
+        foreach (var routed in _inFlight.Values)
+        {
+            if (routed.Deadline < now - GraceMilliseconds) _expired.Add(routed);
+            else if (routed.IsAwaitingProbe || (isWarm && routed.IsPending && routed.Target != _environment.Self))
+                _silence.Expect(routed.Target);
+        }
+
+        foreach (var routed in _expired) Finish(routed, DeadlineExceeded(routed));
+        _expired.Clear();
+        _silence.Tick(now);
+    }
+
+    private void HandleResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
+    {
+        if (response is ClientReply && routed.Target != _environment.Self) _silence.Heard(routed.Target);
+        if (response is Overloaded) _silence.Overloaded(Now);
         routed.IsPending = false;
         switch (response)
         {
@@ -188,6 +255,9 @@ internal sealed class RequestRouter<TClient>
                 TryNext(routed);
                 break;
             // This owner wrote nothing, but an earlier one may have.
+            case RequestFailure { CoversAllAttempts: false } and not RequestTimeout when routed is { IsUncertain: true, Hedged: not null }:
+                WithdrawHedge(routed);
+                break;
             case RequestFailure { CoversAllAttempts: false } when routed.IsUncertain:
                 Finish(routed, UnknownOutcome(routed));
                 break;
@@ -195,39 +265,6 @@ internal sealed class RequestRouter<TClient>
                 Finish(routed, reply);
                 break;
         }
-    }
-
-    /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
-    public void OnPeerLost(ReplicaId replica)
-    {
-        foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
-        {
-            // A write that is waiting for a newer ring was rejected by this replica, so only pending writes become uncertain.
-            if (routed is { IsPending: true, Request: WriteRequest write })
-            {
-                routed.IsUncertain = true;
-                routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
-            }
-
-            routed.IsPending = false;
-            TryNext(routed);
-        }
-    }
-
-    /// <summary>Times out overdue requests. Called every few milliseconds; it scans the requests only if one may be overdue.</summary>
-    public void Sweep()
-    {
-        var late = Now - GraceMilliseconds;
-        if (_firstDeadline >= late) return;
-        _firstDeadline = long.MaxValue;
-        foreach (var routed in _inFlight.Values)
-        {
-            if (routed.Deadline < late) _expired.Add(routed);
-            else _firstDeadline = Math.Min(_firstDeadline, routed.Deadline);
-        }
-
-        foreach (var routed in _expired) Finish(routed, DeadlineExceeded(routed));
-        _expired.Clear();
     }
 
     /// <summary>
@@ -262,6 +299,7 @@ internal sealed class RequestRouter<TClient>
         routed.Number = ++_lastNumber;
         _inFlight.Add(routed.Number, routed);
         routed.RingEpoch = _ring!.Epoch;
+        routed.IsAwaitingProbe = false;
         if (routed.Request is WriteRequest write && !TryAssignWriteId(routed, write))
         {
             Finish(routed, UnknownOutcome(routed));
@@ -271,13 +309,22 @@ internal sealed class RequestRouter<TClient>
         while (SelectCoordinator(routed) is { } target)
         {
             routed.Target = PrepareLocalRead(routed, target) ? _environment.Self : target;
+            if (routed.NeedsProbe && routed.Target != _environment.Self && !_silence.IsSilent(routed.Target))
+            {
+                (routed.NeedsProbe, routed.IsAwaitingProbe) = (false, true);
+                _silence.ProbeNow(routed.Target, Now);
+                return;
+            }
+
             routed.IsPending = _port.TrySend(routed);
             if (routed.IsPending) return;
             (routed.Tried ??= []).Add(routed.Target);
         }
 
         // If a newer ring is about to arrive, it may name a node that can serve the request.
-        if (routed.Failure is not StaleRing stale || stale.RingEpoch <= _ring.Epoch) Finish(routed, NoCoordinatorLeft(routed));
+        if (routed.Failure is StaleRing stale && stale.RingEpoch > _ring.Epoch) return;
+        if (routed.Hedged is not null) WithdrawHedge(routed);
+        else Finish(routed, NoCoordinatorLeft(routed));
     }
 
     private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
@@ -285,11 +332,19 @@ internal sealed class RequestRouter<TClient>
         // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
         if (routed.Request is ListKeys) return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         _routing = routed;
-        return Routing.SelectCoordinator(
+        var selected = Routing.SelectCoordinator(
             _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
             // all owners, so after a few have failed the next would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
+        return selected is { } replica && _silence.IsSilent(replica) ? SelectResponsiveOwner(routed) ?? selected : selected;
+    }
+
+    private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed)
+    {
+        _routing = routed;
+        return Routing.SelectCoordinator(
+            _ring!, routed.Token, routed.Request, _environment.Self, _isResponsive, _environment.IsBehind, isOwnersOnly: true);
     }
 
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
@@ -319,6 +374,83 @@ internal sealed class RequestRouter<TClient>
         (routed.Tried ??= []).Add(routed.Target);
         if (Now >= routed.Deadline) Finish(routed, DeadlineExceeded(routed));
         else Route(routed);
+    }
+
+    /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
+    private void Abandon(RoutedRequest<TClient> routed)
+    {
+        // A write that is waiting for a ring or a probe is not at its target, so only pending writes become uncertain.
+        if (routed is { IsPending: true, Request: WriteRequest write })
+        {
+            ForgetHedged(routed);
+            routed.IsUncertain = true;
+            routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
+        }
+
+        routed.IsPending = false;
+    }
+
+    private IEnumerable<ReplicaId> ConnectedPeers() =>
+        _ring!.Members.Select(member => member.ReplicaId).Where(id => id != _environment.Self && _environment.IsReachable(id));
+
+    private void SendProbe(ReplicaId peer) =>
+        _port.Probe(peer, _probes[peer] = ++_lastNumber, _probe, Now + (long)RequestLimits.MaximumTimeout.TotalMilliseconds);
+
+    private void OnProbeResponse(ulong number, ReplicaReply reply)
+    {
+        // These rejections can come from this node's end of the lane.
+        if (reply is ReplicaRefusal { Reason: RefusalReason.Unreachable or RefusalReason.Overloaded }) return;
+        var (peer, probe) = _probes.FirstOrDefault(probe => probe.Value == number);
+        if (probe != number) return;
+        _probes.Remove(peer);
+        _silence.ProbeAnswered(peer, Now);
+        foreach (var routed in _inFlight.Values.Where(routed => routed.IsAwaitingProbe && routed.Target == peer).ToList()) Route(routed);
+    }
+
+    private void OnSilenceChanged(ReplicaId peer, bool isSilent)
+    {
+        _environment.SilenceChanged(peer, isSilent);
+        if (!isSilent) return;
+        foreach (var routed in _inFlight.Values.Where(routed => routed.Target == peer).ToList())
+        {
+            if (routed.IsAwaitingProbe) Route(routed);
+            else if (CanHedge(routed)) Hedge(routed);
+        }
+    }
+
+    private bool CanHedge(RoutedRequest<TClient> routed) =>
+        routed.IsPending && Now < routed.Deadline
+        && (routed.IsForStrongKey == true || routed.Request is not WriteRequest { WriteId.IsRetry: true })
+        && SelectResponsiveOwner(routed) is not null;
+
+    private void Hedge(RoutedRequest<TClient> routed)
+    {
+        _environment.Meters.Hedges.Add(1);
+        var attempt = routed.IsUncertain ? null : new HedgedAttempt(routed.Number, routed.Request, routed.Target, routed.RingEpoch);
+        ForgetHedged(routed);
+        Abandon(routed);
+        routed.Hedged = attempt;
+        if (attempt is not null) _hedged.Add(attempt.Number, routed);
+        (routed.Tried ??= []).Add(routed.Target);
+        Route(routed);
+    }
+
+    /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
+    private void WithdrawHedge(RoutedRequest<TClient> routed)
+    {
+        var attempt = routed.Hedged!;
+        ForgetHedged(routed);
+        _inFlight.Remove(routed.Number);
+        _inFlight.Add(attempt.Number, routed);
+        (routed.Number, routed.Request, routed.Target, routed.RingEpoch) = attempt;
+        (routed.IsUncertain, routed.IsPending) = (false, true);
+        if (attempt.Response is { } response) HandleResponse(routed, response);
+    }
+
+    private void ForgetHedged(RoutedRequest<TClient> routed)
+    {
+        if (routed.Hedged is { } attempt) _hedged.Remove(attempt.Number);
+        routed.Hedged = null;
     }
 
     private RequestFailure NoCoordinatorLeft(RoutedRequest<TClient> routed)
@@ -355,6 +487,7 @@ internal sealed class RequestRouter<TClient>
     private void Finish(RoutedRequest<TClient> routed, ClientReply reply)
     {
         _inFlight.Remove(routed.Number);
+        ForgetHedged(routed);
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.RecordLatency(Now - routed.ReceivedAt);

@@ -34,13 +34,22 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>The ring epoch of the latest attempt.</summary>
     public long RingEpoch { get; set; }
 
-    /// <summary>True while a response from <see cref="Target"/> is pending; false while the request waits for a newer ring.</summary>
+    /// <summary>True while a response from <see cref="Target"/> is pending; false while the request waits for a ring or a probe.</summary>
     public bool IsPending { get; set; }
+
+    /// <summary>True for a write that arrived as a retry, until the router has probed a coordinator for it.</summary>
+    public bool NeedsProbe { get; set; }
+
+    /// <summary>True while the request waits for <see cref="Target"/> to answer a probe.</summary>
+    public bool IsAwaitingProbe { get; set; }
+
+    /// <summary>The attempt that a hedge has replaced, for as long as no other attempt can have taken effect.</summary>
+    public HedgedAttempt? Hedged { get; set; }
 
     /// <summary>True for a strong read after a <see cref="ContendedRead"/>.</summary>
     public bool IsContended { get; set; }
 
-    /// <summary>True if an owner became unreachable after it may have applied the write.</summary>
+    /// <summary>True if an owner became unreachable or silent after it may have applied the write.</summary>
     public bool IsUncertain { get; set; }
 
     /// <summary>Nodes that have failed this request under the current ring; usually null.</summary>
@@ -48,4 +57,11 @@ internal sealed class RoutedRequest<TClient>
 
     /// <summary>The latest failure from a node that certainly wrote nothing.</summary>
     public RequestFailure? Failure { get; set; }
+}
+
+/// <summary>An attempt at a silent coordinator. The request returns to it if the hedge is rejected.</summary>
+internal sealed record HedgedAttempt(ulong Number, IProtocolMessage Request, ReplicaId Target, long RingEpoch)
+{
+    /// <summary>The coordinator's response, if it arrived while the hedge was in flight.</summary>
+    public IProtocolMessage? Response { get; set; }
 }

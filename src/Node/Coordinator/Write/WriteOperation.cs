@@ -257,9 +257,10 @@ internal sealed class WriteOperation : Operation
         {
             RespondAndEnd(failure);
         }
-        else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && observed is null)
+        else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && observed is null && !_write.Id.IsRetry)
         {
-            // R replicas have no record, so a tombstone would supersede nothing.
+            // R replicas have no record, so a tombstone would supersede nothing. A retry needs one anyway: it keeps the first attempt, if
+            // that runs late, from deleting a later write.
             RespondAndEnd(WriteResponses.NothingToDelete(Ring, _write, _read.Counted));
         }
         else

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -26,6 +27,7 @@ internal sealed record PeerState(bool IsOpen, string Detail, bool IsOpenFromTher
 internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories memories)
 {
     private readonly ConcurrentDictionary<int, (ReplicaId Replica, long Milliseconds)[]> _slow = new();
+    private ImmutableArray<ReplicaId> _silent = [];
 
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
@@ -82,6 +84,13 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     /// True if reads can be sent to a replica. Unlike <see cref="IsReachable"/>, this includes a read-only local replica.
     /// </summary>
     public bool IsReadable(ReplicaId replica) => replica == context.Self ? disk.Identity.IsConfirmed : IsReachable(replica);
+
+    /// <summary>True if a peer has just stopped responding (<see cref="SilenceDetector{TNode}"/>). Written by the router.</summary>
+    public bool IsSilent(ReplicaId replica) => _silent is { IsEmpty: false } silent && silent.Contains(replica);
+
+    public void SetSilent(ReplicaId replica, bool isSilent) => _silent = isSilent ? _silent.Add(replica) : _silent.Remove(replica);
+
+    public void ClearSilent() => _silent = [];
 
     /// <summary>Replaces the set of replicas that one coordinator considers slow.</summary>
     /// <param name="sender">The coordinator's number (<see cref="SenderMark"/>).</param>
