@@ -63,21 +63,20 @@ internal sealed class ClientDispatcher
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => (long)(_settings.Time.GetTimestamp() * (1000.0 / _settings.Time.TimestampFrequency));
 
-    /// <summary>
-    /// Queues a request for the next <see cref="Pump"/>. A request that is passed a second time has been canceled, and is removed.
-    /// </summary>
-    public void Accept(PendingRequest request)
+    /// <summary>Queues a request for the next <see cref="Pump"/>.</summary>
+    public void Accept(PendingRequest request, long now)
     {
-        if (request.IsTaken)
-        {
-            if (request.Number != 0) End(request, new RequestTimeout(0, 0));
-            return;
-        }
-
-        (request.IsTaken, request.TakenAt) = (true, Now);
+        request.TakenAt = now;
         _nextCheckAt = Math.Min(_nextCheckAt, request.Deadline);
         AssignNumber(request);
-        _waiting.Enqueue(request);
+        if (request.IsCanceled) Cancel(request);
+        else _waiting.Enqueue(request);
+    }
+
+    /// <summary>Ends a request whose caller has stopped waiting, unless it has ended already or has not been accepted yet.</summary>
+    public void Cancel(PendingRequest request)
+    {
+        if (request.Number != 0) End(request, new RequestTimeout(0, 0));
     }
 
     /// <summary>
@@ -352,7 +351,7 @@ internal sealed class ClientDispatcher
     {
         while (queue.TryPeek(out request!))
         {
-            if (request.Number != 0 && request.IsCompleted) End(request, new RequestTimeout(0, 0));
+            if (request.IsCanceled) Cancel(request);
             if (request.Number != 0) return _inFlight < _settings.RequestsInFlight;
             queue.Dequeue();
         }

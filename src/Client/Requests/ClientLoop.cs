@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace AkkaKv.Protocol;
 
@@ -8,25 +9,30 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <remarks>
 /// <code>
-/// SendAsync          any thread    encoded request -> loop
+/// SendAsync          any thread    encoded request -> SubmissionQueue
 /// end of iteration   loop          queued requests -> one frame per node, one send per socket
-/// responses          loop          frames -> completed requests, passed to the thread pool together
+/// responses          loop          frames -> completed requests -> CompletionBatch, on the thread pool
 /// </code>
 /// Bounded by <see cref="ClientSettings.RequestsInFlight"/> and <see cref="ClientSettings.RequestsWaiting"/>. The loop's thread owns all
-/// state except the request count.
+/// state except the request count and the submissions.
 /// </remarks>
 internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 {
     private const int TickMilliseconds = 20;
 
+    /// <summary>A continuation that blocks delays the rest of its <see cref="CompletionBatch"/> by one or two of these periods.</summary>
+    private const int SpreadMilliseconds = 2;
+
     private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(2);
     private static readonly Action<object> _tick = static client => ((ClientLoop)client).Tick();
     private static readonly Action<object> _pump = static client => ((ClientLoop)client).Pump();
     private static readonly Action<object> _completeFinished = static client => ((ClientLoop)client).CompleteFinished();
+    private static readonly Action<object> _takeSubmitted = static client => ((ClientLoop)client).TakeSubmitted();
+    private static readonly Action<object> _spreadWatched = static client => ((ClientLoop)client).SpreadWatched();
 
     private readonly EventLoop _loop = new("akkakv-client");
-    private readonly Action<object> _take;
-    private readonly Action<PendingRequest> _add;
+    private readonly SubmissionQueue _submitted;
+    private readonly Action<PendingRequest> _cancel;
     private readonly INodeDialer _dialer;
     private readonly HttpTransport? _http;
     private readonly ClientSettings _settings;
@@ -35,7 +41,11 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <summary>Connections that are waiting for a response to their hello.</summary>
     private readonly HashSet<LaneConnection> _awaitingWelcome = [];
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private List<FinishedRequest> _finished = [];
+    private readonly List<FinishedRequest> _finished = [];
+
+    /// <summary>The batches that the running timer will spread, and those that wait for the next timer.</summary>
+    private List<CompletionBatch> _watched = [];
+    private List<CompletionBatch> _unwatched = [];
     private int _requests;
     private bool _isPumpDue;
     private volatile bool _isClosed;
@@ -48,7 +58,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     public ClientLoop(IReadOnlyList<string> contacts, ClientSettings settings, INodeDialer dialer, HttpTransport? http = null)
     {
         (_dialer, _settings, _http) = (dialer, settings, http);
-        (_take, _add) = (request => Take((PendingRequest)request), Add);
+        _submitted = new SubmissionQueue(() => _loop.Post(_takeSubmitted, this));
+        _cancel = request => Dispatch(() => _dispatcher!.Cancel(request));
         _dispatcher = new ClientDispatcher(contacts, settings, this, Random.Shared);
         _loop.Post(_tick, this);
     }
@@ -69,16 +80,6 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
         where T : ClientReply
     {
-        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T?>(cancellationToken);
-        if (_isClosed) return Failed<T>(NotReady.ClientDisposed, throws);
-        if (body.Length > LaneInbox.MaximumMessageBytes)
-            return Failed<T>(new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes), throws);
-        if (Interlocked.Increment(ref _requests) > _settings.RequestsInFlight + _settings.RequestsWaiting)
-        {
-            Interlocked.Decrement(ref _requests);
-            return Failed<T>(new Overloaded(TimeSpan.FromMilliseconds(100)), throws);
-        }
-
         var deadline = _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds;
         var request = new PendingRequest<T>(kind, body, token, deadline, throws)
         {
@@ -86,8 +87,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             FailsFast = failsFast,
             Writer = writer,
         };
-        request.CancelWith(_add, cancellationToken);
-        Add(request);
+        request.CancelWith(_cancel, cancellationToken);
+        // The caller does not have the task yet, so completing it here runs no continuation.
+        if ((request.IsCanceled ? new RequestTimeout(0, 0) : Admit(body)) is { } failure) request.Complete(failure);
+        else Submit(request);
         return request.Task;
     }
 
@@ -127,30 +130,36 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
-        Interlocked.Decrement(ref _requests);
         if (_finished.Count == 0) _loop.Post(LoopStage.Send, _completeFinished, this);
         _finished.Add(new FinishedRequest(request, reply));
     }
 
-    /// <summary>Submits a request to the loop. Cancellation submits it a second time.</summary>
-    private void Add(PendingRequest request)
+    /// <summary>Counts a request as pending, or returns why it is rejected.</summary>
+    private RequestFailure? Admit(byte[] body)
     {
-        _loop.Post(_take, request);
-        // The loop may have ended before it took this request.
-        if (_isClosed) request.Complete(NotReady.ClientDisposed);
+        if (_isClosed) return NotReady.ClientDisposed;
+        if (body.Length > LaneInbox.MaximumMessageBytes) return new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes);
+        if (Interlocked.Increment(ref _requests) <= _settings.RequestsInFlight + _settings.RequestsWaiting) return null;
+        Interlocked.Decrement(ref _requests);
+        return new Overloaded(TimeSpan.FromMilliseconds(100));
     }
 
-    private void Take(PendingRequest request)
+    private void Submit(PendingRequest request)
     {
-        if (_isClosed)
-        {
-            request.Complete(NotReady.ClientDisposed);
-            return;
-        }
+        _submitted.Add(request);
+        // The loop may have ended before it took this request.
+        if (_isClosed) FailSubmitted();
+    }
 
-        _dispatcher.Accept(request);
+    private void TakeSubmitted()
+    {
+        if (_isClosed) return;
+        _submitted.TakeAll((Dispatcher: _dispatcher, _dispatcher.Now), static (request, to) => to.Dispatcher.Accept(request, to.Now));
         PumpSoon();
     }
+
+    private void FailSubmitted() => _submitted.TakeAll(
+        _submitted, static (request, queue) => new CompletionBatch([new FinishedRequest(request, NotReady.ClientDisposed)], queue).Start());
 
     private void Tick()
     {
@@ -174,22 +183,42 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         if (!_isClosed) _dispatcher.Pump();
     }
 
-    /// <summary>
-    /// Completes the iteration's finished requests. Waking a pool thread is the expensive part, so one work item completes them all; the
-    /// callers' continuations still run in parallel.
-    /// </summary>
+    /// <summary>Passes the iteration's finished requests to the thread pool.</summary>
     private void CompleteFinished()
     {
-        if (_finished is [var (request, reply)])
+        Interlocked.Add(ref _requests, -_finished.Count);
+        for (var start = 0; start < _finished.Count; start += CompletionBatch.Limit)
         {
-            request.Complete(reply);
-            _finished.Clear();
-            return;
+            var count = Math.Min(CompletionBatch.Limit, _finished.Count - start);
+            var batch = new CompletionBatch(CollectionsMarshal.AsSpan(_finished).Slice(start, count).ToArray(), _submitted);
+            batch.Start();
+            if (count > 1) _unwatched.Add(batch);
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(
-            static all => all.ForEach(one => one.Request.Complete(one.Reply)), _finished, preferLocal: false);
-        _finished = [];
+        _finished.Clear();
+        if (_isClosed) SpreadAll();
+        else WatchBatches();
+    }
+
+    /// <summary>Gives the new batches one period to finish. They share a timer, because each timer wakes the loop.</summary>
+    private void WatchBatches()
+    {
+        if (_watched.Count > 0 || _unwatched.Count == 0) return;
+        (_watched, _unwatched) = (_unwatched, _watched);
+        _loop.PostAfter(SpreadMilliseconds, _spreadWatched, this);
+    }
+
+    private void SpreadWatched()
+    {
+        foreach (var batch in _watched) batch.Spread();
+        _watched.Clear();
+        WatchBatches();
+    }
+
+    /// <summary>The loop is ending, so its timers will not fire.</summary>
+    private void SpreadAll()
+    {
+        foreach (var batch in _watched.Concat(_unwatched)) batch.Spread();
     }
 
     private async Task ProbeAsync(HttpLink link)
@@ -277,6 +306,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     {
         if (_isClosed) return;
         _isClosed = true;
+        FailSubmitted();
+        SpreadAll();
         _dispatcher.Close();
         foreach (var connection in _awaitingWelcome) connection.Dispose();
         _loop.Dispose();
@@ -293,6 +324,3 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     private void Do(Action step) => _loop.Post(static step => ((Action)step)(), step);
 }
-
-/// <summary>A request and its response.</summary>
-internal readonly record struct FinishedRequest(PendingRequest Request, ClientReply Reply);

@@ -4,8 +4,8 @@ namespace AkkaKv.Protocol;
 
 /// <summary>A request that has not completed: its encoded bytes and its retry state.</summary>
 /// <remarks>
-/// Created on the caller's thread and then owned by the dispatcher. Only <see cref="IsCompleted"/> and cancellation are thread-safe. The
-/// body is a copy, so the caller may reuse its memory immediately.
+/// Created on the caller's thread and then owned by the dispatcher. Only cancellation is thread-safe. The body is a copy, so the caller
+/// may reuse its memory immediately.
 /// </remarks>
 internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
 {
@@ -16,6 +16,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
+    private CancellationToken _cancellationToken;
 
     public MessageKind Kind { get; } = kind;
 
@@ -32,8 +33,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Monotonic milliseconds.</summary>
     public long Deadline { get; } = deadline;
 
-    /// <summary>True once <see cref="ClientDispatcher.Accept"/> has taken the request.</summary>
-    public bool IsTaken { get; set; }
+    /// <summary>The link of the <see cref="SubmissionQueue"/>.</summary>
+    public PendingRequest? Next { get; set; }
 
     public long TakenAt { get; set; }
 
@@ -70,27 +71,20 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     public int BackOffMilliseconds { get; private set; } = FirstBackOffMilliseconds;
 
     /// <summary>True if the caller is no longer waiting.</summary>
-    public abstract bool IsCompleted { get; }
+    public bool IsCanceled => _cancellationToken.IsCancellationRequested;
 
     private bool IsWrite =>
         Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
             or MessageKind.Acquire or MessageKind.Release;
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
-    /// <param name="cancelled">Called on cancellation, on any thread.</param>
+    /// <param name="cancelled">Called on cancellation, on any thread. It must end the request.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public void CancelWith(Action<PendingRequest> cancelled, CancellationToken cancellationToken)
     {
         if (!cancellationToken.CanBeCanceled) return;
-        _cancelled = cancelled;
-        _cancellation = cancellationToken.UnsafeRegister(
-            static (state, token) =>
-            {
-                var request = (PendingRequest)state!;
-                request.Cancel(token);
-                request._cancelled!(request);
-            },
-            this);
+        (_cancelled, _cancellationToken) = (cancelled, cancellationToken);
+        _cancellation = cancellationToken.UnsafeRegister(static state => ((PendingRequest)state!)._cancelled!((PendingRequest)state), this);
     }
 
     /// <summary>
@@ -120,14 +114,15 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Doubles the next wait.</summary>
     public void BackOff() => BackOffMilliseconds = Math.Min(2 * BackOffMilliseconds, LongestBackOffMilliseconds);
 
-    /// <summary>Completes the caller's task, unless the caller is no longer waiting.</summary>
+    /// <summary>Completes the caller's task, and runs its continuations. Never call it on the client's loop.</summary>
     public void Complete(ClientReply reply)
     {
-        _cancellation.Dispose();
+        _cancellation.Unregister();
         if (Link?.Peer is { } peer) Span?.SetTag("network.peer.address", peer.IdnHost).SetTag("network.peer.port", peer.Port);
         if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
         Writer = null;
-        SetResult(reply);
+        if (IsCanceled) Cancel(_cancellationToken);
+        else SetResult(reply);
     }
 
     protected abstract void SetResult(ClientReply reply);
@@ -148,11 +143,9 @@ internal sealed class PendingRequest<T>(MessageKind kind, byte[] body, Token tok
     : PendingRequest(kind, body, token, deadline)
     where T : ClientReply
 {
-    private readonly TaskCompletionSource<T?> _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<T?> _source = new();
 
     public Task<T?> Task => _source.Task;
-
-    public override bool IsCompleted => _source.Task.IsCompleted;
 
     protected override void SetResult(ClientReply reply)
     {

@@ -150,7 +150,7 @@ public sealed class ClusterLinksTests
         {
             FailsFast = true,
         };
-        _nodes.Dispatcher.Accept(check);
+        _nodes.Dispatcher.Accept(check, _nodes.Dispatcher.Now);
         _nodes.Advance(2 * Moment);
         Assert.IsType<NotReady>(FakeNodes.ReplyOf(check.Task));
     }

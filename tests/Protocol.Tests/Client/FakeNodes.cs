@@ -100,8 +100,8 @@ internal sealed class FakeNodes : IClientPort
         var inFlight = new PendingRequest<ClientReply>(
             ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span),
             Dispatcher.Now + (long)(timeout ?? Options.Timeout).TotalMilliseconds, throws: false);
-        inFlight.CancelWith(Dispatcher.Accept, cancellationToken);
-        Dispatcher.Accept(inFlight);
+        inFlight.CancelWith(Dispatcher.Cancel, cancellationToken);
+        Dispatcher.Accept(inFlight, Dispatcher.Now);
         Dispatcher.Pump();
         return inFlight.Task;
     }

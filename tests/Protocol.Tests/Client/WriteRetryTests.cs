@@ -58,7 +58,7 @@ public sealed class WriteRetryTests
         {
             Writer = (_pool, id),
         };
-        _nodes.Dispatcher.Accept(request);
+        _nodes.Dispatcher.Accept(request, _nodes.Dispatcher.Now);
         _nodes.Dispatcher.Pump();
         return request.Task;
     }
