@@ -22,7 +22,7 @@ public static class AkkaKvClientExtensions
         [OverloadResolutionPriority(1)]
         public async Task<T?> GetAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
-            var get = RequestBuilder.Get(KeyText.ToBytes(key), options);
+            var get = RequestBuilder.Get(KeyText.ToBytes(key), options, omitsMetadata: true);
             return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
                 ? SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer))
                 : default;
@@ -77,6 +77,7 @@ public static class AkkaKvClientExtensions
             var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with
             {
                 Condition = new WriteCondition(WriteConditionKind.DoesNotExist),
+                OmitsMetadata = true,
             };
             var (reply, retry) = await WriteSender.SendAsync(client, put, cancellationToken).ConfigureAwait(false);
             return reply switch

@@ -23,7 +23,7 @@ internal sealed class BulkPut(IAkkaKvClient client)
         {
             await foreach (var (key, value) in values.WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options);
+                var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with { OmitsMetadata = true };
                 if (!HasCapacityFor(key, put))
                 {
                     await sending.ConfigureAwait(false);

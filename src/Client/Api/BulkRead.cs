@@ -14,7 +14,7 @@ internal static class BulkRead
         var values = new Dictionary<string, T>(StringComparer.Ordinal);
         foreach (var some in keys.Distinct(StringComparer.Ordinal).Chunk(MultiRequest.MaximumEntries))
         {
-            var gets = new MultiGet([.. some.Select(key => RequestBuilder.Get(KeyText.ToBytes(key), options))]);
+            var gets = new MultiGet([.. some.Select(key => RequestBuilder.Get(KeyText.ToBytes(key), options, omitsMetadata: true))]);
             var response = await client.SendAsync(gets, cancellationToken).ConfigureAwait(false);
             if (response is not MultiReply replies) throw RequestBuilder.ExceptionOf((RequestFailure)response, null);
             foreach (var (key, get, reply) in some.Zip(gets.Gets, replies.Replies))

@@ -5,12 +5,13 @@ namespace AkkaKv;
 /// <summary>Turns the arguments of <see cref="AkkaKvClientExtensions"/> into requests, and failures into exceptions.</summary>
 internal static class RequestBuilder
 {
-    public static Get Get(ReadOnlyMemory<byte> key, AkkaKvReadOptions? options) => options is null ? new Get(key) : new Get(key)
+    public static Get Get(ReadOnlyMemory<byte> key, AkkaKvReadOptions? options, bool omitsMetadata = false) => new(key)
     {
-        R = options.Consistency,
-        IsStrict = options.IsStrict,
-        Timeout = options.Timeout,
-        Context = options.Context,
+        R = options?.Consistency ?? Consistency.Default,
+        IsStrict = options?.IsStrict ?? false,
+        Timeout = options?.Timeout,
+        Context = options?.Context ?? default,
+        OmitsMetadata = omitsMetadata,
     };
 
     public static Put Put<T>(IAkkaKvClient client, ReadOnlyMemory<byte> key, T value, AkkaKvWriteOptions? options)
@@ -64,8 +65,9 @@ internal static class RequestBuilder
         var key = request is null ? null : KeyText.Of(request.Key);
         return failure switch
         {
+            // The application resends this write itself, and then sees the whole response.
             RequestTimeout => new AkkaKvTimeoutException(
-                failure, key, request is WriteRequest write ? Again(write, failure) : null),
+                failure, key, request is WriteRequest write ? Again(write, failure) with { OmitsMetadata = false } : null),
             PreconditionFailed or VersionMismatch => new AkkaKvPreconditionException(failure, key),
             { IsTransient: true } => new AkkaKvUnavailableException(failure, key),
             _ => new AkkaKvException(failure, key),

@@ -144,6 +144,7 @@ internal sealed class ClusterCache : IDistributedCache
         TimeToLive = entry.Until - now < (long)(LongestTimeToLive - Grace).TotalMilliseconds
             ? TimeSpan.FromMilliseconds(entry.Until - now) + Grace
             : null,
+        OmitsMetadata = true,
     };
 
     private ReadOnlyMemory<byte> Id(string key) => CacheKey.Encode(_prefix + key);

@@ -102,10 +102,10 @@ internal sealed class ClientDispatcher
     /// <summary>A frame with responses has arrived on a lane.</summary>
     public void Received(LaneFrame frame)
     {
-        if (Links.LaneOf(frame.Session) is not { } link || link.Inbox.Accept(frame, out var messages) is not { } ack) return;
+        if (Links.LaneOf(frame.Session) is not { } link || !link.Inbox.TryAccept(frame, out var messages)) return;
         link.LastReceivedAt = Now;
         _silence.Heard(link);
-        if (frame.NeedsAck) _port.Send(link, ack);
+        if (frame.NeedsAck) _port.Send(link, new LaneAck(frame.Session, frame.Sequence));
         if (frame.RingEpoch > Links.RingEpoch) Links.QueryRing(link, Now);
         foreach (var item in messages) HandleResponse(link, item);
     }

@@ -9,7 +9,7 @@ internal interface IClientPort
     /// <summary>Starts to open a lane.</summary>
     void Hello(string address, LaneHello hello);
 
-    /// <summary>Sends a frame or an acknowledgment on a lane.</summary>
+    /// <summary>Sends a frame or an acknowledgment on a lane. A frame is valid only during the call.</summary>
     void Send(LaneLink link, IProtocolMessage message);
 
     /// <summary>Starts a probe, which ends in <see cref="ClusterLinks.Probed"/> or <see cref="ClusterLinks.ProbeFailed"/>.</summary>

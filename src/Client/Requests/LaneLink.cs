@@ -58,7 +58,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
 
     public override void Flush(IClientPort port, long ringEpoch, long now)
     {
-        while ((Outbox.NextFrame(now, ringEpoch, default) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
+        while ((Outbox.BorrowNextFrame(now, ringEpoch, default) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
         {
             LastSent = now;
             port.Send(this, frame);

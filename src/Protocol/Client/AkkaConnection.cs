@@ -27,7 +27,7 @@ internal sealed class AkkaConnection(IActorRef greeter, IActorRef node, ulong se
     /// <inheritdoc/>
     public override bool Send(IProtocolMessage message)
     {
-        node.Tell(message, greeter);
+        node.Tell(message is LaneFrame frame ? frame.ToOwned() : message, greeter);
         return true;
     }
 

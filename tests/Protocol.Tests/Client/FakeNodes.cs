@@ -203,7 +203,7 @@ internal sealed class FakeNodes : IClientPort
     public void Send(LaneLink link, IProtocolMessage message)
     {
         if (message is not LaneFrame frame) return;
-        _lanes[link.Address].Inbox.Accept(frame, out var items);
+        _lanes[link.Address].Inbox.Accept(frame.ToOwned(), out var items);
         foreach (var item in items) _sent.Add(new SentRequest(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));
         _lanes[link.Address].Outbox.Acknowledge(frame.Session, ulong.MaxValue);
     }
