@@ -69,7 +69,8 @@ public sealed record StorageOptions
     /// <summary>
     /// Selects sharded compaction instead of leveled compaction. <see cref="LevelZeroTables"/>, <see cref="SlowdownTables"/> and
     /// <see cref="StopTables"/> then count the overlapping tables of similar size, and the level sizes are unused. Existing tables are
-    /// converted in the background. Default none.
+    /// converted in the background. Memtables are indexed by the leading bits of the keys, which makes writes and lookups faster. Default
+    /// none.
     /// </summary>
     public ShardingOptions? Sharding { get; init; }
 
@@ -155,6 +156,8 @@ public sealed record StorageOptions
 
     /// <summary>The log format to write: the older, more widely readable version unless notes are possible.</summary>
     internal uint LogVersion => NoteKeeper is null ? LogFormat.Version : LogFormat.NotedVersion;
+
+    internal bool HasHashedKeys => Sharding is not null;
 
     internal bool SummarizesRows => Sharding is not null || RowClassifier is not null;
 

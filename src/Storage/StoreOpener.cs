@@ -130,7 +130,7 @@ internal sealed class StoreOpener
         var reader = new LogReader(_files, _directory, FileKind.Log, number, isNewest);
         ExpectSequence(reader, 0, reader.FirstSequence ?? _lastSequence + 1);
 
-        var memtable = new Memtable(number, _options.MemtableLimitBytes);
+        var memtable = new Memtable(number, _options);
         _replayed.Add(memtable);
         _closedCleanly = false;
         while (reader.TryRead(out var record))
@@ -250,7 +250,7 @@ internal sealed class StoreOpener
 
     private ReadView NewView(ulong logNumber, ImmutableArray<Memtable> immutable, IReadOnlyList<(int Level, Table Table)> tables)
     {
-        var open = new Memtable(logNumber, _options.MemtableLimitBytes);
+        var open = new Memtable(logNumber, _options);
         var levels = new StoreVersion(tables, new RangeDrops(_state.Drops));
         var view = new ReadView(open, immutable, levels);
         open.Release();

@@ -35,6 +35,9 @@ internal ref struct BatchRows
 
         Kind = (RowKind)_rows[_position++];
         Key = Varint.ReadBytes(_rows, ref _position);
+        if (Key.IsEmpty)
+            throw new InvalidDataException("a row has an empty key");
+
         Value = Kind switch
         {
             RowKind.Put => Varint.ReadBytes(_rows, ref _position),

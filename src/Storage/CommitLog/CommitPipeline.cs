@@ -49,8 +49,8 @@ internal sealed class CommitPipeline(
     CompactionScheduler compactions,
     RangeWatchers watchers)
 {
-    /// <summary>The group size at which insertion takes long enough to justify a thread handoff.</summary>
-    private const int OverlappedGroupBytes = 16 << 10;
+    /// <summary>The group size at which insertion takes long enough to justify a thread handoff. Hashed keys are much faster.</summary>
+    private readonly int _overlappedGroupBytes = options.HasHashedKeys ? 512 << 10 : 16 << 10;
 
     /// <summary>Owned by the log thread.</summary>
     private readonly BatchOrder _order = new();
@@ -110,7 +110,7 @@ internal sealed class CommitPipeline(
         foreach (var commit in group)
             commit.LastSequence = sequence += (ulong)commit.Batch!.Count;
 
-        if (bytes >= OverlappedGroupBytes && group.Exists(commit => BatchOrder.Changes(commit.Batch!)))
+        if (bytes >= _overlappedGroupBytes && group.Exists(commit => BatchOrder.Changes(commit.Batch!)))
         {
             WriteAndInsert(group);
         }
@@ -143,7 +143,7 @@ internal sealed class CommitPipeline(
     private void BeginNextMemtable()
     {
         throttle.WaitForCapacity();
-        var next = new Memtable(log.BeginNext(), options.MemtableLimitBytes);
+        var next = new Memtable(log.BeginNext(), options);
         versions.BeginMemtable(next);
         next.Release();
     }

@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace AkkaKv.Storage;
 
 /// <summary>
@@ -6,7 +8,13 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal sealed class Memtable : RefCounted
 {
+    /// <summary>The number of keys whose CPU cache misses are overlapped by prefetching.</summary>
+    public const int PrefetchKeys = 16;
+
     private const int ChunkBytes = 1 << 20;
+
+    /// <summary>A full memtable has a few small rows per bucket, and the buckets take at most 3% of its size.</summary>
+    private const int BytesPerBucket = 512;
 
     private readonly NativeArena _arena;
     private readonly SkipList _rows;
@@ -15,12 +23,13 @@ internal sealed class Memtable : RefCounted
     private SortedInserter? _sortedInserter;
 
     /// <param name="logNumber">The log that holds the same rows.</param>
-    /// <param name="limitBytes">The size at which the memtable becomes immutable. Used to choose the arena's chunk size.</param>
-    public Memtable(ulong logNumber, long limitBytes)
+    /// <param name="options">Provides the size limit, and tells whether keys are hashed.</param>
+    public Memtable(ulong logNumber, StorageOptions options)
     {
+        var limitBytes = options.MemtableLimitBytes;
         LogNumber = logNumber;
         _arena = new NativeArena((int)Math.Clamp(limitBytes / 4, 4096, ChunkBytes));
-        _rows = new SkipList(_arena);
+        _rows = new SkipList(_arena, options.HasHashedKeys ? BitOperations.Log2((ulong)limitBytes / BytesPerBucket) : 0);
     }
 
     public ulong LogNumber { get; }
@@ -40,6 +49,9 @@ internal sealed class Memtable : RefCounted
         var count = 0;
         while (rows.MoveNext())
         {
+            if (count % PrefetchKeys == 0 && _rows.IsHashed)
+                Prefetch(rows);
+
             LastSequence = firstSequence + (ulong)count++;
             if (FirstSequence == 0)
                 FirstSequence = LastSequence;
@@ -51,12 +63,12 @@ internal sealed class Memtable : RefCounted
 
     /// <summary>Adds a whole batch, sorting it first if that is faster.</summary>
     public void Add(ulong firstSequence, WriteBatch batch, BatchOrder order) =>
-        Add(firstSequence, batch.Rows, batch.Count, order.Sort(batch));
+        Add(firstSequence, batch.Rows, batch.Count, _rows.IsHashed ? [] : order.Sort(batch));
 
     /// <summary>Adds a batch read from the log.</summary>
     /// <exception cref="InvalidDataException">The bytes do not encode <paramref name="count"/> rows.</exception>
     public void Add(ulong firstSequence, ReadOnlySpan<byte> batch, int count, BatchOrder order) =>
-        Add(firstSequence, batch, count, order.Sort(batch, count));
+        Add(firstSequence, batch, count, _rows.IsHashed ? [] : order.Sort(batch, count));
 
     private void Add(ulong firstSequence, ReadOnlySpan<byte> batch, int count, ReadOnlySpan<(int Offset, int Index)> order)
     {
@@ -76,8 +88,8 @@ internal sealed class Memtable : RefCounted
     /// <summary>The newest row of a key that is not newer than <paramref name="snapshot"/>.</summary>
     public unsafe bool TryGet(ReadOnlySpan<byte> key, ulong snapshot, out FoundRow row)
     {
-        var node = _rows.FindAtOrAfter(key, snapshot);
-        if (node == null || !SkipListNode.Key(node).SequenceEqual(key))
+        var node = _rows.Find(key, snapshot);
+        if (node == null)
         {
             row = default;
             return false;
@@ -87,37 +99,38 @@ internal sealed class Memtable : RefCounted
         return true;
     }
 
-    /// <summary>
-    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. Fills in each element of <paramref name="rows"/> that is
-    /// still null and whose key is in this memtable.
-    /// </summary>
-    public unsafe void TryGet(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
+    /// <summary>Prepares for lookups of about <see cref="PrefetchKeys"/> keys.</summary>
+    public void Prefetch(ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {
-        Span<int> indexes = stackalloc int[InterleavedSearch.Width];
-        Span<nint> nodes = stackalloc nint[InterleavedSearch.Width];
-        var pending = 0;
-        for (var index = 0; index < keys.Length; index++)
-        {
-            if (rows[index] is null)
-                indexes[pending++] = index;
-        }
+        if (!_rows.IsHashed)
+            return;
 
-        InterleavedSearch.FindAtOrAfter(_rows, keys, indexes[..pending], snapshot, nodes);
-        for (var i = 0; i < pending; i++)
-        {
-            var node = (byte*)nodes[i];
-            if (node != null && SkipListNode.Key(node).SequenceEqual(keys[indexes[i]].Span))
-                rows[indexes[i]] = new FoundRow(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node).ToArray());
-        }
+        foreach (var key in keys)
+            _rows.PrefetchBucket(key.Span);
+        foreach (var key in keys)
+            _rows.PrefetchFirstNode(key.Span);
     }
 
     public RowIterator Iterate() => new MemtableIterator(_rows);
 
     protected override void OnUnused() => _arena.Free();
 
+    /// <summary>Prepares for the insertion of the current row and those that follow.</summary>
+    private void Prefetch(BatchRows rows)
+    {
+        var ahead = rows;
+        for (var i = 0; i < PrefetchKeys && (i == 0 || ahead.MoveNext()); i++)
+            _rows.PrefetchBucket(ahead.Key);
+        for (var i = 0; i < PrefetchKeys && (i == 0 || rows.MoveNext()); i++)
+            _rows.PrefetchFirstNode(rows.Key);
+    }
+
     private sealed unsafe class MemtableIterator(SkipList rows) : RowIterator
     {
         private byte* _node;
+
+        /// <summary>Found one step early, to prefetch it. A row that is inserted before it is newer than the reader's snapshot.</summary>
+        private byte* _next;
 
         public override bool IsValid => _node != null;
 
@@ -130,14 +143,21 @@ internal sealed class Memtable : RefCounted
         public override ReadOnlySpan<byte> Value => SkipListNode.Value(_node);
 
         public override void Seek(ReadOnlySpan<byte> key) =>
-            _node = key.IsEmpty ? rows.First() : rows.FindAtOrAfter(key, SkipList.MaxSequence);
+            MoveTo(key.IsEmpty ? rows.First() : rows.FindAtOrAfter(key, SkipList.MaxSequence));
 
         public override void SeekBefore(ReadOnlySpan<byte> key) =>
             _node = key.IsEmpty ? rows.Last() : rows.FindLastBefore(key, SkipList.MaxSequence);
 
-        public override void MoveNext() => _node = SkipListNode.Next(_node);
+        public override void MoveNext() => MoveTo(_next);
 
         /// <summary>Nodes have no back pointers. Moving backward costs a search, but every insertion saves a word and a write.</summary>
         public override void MovePrevious() => _node = rows.FindLastBefore(Key, Sequence);
+
+        private void MoveTo(byte* node)
+        {
+            _node = node;
+            _next = node == null ? null : rows.After(node);
+            SkipListNode.PrefetchRow(_next);
+        }
     }
 }

@@ -43,6 +43,15 @@ internal sealed unsafe class NativeArena
         return piece;
     }
 
+    /// <summary>Returns zeroed memory in a dedicated chunk. The OS maps the pages of a large chunk only when they are used.</summary>
+    public byte* AllocateZeroed(long bytes)
+    {
+        var chunk = (byte*)NativeMemory.AllocZeroed((nuint)bytes);
+        _chunks.Add((nint)chunk);
+        UsedBytes += bytes;
+        return chunk;
+    }
+
     /// <summary>Call only when no reader can access the memory anymore.</summary>
     public void Free()
     {

@@ -16,6 +16,8 @@ internal static unsafe class SkipListNode
 {
     public const int HeaderBytes = 16;
 
+    private const int CacheLineBytes = 64;
+
     /// <summary>The current successor at level 0, or null.</summary>
     public static byte* Next(byte* node) => Next(node, 0);
 
@@ -33,14 +35,21 @@ internal static unsafe class SkipListNode
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static nint* NextPointer(byte* node, int level) => (nint*)node - 1 - level;
 
+    /// <summary>True for the sentinel at the start of a list. It has an empty key, which no row can have.</summary>
+    public static bool IsHead(byte* node) => node != null && *(int*)(node + 8) == 0;
+
     public static bool IsBefore(byte* node, ReadOnlySpan<byte> key, ulong sequence)
     {
         var order = CompareKey(node, key);
         return order < 0 || (order == 0 && Sequence(node) > sequence);
     }
 
-    /// <summary>Converts eight bytes to an integer with the same sort order.</summary>
-    public static ulong Ordered(ulong word) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReverseEndianness(word) : word;
+    /// <summary>Prefetches the link at level 0.</summary>
+    public static void PrefetchLink(byte* node)
+    {
+        if (Sse.IsSupported)
+            Sse.Prefetch0(node - sizeof(nint));
+    }
 
     /// <summary>Prefetches what a search reads: the lowest links, the header and the start of the key.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -52,6 +61,16 @@ internal static unsafe class SkipListNode
             Sse.Prefetch0(node + HeaderBytes + sizeof(ulong));
         }
     }
+
+    /// <summary>Prefetches a small row completely, and the start of a larger one.</summary>
+    public static void PrefetchRow(byte* node)
+    {
+        for (var offset = 0; Sse.IsSupported && node != null && offset < 4 * CacheLineBytes; offset += CacheLineBytes)
+            Sse.Prefetch0(node - sizeof(nint) + offset);
+    }
+
+    /// <summary>Converts eight bytes to an integer with the same sort order.</summary>
+    private static ulong Ordered(ulong word) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReverseEndianness(word) : word;
 
     /// <summary>Compares word by word, because most keys are a few words long and a library call would cost more.</summary>
     private static int CompareKey(byte* node, ReadOnlySpan<byte> key)

@@ -5,12 +5,14 @@ using static AkkaKv.Storage.SkipListNode;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Inserts sorted batches into a <see cref="SkipList"/>. It splits a batch into runs and interleaves their searches to overlap CPU cache
-/// misses, as <see cref="InterleavedSearch"/> does. Used only by the list's writer.
+/// Inserts sorted batches into a <see cref="SkipList"/> of unhashed keys. A search in a large list is dominated by CPU cache misses, so it
+/// splits a batch into runs whose searches take turns: while one search's next node is being prefetched, the others proceed. Used only by
+/// the list's writer.
 /// </summary>
 internal sealed unsafe class SortedInserter(SkipList list)
 {
-    private const int CursorCount = InterleavedSearch.Width;
+    /// <summary>The number of concurrent searches, roughly the number of cache misses that a core can have outstanding.</summary>
+    private const int CursorCount = 8;
 
     private readonly Cursor[] _cursors = [.. Enumerable.Range(0, CursorCount).Select(_ => new Cursor(list))];
 

@@ -48,21 +48,12 @@ internal sealed class ReadView
         return found;
     }
 
-    /// <summary>
-    /// Looks up at most <see cref="InterleavedSearch.Width"/> keys together. A row is null if no memtable contains its key.
-    /// </summary>
-    public void TryGetFromMemtables(ReadOnlySpan<ReadOnlyMemory<byte>> keys, ulong snapshot, Span<FoundRow?> rows)
+    /// <summary>Prepares the memtables for lookups of about <see cref="Memtable.PrefetchKeys"/> keys.</summary>
+    public void Prefetch(ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {
-        rows.Clear();
-        Open.TryGet(keys, snapshot, rows);
+        Open.Prefetch(keys);
         foreach (var memtable in Immutable)
-            memtable.TryGet(keys, snapshot, rows);
-
-        for (var index = 0; index < keys.Length; index++)
-        {
-            if (rows[index] is { } row)
-                rows[index] = Levels.Drops.Apply(keys[index].Span, row);
-        }
+            memtable.Prefetch(keys);
     }
 
     public bool TryGet(ReadOnlySpan<byte> key, ulong snapshot, out FoundRow row)

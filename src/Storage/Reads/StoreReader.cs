@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Storage;
 
@@ -43,13 +42,7 @@ internal sealed class StoreReader(VersionSet versions)
         var lease = versions.Lease(out var snapshot);
         try
         {
-            if (lease.View.TryGetFromMemtables(key, snapshot, out var row))
-            {
-                value = row.Value;
-                return row.Kind == RowKind.Put ? MemoryLookup.Found : MemoryLookup.Absent;
-            }
-
-            (var lookup, value) = lease.View.Levels.GetFromMemory(key);
+            (var lookup, value) = GetFromMemory(lease.View, key, snapshot);
             return lookup;
         }
         finally
@@ -61,23 +54,14 @@ internal sealed class StoreReader(VersionSet versions)
     public void TryGetFromMemory(ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<MemoryRow> rows)
     {
         Debug.Assert(rows.Length >= keys.Length);
-        var found = new FoundRows();
         var lease = versions.Lease(out var snapshot);
         try
         {
-            for (var start = 0; start < keys.Length; start += InterleavedSearch.Width)
+            for (var i = 0; i < keys.Length; i++)
             {
-                var group = keys[start..Math.Min(start + InterleavedSearch.Width, keys.Length)];
-                lease.View.TryGetFromMemtables(group, snapshot, found);
-                for (var i = 0; i < group.Length; i++)
-                {
-                    rows[start + i] = found[i] switch
-                    {
-                        { Kind: RowKind.Put } row => new MemoryRow(MemoryLookup.Found, row.Value),
-                        null => lease.View.Levels.GetFromMemory(group[i].Span),
-                        _ => new MemoryRow(MemoryLookup.Absent, default),
-                    };
-                }
+                if (i % Memtable.PrefetchKeys == 0)
+                    lease.View.Prefetch(keys[i..Math.Min(i + Memtable.PrefetchKeys, keys.Length)]);
+                rows[i] = GetFromMemory(lease.View, keys[i].Span, snapshot);
             }
         }
         finally
@@ -140,6 +124,13 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
+    private static MemoryRow GetFromMemory(ReadView view, ReadOnlySpan<byte> key, ulong snapshot)
+    {
+        if (!view.TryGetFromMemtables(key, snapshot, out var row))
+            return view.Levels.GetFromMemory(key);
+        return row.Kind == RowKind.Put ? new MemoryRow(MemoryLookup.Found, row.Value) : new MemoryRow(MemoryLookup.Absent, default);
+    }
+
     private static bool IsReadable(Snapshot snapshot, byte[] key)
     {
         try
@@ -150,11 +141,5 @@ internal sealed class StoreReader(VersionSet versions)
         {
             return false;
         }
-    }
-
-    [InlineArray(InterleavedSearch.Width)]
-    private struct FoundRows
-    {
-        private FoundRow? _first;
     }
 }

@@ -4,6 +4,8 @@ namespace AkkaKv.Storage.Tests;
 
 public sealed class SkipListTests
 {
+    private static readonly StorageOptions Small = new() { MemtableLimitBytes = 4096 };
+
     private static readonly Gen<(string Key, bool IsDelete, string Value)[]> Writes =
         Gen.Select(Gen.String[Gen.Char['a', 'e'], 1, 4], Gen.Bool, Gen.String[Gen.Char['0', '9'], 0, 40]).Array[0, 200];
 
@@ -48,34 +50,10 @@ public sealed class SkipListTests
         memtable.Release();
     });
 
-    /// <summary>Keys shorter and longer than a word, with and without a common first word, and more keys than lanes.</summary>
-    [Fact]
-    public void Batched_lookup_should_match_single_lookups() => Gen.Select(
-        Gen.String[Gen.Char["ab"], 1, 12].Array[0, 60], Gen.String[Gen.Char["ab"], 1, 12].Array[1, InterleavedSearch.Width], Gen.Int[0, 12], Gen.ULong[0, 70])
-        .Sample((held, asked, prefix, snapshot) =>
-    {
-        var memtable = Fill([.. held.Select(key => (new string('p', prefix) + key, false, key))]);
-        var keys = asked.Select(key => (ReadOnlyMemory<byte>)Rows.Bytes(new string('p', prefix) + key)).ToArray();
-        var rows = new FoundRow?[keys.Length];
-        var known = new FoundRow(99, RowKind.Delete, default);
-        rows[0] = known;
-        memtable.TryGet(keys, snapshot, rows);
-
-        Assert.Equal(known, rows[0]);
-        for (var place = 1; place < keys.Length; place++)
-        {
-            Assert.Equal(memtable.TryGet(keys[place].Span, snapshot, out var row), rows[place] is not null);
-            if (rows[place] is { } found)
-                Assert.Equal((row.Sequence, row.Kind, Rows.Text(row.Value)), (found.Sequence, found.Kind, Rows.Text(found.Value)));
-        }
-
-        memtable.Release();
-    });
-
     [Fact]
     public async Task Readers_should_meet_only_complete_rows_while_one_thread_inserts()
     {
-        var memtable = new Memtable(1, 1 << 20);
+        var memtable = new Memtable(1, new StorageOptions());
         var inserting = Task.Run(() =>
         {
             var random = new Random(1);
@@ -113,7 +91,7 @@ public sealed class SkipListTests
     public void Rows_should_be_in_order_whatever_batches_they_came_in() => Gen.Select(
         Gen.String[Gen.Char["ab"], 1, 12].Array[1, 90].Array[1, 12], Gen.Int[0, 2]).Sample((batches, prefixes) =>
     {
-        var memtable = new Memtable(1, 4096);
+        var memtable = new Memtable(1, Small);
         var order = new BatchOrder();
         var expected = new List<(string Key, ulong Sequence)>();
         var sequence = 1ul;
@@ -154,7 +132,7 @@ public sealed class SkipListTests
     [Fact]
     public async Task Readers_should_meet_only_complete_rows_while_batches_go_in_by_lanes()
     {
-        var memtable = new Memtable(1, 1 << 20);
+        var memtable = new Memtable(1, new StorageOptions());
         var inserting = Task.Run(() =>
         {
             var (random, order) = (new Random(1), new BatchOrder());
@@ -190,7 +168,7 @@ public sealed class SkipListTests
 
     private static Memtable Fill((string Key, bool IsDelete, string Value)[] writes)
     {
-        var memtable = new Memtable(1, 4096);
+        var memtable = new Memtable(1, Small);
         for (var i = 0; i < writes.Length; i++)
             Add(memtable, (ulong)i + 1, writes[i].Key, writes[i].IsDelete, writes[i].Value);
         return memtable;

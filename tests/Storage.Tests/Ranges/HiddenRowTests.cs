@@ -62,7 +62,7 @@ public sealed class HiddenRowTests
         public HeldView(Table table, RangeDrop drop)
         {
             var levels = new StoreVersion([(0, table)], new RangeDrops([drop]));
-            var memtable = new Memtable(1, 4096);
+            var memtable = new Memtable(1, new StorageOptions());
             View = new ReadView(memtable, [], levels);
             levels.Release();
             memtable.Release();
