@@ -165,7 +165,7 @@ public sealed class LsmStore : IStorageEngine
     {
         ValidateBatch(batch);
         ArgumentNullException.ThrowIfNull(completed);
-        _queue.Enqueue(new Commit(batch, completed));
+        _queue.Enqueue(batch, completed);
     }
 
     /// <inheritdoc/>

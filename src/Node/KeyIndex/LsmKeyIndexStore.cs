@@ -23,9 +23,13 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     /// <summary>The most live entries that <see cref="Compact"/> rewrites. The range may have been refilled since it was sparse.</summary>
     private const int RewrittenKeysLimit = 16_384;
 
+    /// <summary>Enough for a full backlog (<see cref="KeyBacklog.BatchBytes"/>). The buffer of a larger batch is not retained.</summary>
+    private const int RetainedBatchBytes = 1024 * 1024;
+
     private static readonly byte[] StateKey = [2];
 
     private volatile LsmStore? _engine;
+    private WriteBatch _batch = new();
 
     /// <summary>The size of the removed entries that a scan may read before its range is compacted.</summary>
     public long SparseBytes { get; init; } = 256 * 1024;
@@ -85,6 +89,7 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         var batch = BatchOf(changes);
         batch.Put(StateKey, state.Encode());
         Engine.CommitAsync(batch).GetAwaiter().GetResult();
+        if (batch.ByteSize > RetainedBatchBytes) _batch = new WriteBatch();
     }
 
     /// <inheritdoc/>
@@ -138,9 +143,11 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         engine?.DisposeAsync().AsTask().GetAwaiter().GetResult();
     }
 
-    private static WriteBatch BatchOf(IEnumerable<KeyChange> changes)
+    /// <summary>Reuses one batch, because commits are serialized and each one is awaited.</summary>
+    private WriteBatch BatchOf(IEnumerable<KeyChange> changes)
     {
-        var batch = new WriteBatch();
+        var batch = _batch;
+        batch.Clear();
         byte[] buffer = [];
         foreach (var (key, isAdded) in changes)
         {

@@ -11,8 +11,8 @@ internal sealed class Commit
     /// <summary>The overhead of a request, excluding its batch or range: this object, its task and its queue slot.</summary>
     public const int RequestBytes = 256;
 
-    private readonly int _batchBytes;
     private readonly TaskCompletionSource<ulong>? _task;
+    private int _batchBytes;
     private Action<Exception?>? _completed;
 
     /// <summary>A request whose caller awaits <see cref="Task"/>.</summary>
@@ -20,12 +20,7 @@ internal sealed class Commit
         : this(batch, null) => _task = new TaskCompletionSource<ulong>(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>A request that completes through a callback.</summary>
-    public Commit(WriteBatch? batch, Action<Exception?>? completed)
-    {
-        Batch = batch;
-        _batchBytes = batch is null ? 0 : batch.ByteSize + batch.Note.Length;
-        _completed = completed;
-    }
+    public Commit(WriteBatch? batch, Action<Exception?>? completed) => Reset(batch, completed);
 
     /// <summary>Completes with the batch's last sequence number. Not available if the request has a callback.</summary>
     public Task<ulong> Task
@@ -41,7 +36,7 @@ internal sealed class Commit
     public long QueuedBytes => RequestBytes + _batchBytes + (Drop is { } drop ? drop.From.Length + drop.Until.Length : 0);
 
     /// <summary>Null for a range drop, an ingestion or a flush.</summary>
-    public WriteBatch? Batch { get; }
+    public WriteBatch? Batch { get; private set; }
 
     /// <summary>The range to drop, or null for other requests.</summary>
     public (byte[] From, byte[] Until)? Drop { get; init; }
@@ -54,6 +49,16 @@ internal sealed class Commit
 
     /// <summary>Set by the log thread before the batch is written.</summary>
     public ulong LastSequence { get; set; }
+
+    /// <summary>True for a batch whose callback has run. Only the log thread still references such a request.</summary>
+    public bool IsReusable => Batch is not null && _task is null && _completed is null;
+
+    public void Reset(WriteBatch? batch, Action<Exception?>? completed)
+    {
+        Batch = batch;
+        _batchBytes = batch is null ? 0 : batch.ByteSize + batch.Note.Length;
+        _completed = completed;
+    }
 
     public void Succeed(ulong sequence)
     {

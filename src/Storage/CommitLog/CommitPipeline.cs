@@ -71,8 +71,6 @@ internal sealed class CommitPipeline(
                 foreach (var commit in group)
                     commit.Fail(new StorageReadOnlyException(health.State.Cause!));
             }
-
-            group.Clear();
         }
 
         End();

@@ -16,11 +16,11 @@ internal static class BloomFilter
     public static ulong Hash(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key);
 
     /// <summary>The filter's bytes: its lines, then one byte with the number of probes.</summary>
-    public static byte[] Build(IReadOnlyCollection<ulong> hashes, int bitsPerKey)
+    public static byte[] Build(ReadOnlySpan<ulong> hashes, int bitsPerKey)
     {
         // A probe count of ln 2 times the bits per key sets half of the bits, which is optimal for a standard filter.
         var probes = Math.Clamp((int)Math.Round(bitsPerKey * 0.69), 1, MaxProbes);
-        var lines = Math.Max(1, (hashes.Count * (long)bitsPerKey + LineBytes * 8 - 1) / (LineBytes * 8));
+        var lines = Math.Max(1, (hashes.Length * (long)bitsPerKey + LineBytes * 8 - 1) / (LineBytes * 8));
         var filter = new byte[lines * LineBytes + 1];
         filter[^1] = (byte)probes;
 

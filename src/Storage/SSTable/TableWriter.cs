@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 
@@ -18,13 +19,13 @@ internal sealed class TableWriter : IDisposable
     private readonly ulong _smallestSequence;
     private readonly BlockBuilder _block;
     private readonly BlockBuilder _index = new(restartInterval: 1);
-    private readonly List<ulong> _hashes = [];
+    private readonly ArrayBufferWriter<byte> _separator = new();
 
     /// <summary>Pooled, because one compaction can write hundreds of tables, and the buffer is on the large object heap.</summary>
     private PooledArray _buffer;
     private int _buffered;
     private byte[] _smallestKey = [];
-    private byte[] _separator = [];
+    private PooledList<ulong> _hashes;
     private RowSummaryBuilder? _summary;
     private ulong _largestSequence;
     private ulong _deletes;
@@ -66,7 +67,7 @@ internal sealed class TableWriter : IDisposable
         if (_hashes.Count == 0)
             _smallestKey = key.ToArray();
         else if (_block.Count == 0)
-            _separator = key[..(LastKey.CommonPrefixLength(key) + 1)].ToArray();
+            _separator.Write(key[..(LastKey.CommonPrefixLength(key) + 1)]);
 
         Span<byte> tag = stackalloc byte[Varint.MaxBytes];
         _block.Add(key, tag[..TableRow.WriteTag(tag, sequence - _smallestSequence, kind)], value);
@@ -94,7 +95,7 @@ internal sealed class TableWriter : IDisposable
         {
             Filter = _options.BloomBitsPerKey == 0
                 ? default
-                : WriteBlock(BloomFilter.Build(_hashes, _options.BloomBitsPerKey), BlockCompression.None),
+                : WriteBlock(BloomFilter.Build(_hashes.Items, _options.BloomBitsPerKey), BlockCompression.None),
             Index = WriteBlock(_index.Finish(), _options.Compression),
             Properties = WriteBlock(Properties(), BlockCompression.None),
         };
@@ -117,13 +118,15 @@ internal sealed class TableWriter : IDisposable
     public void Dispose()
     {
         _buffer.Return();
+        _hashes.Return();
         _file.Dispose();
     }
 
     private void FinishDataBlock()
     {
-        TableIndex.Add(_index, _separator, WriteBlock(_block.Finish(), _options.Compression));
+        TableIndex.Add(_index, _separator.WrittenSpan, WriteBlock(_block.Finish(), _options.Compression));
         _block.Clear();
+        _separator.ResetWrittenCount();
     }
 
     private BlockHandle WriteBlock(ReadOnlySpan<byte> content, BlockCompression compression)

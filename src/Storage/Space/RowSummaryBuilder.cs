@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 
 namespace AkkaKv.Storage;
 
@@ -15,8 +14,8 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
     private const int ExpiryBuckets = 8;
 
     private readonly KeySketch _keys = new();
-    private readonly List<long> _expiryTimes = [];
-    private readonly List<int> _expiringBytes = [];
+    private PooledList<long> _expiryTimes;
+    private PooledList<int> _expiringBytes;
     private long _rows;
     private long _bytes;
     private long _deletes;
@@ -47,12 +46,13 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
         }
     }
 
+    /// <summary>Call once, after the last row.</summary>
     public RowSummary Build() => new(_rows, _bytes, _deletes, _deleteBytes, _tombstones, _keys, Buckets());
 
     private ImmutableArray<ExpiryBucket> Buckets()
     {
-        var times = CollectionsMarshal.AsSpan(_expiryTimes);
-        var sizes = CollectionsMarshal.AsSpan(_expiringBytes);
+        var times = _expiryTimes.Items;
+        var sizes = _expiringBytes.Items;
         times.Sort(sizes);
         var buckets = ImmutableArray.CreateBuilder<ExpiryBucket>();
         var rowsPerBucket = (times.Length + ExpiryBuckets - 1) / ExpiryBuckets;
@@ -65,6 +65,8 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
             buckets.Add(new ExpiryBucket(times[start + rows - 1], rows, bytes));
         }
 
+        _expiryTimes.Return();
+        _expiringBytes.Return();
         return buckets.ToImmutable();
     }
 }
