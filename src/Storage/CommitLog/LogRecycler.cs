@@ -72,7 +72,7 @@ internal sealed class LogRecycler(StoreDirectory directory, StorageOptions optio
         {
             // If preallocation fails, the log grows as it is written.
             if (options.LogSpaceBytes > 0)
-                log.Allocate(options.LogSpaceBytes);
+                log.Allocate(options.LogSpaceBytes, syncsEveryAppend: options.SyncInterval == TimeSpan.Zero);
             log.Sync();
             if (spare == 0)
                 files.SyncDirectory(directory);

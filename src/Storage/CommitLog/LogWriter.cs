@@ -87,8 +87,14 @@ internal sealed class LogWriter : IDisposable
         _groupStart = _file.Length;
     }
 
-    /// <summary>Preallocates the file if there is enough space. See <see cref="IWritableFile.Allocate"/>.</summary>
-    public void Allocate(long bytes) => _file.Allocate(bytes);
+    /// <summary>Preallocates the file if there is enough space. Call it before the first append.</summary>
+    /// <param name="bytes">See <see cref="IWritableFile.Allocate"/>.</param>
+    /// <param name="syncsEveryAppend">True if the page cache cannot combine appends, so that bypassing it is cheaper.</param>
+    public void Allocate(long bytes, bool syncsEveryAppend)
+    {
+        if (_file.Allocate(bytes) && syncsEveryAppend)
+            (_file as IDirectWrites)?.BypassCache();
+    }
 
     /// <summary>Releases the space after the last record. Durable after the next <see cref="Sync"/>.</summary>
     public void Truncate()

@@ -21,8 +21,11 @@ internal sealed unsafe partial class WakeSignal
         _ => 0,
     };
 
-    /// <summary>One element, which is 1 while the signal is set. The kernel identifies it by its address. Otherwise a monitor.</summary>
+    /// <summary>One element, which is 1 while the signal is set. The kernel identifies it by its address.</summary>
     private readonly int[] _state = GC.AllocateArray<int>(1, pinned: true);
+
+    /// <summary>Used on other platforms.</summary>
+    private readonly object _monitor = new();
 
     public void Set()
     {
@@ -33,8 +36,8 @@ internal sealed unsafe partial class WakeSignal
             return;
         }
 
-        lock (_state)
-            Monitor.Pulse(_state);
+        lock (_monitor)
+            Monitor.Pulse(_monitor);
     }
 
     /// <summary>Waits for the signal and resets it. Returns false on timeout.</summary>
@@ -59,8 +62,8 @@ internal sealed unsafe partial class WakeSignal
 
     private bool SleepOnMonitor(TimeSpan timeout)
     {
-        lock (_state)
-            return Volatile.Read(ref _state[0]) != 0 || Monitor.Wait(_state, timeout);
+        lock (_monitor)
+            return Volatile.Read(ref _state[0]) != 0 || Monitor.Wait(_monitor, timeout);
     }
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
@@ -108,13 +109,27 @@ public sealed class LocalFileSystem : IFileSystem
         }
     }
 
-    private sealed class WritableFile(SafeFileHandle handle, string path) : IWritableFile
+    private sealed class WritableFile(SafeFileHandle handle, string path) : IWritableFile, IDirectWrites
     {
+        private DirectAppender? _direct;
+
         public long Length { get; private set; }
+
+        public void BypassCache()
+        {
+            Debug.Assert(Length == 0 && _direct is null);
+            _direct = DirectAppender.TryCreate(handle);
+        }
 
         public void Append(ReadOnlySpan<byte> bytes)
         {
-            RandomAccess.Write(handle, bytes, Length);
+            if (_direct?.TryAppend(bytes, Length) != true)
+            {
+                _direct?.Dispose();
+                _direct = null;
+                RandomAccess.Write(handle, bytes, Length);
+            }
+
             Length += bytes.Length;
         }
 
@@ -138,7 +153,11 @@ public sealed class LocalFileSystem : IFileSystem
                 RandomAccess.FlushToDisk(handle);
         }
 
-        public void Dispose() => handle.Dispose();
+        public void Dispose()
+        {
+            _direct?.Dispose();
+            handle.Dispose();
+        }
     }
 
     private sealed class ReadableFile(SafeFileHandle handle) : IReadableFile

@@ -75,6 +75,29 @@ public sealed class CommitQueueTests
         Assert.Equal(9 * Commit.RequestBytes, queue.Bytes);
     }
 
+    [Fact]
+    public void Commit_with_a_callback_should_reuse_a_finished_request()
+    {
+        var (queue, group, calls) = (new CommitQueue(limitBytes: 1_000), new List<Commit>(), new List<string>());
+        var (small, large) = (new WriteBatch(), Rows.LargeBatch());
+        small.Put("a", "1");
+        queue.Enqueue(small, _ => calls.Add("small"));
+        queue.TakeGroup(group, groupBytes: 100, TimeSpan.Zero);
+        var request = Assert.Single(group);
+        request.Succeed(1);
+        Assert.True(queue.TakeGroup(group, groupBytes: 100, TimeSpan.Zero));
+        Assert.Empty(group);
+
+        queue.Enqueue(large, _ => calls.Add("large"));
+
+        Assert.Equal(Commit.RequestBytes + large.ByteSize, queue.Bytes);
+        queue.TakeGroup(group, groupBytes: 100, TimeSpan.Zero);
+        Assert.Same(request, Assert.Single(group));
+        Assert.Same(large, request.Batch);
+        request.Succeed(2);
+        Assert.Equal(["small", "large"], calls);
+    }
+
     /// <summary>A caller that illegally modifies a queued batch corrupts that batch, but not the queue's count.</summary>
     [Fact]
     public void Count_should_end_at_zero_whatever_becomes_of_a_batch()

@@ -85,6 +85,37 @@ public sealed class LocalFileSystemTests : IDisposable
         Assert.ThrowsAny<IOException>(() => _files.Reuse(Path.Combine(_directory, "missing")));
     }
 
+    /// <summary>The appends end inside blocks and at their boundaries, and outgrow both the write buffer and the preallocated space.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Direct_appends_should_keep_earlier_bytes_and_pad_only_with_zeros(bool isRecycled)
+    {
+        _files.CreateDirectory(_directory);
+        var path = Path.Combine(_directory, "file");
+        int[] sizes = [40, 1, 4_055, 4_096, 5_000, 0, 33_000, 190, 8_000, 700_000, 17, (4 << 20) + 5, 3, 4_096];
+        var content = new byte[sizes.Sum()];
+        new Random(1).NextBytes(content);
+        if (isRecycled)
+            File.WriteAllBytes(path, Enumerable.Repeat((byte)7, 100_000).ToArray());
+
+        using var file = isRecycled ? _files.Reuse(path) : _files.Create(path);
+        if (file.Allocate(800_001))
+            ((IDirectWrites)file).BypassCache();
+        foreach (var size in sizes)
+        {
+            file.Append(content.AsSpan((int)file.Length, size));
+            var (found, length) = (_files.ReadAll(path), (int)file.Length);
+            Assert.True(found.AsSpan(0, length).SequenceEqual(content.AsSpan(0, length)), $"The first {length} bytes differ.");
+            Assert.False(found.AsSpan(length).ContainsAnyExcept((byte)0, (byte)(isRecycled ? 7 : 0)));
+            Assert.InRange(found.Length, length, Math.Max(800_001, length + 4_095));
+        }
+
+        file.Truncate();
+        file.Sync();
+        Assert.True(content.AsSpan().SequenceEqual(_files.ReadAll(path)));
+    }
+
     [Fact]
     public void Failed_preallocation_should_leave_the_file_unchanged()
     {
