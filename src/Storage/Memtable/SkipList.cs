@@ -25,6 +25,9 @@ internal sealed unsafe class SkipList
     /// <summary>The most rows in a bucket without a head node.</summary>
     private const int ChainLimit = 8;
 
+    /// <summary>How far ahead a scan prefetches rows, which are scattered over the arena.</summary>
+    private const int ScanPrefetchBuckets = 6;
+
     private readonly NativeArena _arena;
     private readonly BucketTable _buckets;
 
@@ -129,7 +132,16 @@ internal sealed unsafe class SkipList
     public byte* Last() => IsHashed ? LastBefore(_buckets.Count) : LastIn(0);
 
     /// <summary>The row that currently follows a row, or null.</summary>
-    public byte* After(byte* node) => Next(node) is var next && next != null ? next : FirstAfter(BucketOf(Key(node)));
+    public byte* After(byte* node)
+    {
+        if (Next(node) is var next && next != null)
+            return next;
+
+        var bucket = BucketOf(Key(node));
+        if (bucket + ScanPrefetchBuckets < _buckets.Count)
+            PrefetchRow(Next(_buckets.AnchorOf(bucket + ScanPrefetchBuckets)));
+        return FirstAfter(bucket);
+    }
 
     /// <summary>Allocates a finger that points to the head at every level.</summary>
     public byte** NewFinger()
