@@ -72,6 +72,9 @@ internal ref struct WireReader
     /// <summary>True until the end of the input.</summary>
     public readonly bool HasMore => _at < _bytes.Length;
 
+    /// <summary>The number of bytes read so far.</summary>
+    public readonly int Position => _at;
+
     /// <summary>Moves to the next field; false at the end.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Next()

@@ -80,6 +80,9 @@ public sealed class WriteIdSource
     /// <summary>Creates a source with the given ID, for reproducible runs.</summary>
     public WriteIdSource(Guid source) => _source = source;
 
+    /// <summary>The source of all IDs that this instance creates.</summary>
+    internal Guid Source => _source;
+
     /// <summary>The clock for stamps.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 

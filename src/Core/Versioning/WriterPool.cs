@@ -9,26 +9,36 @@ namespace AkkaKv.Protocol;
 /// <para>A strong key stores the last result of each <em>writer</em>, for a bounded number of writers. A write borrows a writer until its
 /// result is known. A client therefore occupies about one entry per concurrent write of a key, not one per write. The writer of a write
 /// that timed out is never reused, so the application can still retry that write.</para>
-/// <para>Idle writers are striped by key and reused last in, first out, so that each key sees few of them.</para>
+/// <para>Each writer that a key has seen makes its record larger. Writes to different keys therefore share one writer: a write claims it
+/// for a slot, which is a hash of the key. If the slot is taken, the write borrows an exclusive writer. Those are striped by key and reused
+/// last in, first out.</para>
 /// </remarks>
 internal sealed class WriterPool(WriteIdSource stamps)
 {
+    private const int SlotCount = 65_536;
     private const int StripeCount = 64;
     private const int IdleLimitPerStripe = 1024;
 
     private readonly Stack<Guid>[] _idle = [.. Enumerable.Range(0, StripeCount).Select(_ => new Stack<Guid>())];
-    private ulong _writerCount;
+
+    /// <summary>One bit per slot, set while the shared writer has a write with an unknown result there.</summary>
+    private readonly ulong[] _claims = new ulong[SlotCount / 64];
+    private readonly Guid _shared = WriterOf(stamps.Source, 1);
+    private ulong _writerCount = 1;
 
     /// <summary>Borrows a writer and returns the ID for one write of a key.</summary>
     public WriteId Take(Token key)
     {
+        ref var claims = ref ClaimsOf(key, out var slot);
+        if ((Interlocked.Or(ref claims, slot) & slot) == 0) return (stamps.NextStamp() with { Source = _shared }).StoredForm;
+
         var idle = _idle[key.Value % StripeCount];
         bool isReused;
         Guid writer;
         lock (idle) isReused = idle.TryPop(out writer);
         // Read the clock second: the stamp must be higher than that of the writer's previous write.
         var id = stamps.NextStamp();
-        return (id with { Source = isReused ? writer : NewWriter(id.Source) }).StoredForm;
+        return (id with { Source = isReused ? writer : WriterOf(id.Source, Interlocked.Increment(ref _writerCount)) }).StoredForm;
     }
 
     /// <summary>
@@ -41,20 +51,33 @@ internal sealed class WriterPool(WriteIdSource stamps)
     public void Complete(Token key, WriteId id, ClientReply reply)
     {
         if (reply is RequestTimeout) return;
+        var writer = id.StoredForm.Source;
+        if (writer == _shared)
+        {
+            ref var claims = ref ClaimsOf(key, out var slot);
+            Interlocked.And(ref claims, ~slot);
+            return;
+        }
+
         var idle = _idle[key.Value % StripeCount];
         lock (idle)
         {
-            if (idle.Count < IdleLimitPerStripe) idle.Push(id.StoredForm.Source);
+            if (idle.Count < IdleLimitPerStripe) idle.Push(writer);
         }
     }
 
+    private ref ulong ClaimsOf(Token key, out ulong slot)
+    {
+        slot = 1UL << (int)(key.Value % 64);
+        return ref _claims[key.Value % SlotCount / 64];
+    }
+
     /// <summary>Writers differ in their second half, which <see cref="WriteId.StoredForm"/> does not change.</summary>
-    private Guid NewWriter(Guid source)
+    private static Guid WriterOf(Guid source, ulong number)
     {
         Span<byte> bytes = stackalloc byte[16];
         source.TryWriteBytes(bytes);
-        BinaryPrimitives.WriteUInt64BigEndian(
-            bytes[8..], BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) ^ Interlocked.Increment(ref _writerCount));
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) ^ number);
         return new Guid(bytes);
     }
 }

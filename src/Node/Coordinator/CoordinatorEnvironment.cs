@@ -56,8 +56,10 @@ internal sealed record CoordinatorEnvironment(
     public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random)
     {
         IsReachable = IsReachable,
+        IsBehind = IsBehind,
         MinimumFencingToken = MinimumFencingToken,
         HintAfterMilliseconds = HintAfterMilliseconds,
+        HedgeAfterMilliseconds = HedgeAfterMilliseconds,
     };
 
     /// <summary>A random, nonzero ID that makes this coordinator's Paxos ballots unique.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.Protocol;
 
@@ -24,12 +23,6 @@ internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 /// <param name="DurationMilliseconds">How long the lease lasts after its last change, as measured by <see cref="LeaseWatch"/>.</param>
 /// <param name="FencingToken">The revision at which the holder acquired the lease.</param>
 internal readonly record struct RegisterLease(Guid Holder, long DurationMilliseconds, ulong FencingToken);
-
-/// <summary>A write that a register remembers in order to deduplicate retries.</summary>
-/// <param name="Writer">The sender (<see cref="WriteId.Source"/>).</param>
-/// <param name="Stamp">The sender's time-based sequence number for the write (<see cref="WriteId.Number"/>).</param>
-/// <param name="Answer">The result to return to the sender.</param>
-internal readonly record struct RememberedWrite(Guid Writer, ulong Stamp, RegisterResponse Answer);
 
 /// <summary>The state that a strong key's replicas agree on: its value, its revision and its recent writes. Immutable.</summary>
 /// <remarks>
@@ -92,7 +85,7 @@ internal sealed record Register
     public WriteId WrittenBy { get; init; }
 
     /// <summary>The last write of each remembered writer.</summary>
-    public ImmutableArray<RememberedWrite> Remembered { get; init; } = [];
+    public RememberedWrites Remembered { get; init; }
 
     /// <summary>The highest stamp that has been evicted from <see cref="Remembered"/>.</summary>
     public ulong ForgottenUpTo { get; init; }
@@ -144,8 +137,8 @@ internal sealed record Register
     /// <param name="result">The original result; null if it is no longer known.</param>
     public bool IsDuplicate(WriteId id, out RegisterResponse? result)
     {
-        var own = RememberedOf(id.Source);
-        var alias = RegisterWriters.HasTimestamp(id) ? RememberedOf(id.StoredForm.Source) : null;
+        var own = Remembered.Find(id.Source);
+        var alias = RegisterWriters.HasTimestamp(id) ? Remembered.Find(id.StoredForm.Source) : null;
         result = own?.Stamp == id.Number ? own.Value.Answer : alias?.Stamp == id.Number ? alias.Value.Answer : null;
         return id.Number <= (own?.Stamp ?? ForgottenUpTo) || id.Number <= alias?.Stamp;
     }
@@ -155,7 +148,7 @@ internal sealed record Register
     /// outdated before the next attempt arrives, and the highest stamp may come from one wrong clock.
     /// </summary>
     public ulong StampToExceed() =>
-        Math.Max(ForgottenUpTo, Remembered.Select(write => write.Stamp).Order().ElementAtOrDefault(Remembered.Length / 2));
+        Math.Max(ForgottenUpTo, Remembered.Select(write => write.Stamp).Order().ElementAtOrDefault(Remembered.Count / 2));
 
     /// <summary>Applies expiration: returns a deleted register if the value has expired, and otherwise the same instance.</summary>
     /// <param name="now">Unix time in milliseconds.</param>
@@ -314,25 +307,15 @@ internal sealed record Register
         WrittenBy = id.AsFirst(),
     };
 
-    private RememberedWrite? RememberedOf(Guid writer)
-    {
-        foreach (var write in Remembered)
-        {
-            if (write.Writer == writer) return write;
-        }
-
-        return null;
-    }
-
     private Register Remembering(WriteId id, RegisterResponse result, long now)
     {
-        var all = Remembered.RemoveAll(write => write.Writer == id.Source).Add(new RememberedWrite(id.Source, id.Number, result));
+        var all = Remembered.With(new RememberedWrite(id.Source, id.Number, result));
         var forgotten = ForgottenUpTo;
-        while (all.Length > RememberedLimit)
+        while (all.Count > RememberedLimit)
         {
-            var oldest = all.MinBy(write => write.Stamp);
-            if (all.Length <= RecentLimit && now - new HybridTimestamp(oldest.Stamp).UnixMilliseconds < RetryWindowMilliseconds) break;
-            (all, forgotten) = (all.Remove(oldest), Math.Max(forgotten, oldest.Stamp));
+            var oldest = all.Oldest();
+            if (all.Count <= RecentLimit && now - new HybridTimestamp(oldest.Stamp).UnixMilliseconds < RetryWindowMilliseconds) break;
+            (all, forgotten) = (all.Without(oldest.Writer), Math.Max(forgotten, oldest.Stamp));
         }
 
         return this with { Remembered = all, ForgottenUpTo = forgotten };

@@ -12,6 +12,7 @@ internal static class RegisterAcceptor
     /// <param name="floor">The bounds that stand in for the partition's purged strong keys.</param>
     /// <returns>
     /// The vote, and the new row (null if nothing changes). A granted vote may be sent only once both the old and the new row are durable.
+    /// Neither result refers to the memory of <paramref name="row"/>.
     /// </returns>
     /// <exception cref="InvalidDataException">The row or the request does not contain a valid record.</exception>
     public static (RegisterVote Vote, ReadOnlyMemory<byte>? Row) Vote(

@@ -1,29 +1,64 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>An in-flight request to all replicas of a strong key. Only the <see cref="RegisterCoordinator"/> changes it.</summary>
+/// <summary>Receives the outcome of a <see cref="RegisterBroadcast"/>, exactly once. The tally is valid only during the call.</summary>
+internal interface IBroadcastListener
+{
+    /// <summary>A majority has granted the request.</summary>
+    void OnMajority(RegisterTally tally);
+
+    /// <summary>A majority is no longer possible, or the deadline has passed.</summary>
+    void OnFailure(RegisterTally tally);
+}
+
+/// <summary>An in-flight request to the replicas of a strong key. <see cref="RegisterBroadcaster"/> owns and reuses it.</summary>
 internal sealed class RegisterBroadcast
 {
-    public required ReplicaRequest Request { get; init; }
+    private ReplicaRequest? _request;
+    private IBroadcastListener? _listener;
 
-    public required long RingEpoch { get; init; }
+    public ReplicaRequest Request => _request!;
+
+    public IBroadcastListener Listener => _listener!;
+
+    /// <summary>All replicas of the key.</summary>
+    public ImmutableArray<ReplicaId> Owners { get; private set; }
+
+    public long RingEpoch { get; private set; }
 
     /// <summary>Monotonic milliseconds.</summary>
-    public required long Deadline { get; init; }
+    public long Deadline { get; private set; }
 
-    public required RegisterTally Tally { get; init; }
+    public RegisterTally Tally { get; } = new();
 
-    public required Action<RegisterTally> OnMajority { get; init; }
+    /// <summary>All attempts, with their correlation IDs. A response to any of them counts.</summary>
+    public List<(ulong Number, ReplicaId Owner)> Attempts { get; } = new(4);
 
-    public required Action<RegisterTally> OnFailure { get; init; }
+    /// <summary>For a read that was first sent to a bare majority, the size of that majority; otherwise 0.</summary>
+    public int FirstAttempts { get; set; }
+
+    /// <summary>True while some replicas have not been sent the request.</summary>
+    public bool CanHedge => Attempts.Count == FirstAttempts;
 
     /// <summary>How long to wait after the next send. Doubles with each send.</summary>
-    public required long IntervalMilliseconds { get; set; }
+    public long IntervalMilliseconds { get; set; }
 
-    /// <summary>When to resend or give up, in monotonic milliseconds.</summary>
+    /// <summary>When to hedge, resend or give up, in monotonic milliseconds.</summary>
     public long DueAt { get; set; }
 
-    /// <summary>The correlation IDs of all attempts. A response to any of them counts.</summary>
-    public List<ulong> Numbers { get; } = new(4);
+    public void Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
+    {
+        (_request, _listener) = (request, listener);
+        (Owners, RingEpoch, Deadline) = (ring.WriteOwnerIdsOf(partition), ring.Epoch, deadline);
+        Tally.Begin(ring.MajorityOf(partition));
+    }
+
+    public void Clear()
+    {
+        (_request, _listener, FirstAttempts) = (null, null, 0);
+        Attempts.Clear();
+        Tally.Clear();
+    }
 }

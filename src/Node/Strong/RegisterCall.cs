@@ -78,20 +78,26 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     public ClientReply Shown(Register register, long now)
     {
         if (register.IsDeleted) return new NotFound(ContextOf(register));
-        var time = DateTimeOffset.FromUnixTimeMilliseconds(now);
+        var omitsMetadata = Request.OmitsMetadata && register.Before is null;
+        var version = omitsMetadata ? "" : register.Version;
         ImmutableArray<VersionedValue> versions = register.Before is { } before
-            ? [.. before.Versions.Select((version, place) => VersionedValue.Of(version, $"{register.Version}.{place + 1}", time))]
+            ? InheritedVersions(before, version, DateTimeOffset.FromUnixTimeMilliseconds(now))
             :
             [
-                new VersionedValue(register.Value, register.ContentType, IsDeleted: false, register.Version)
+                new VersionedValue(register.Value, register.ContentType, IsDeleted: false, version)
                 {
                     WrittenAt = new HybridTimestamp(register.WrittenBy.Number),
                     ExpiresAtUnixMilliseconds = register.ExpiresAtUnixMilliseconds,
                     TimeToLive = register.ExpiresAtUnixMilliseconds is { } end ? TimeSpan.FromMilliseconds(end - now) : null,
                 },
             ];
-        return new Found(versions, ContextOf(register), register.ETag, register.Version, IsSloppy: false);
+        return omitsMetadata
+            ? new Found(versions, default, "", "", IsSloppy: false)
+            : new Found(versions, ContextOf(register), register.ETag, version, IsSloppy: false);
     }
+
+    private static ImmutableArray<VersionedValue> InheritedVersions(Record before, string revision, DateTimeOffset now) =>
+        [.. before.Versions.Select((version, place) => VersionedValue.Of(version, $"{revision}.{place + 1}", now))];
 
     /// <summary>True if an earlier attempt of the write created a version while the key was still ordinary.</summary>
     private static bool IsAttemptOf(WriteRequest write, Sibling version) =>
@@ -100,6 +106,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
 
     private WriteDone Done(WriteRequest write, RegisterResponse done)
     {
+        if (write is Put { OmitsMetadata: true }) return new Written(default, "", "");
         // Use the write's own revision: by the time of a retry, the register may hold a value that this client has not seen.
         var context = ContextOf(new Register { Revision = done.Revision, IsDeleted = write is Delete or Release });
         var (etag, version) = (Register.ETagOf(done.Revision), Register.VersionOf(done.Revision));

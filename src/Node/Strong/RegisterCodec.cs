@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using AkkaKv.Protocol;
 using Wire = AkkaKv.Protocol.Wire;
 
@@ -20,7 +19,7 @@ internal static class RegisterCodec
     /// <summary>Encodes a record.</summary>
     public static byte[] Encode(RegisterRecord record)
     {
-        var ordinary = OrdinaryOf(record);
+        var ordinary = PlainRegisterCodec.IsPlain(record.Register) ? null : OrdinaryOf(record);
         var size = default(WireWriter);
         Write(ref size, ordinary, record);
         var bytes = new byte[size.Length];
@@ -30,18 +29,19 @@ internal static class RegisterCodec
     }
 
     /// <summary>
-    /// Decodes a record, including one written before the key became strong. The value shares memory with <paramref name="bytes"/>. Throws
+    /// Decodes a record, including one written before the key became strong. The result shares memory with <paramref name="bytes"/>. Throws
     /// <see cref="InvalidDataException"/> if the bytes are not a record.
     /// </summary>
     public static RegisterRecord Decode(ReadOnlyMemory<byte> bytes)
     {
+        if (DecodePlain(bytes) is { } plain) return plain;
         var ordinary = RecordCodec.Decode(bytes);
         if (!TryFindRegister(bytes, out var part))
         {
             return RegisterRecord.Of(new RegisterRecord(default, default, new Register { Before = ordinary }), default);
         }
 
-        var (promised, accepted, register) = Read(part);
+        var (promised, accepted, register) = Read(part, plainVersion: null);
         if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement
             || (accepted == default && version.Dot.Counter > 1))
         {
@@ -83,9 +83,11 @@ internal static class RegisterCodec
     /// <exception cref="InvalidDataException">The bytes are not a valid record.</exception>
     public static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte> record)
     {
-        if (!TryFindRegister(record, out var part)) return default;
+        if (!TryFindRegister(record, out var state)) return default;
+        var part = new WireReader(state);
         var (promised, accepted) = (default(Ballot), default(Ballot));
-        while (part.Next())
+        // The ballots come first, so the remembered writes are never scanned.
+        while ((promised == default || accepted == default) && part.Next())
         {
             if ((part.Field, part.Type) is (Wire.Register.PromisedFieldNumber, WireType.Bytes))
                 promised = RegisterWire.ReadBallot(part.Part());
@@ -123,7 +125,7 @@ internal static class RegisterCodec
     {
         var register = record.Register;
         if (register.Before is { } before && !record.HasAccepted) return before;
-        var dot = new Dot(VersionActor.Agreement, record.HasAccepted ? CounterOf(record.Accepted) : 1);
+        var dot = new Dot(VersionActor.Agreement, VersionCounterOf(record));
         if (register.Before is { } inherited) return new Record(inherited.Vector.With(dot), inherited.Siblings, inherited.SupersededCopies);
         var past = register.Past.With(dot with { Counter = dot.Counter - 1 });
         return new Record(past.With(dot),
@@ -142,14 +144,37 @@ internal static class RegisterCodec
         ]);
     }
 
-    private static bool TryFindRegister(ReadOnlyMemory<byte> record, out WireReader register)
+    /// <summary>Reads a writer's or a lease holder's ID. Throws <see cref="InvalidDataException"/> if it has the wrong length.</summary>
+    public static Guid GuidOf(ReadOnlyMemory<byte> bytes, string role) => bytes.Length == 16
+        ? new Guid(bytes.Span)
+        : throw new InvalidDataException($"A strong key's {role} ID has {bytes.Length} bytes; expected 16.");
+
+    private static ulong VersionCounterOf(RegisterRecord record) => record.HasAccepted ? CounterOf(record.Accepted) : 1;
+
+    /// <summary>Decodes the record of a key that has only ever been strong; null for any other.</summary>
+    private static RegisterRecord? DecodePlain(ReadOnlyMemory<byte> bytes)
+    {
+        if (!PlainRegisterCodec.TryRead(bytes, out var version, out var state)) return null;
+        try
+        {
+            var record = Read(state, version);
+            return record.HasAccepted || version.Counter == 1 ? record : null;
+        }
+        catch (ArgumentException)
+        {
+            // The write ID is malformed. The general decoder reports that.
+            return null;
+        }
+    }
+
+    private static bool TryFindRegister(ReadOnlyMemory<byte> record, out ReadOnlyMemory<byte> register)
     {
         var reader = new WireReader(record);
         while (reader.Next())
         {
             if ((reader.Field, reader.Type) is (Wire.Record.RegisterFieldNumber, WireType.Bytes))
             {
-                register = reader.Part();
+                register = reader.Bytes();
                 return true;
             }
 
@@ -161,9 +186,10 @@ internal static class RegisterCodec
     }
 
     /// <summary>Writes the ordinary record, followed by the Paxos state in its own field.</summary>
-    private static void Write(ref WireWriter writer, Record ordinary, RegisterRecord record)
+    private static void Write(ref WireWriter writer, Record? ordinary, RegisterRecord record)
     {
-        RecordCodec.Write(ref writer, ordinary);
+        if (ordinary is null) PlainRegisterCodec.Write(ref writer, record.Register, VersionCounterOf(record));
+        else RecordCodec.Write(ref writer, ordinary);
         var size = default(WireWriter);
         Write(ref size, record);
         writer.Begin(Wire.Record.RegisterFieldNumber, size.Length);
@@ -177,14 +203,7 @@ internal static class RegisterCodec
         if (record.HasAccepted) RegisterWire.Write(ref writer, Wire.Register.AcceptedFieldNumber, record.Accepted);
         writer.Number(Wire.Register.RevisionFieldNumber, register.Revision);
         writer.Fixed64(Wire.Register.ForgottenUpToFieldNumber, register.ForgottenUpTo);
-        foreach (var write in register.Remembered)
-        {
-            var size = default(WireWriter);
-            Write(ref size, write);
-            writer.Begin(Wire.Register.RememberedFieldNumber, size.Length);
-            Write(ref writer, write);
-        }
-
+        writer.Raw(register.Remembered.Encoded);
         if (register.Lease is { } lease)
         {
             var size = default(WireWriter);
@@ -194,17 +213,6 @@ internal static class RegisterCodec
         }
     }
 
-    private static void Write(ref WireWriter writer, RememberedWrite write)
-    {
-        writer.Guid(Wire.RememberedWrite.WriterFieldNumber, write.Writer);
-        writer.Fixed64(Wire.RememberedWrite.StampFieldNumber, write.Stamp);
-        writer.Flag(Wire.RememberedWrite.IsRefusedFieldNumber, !write.Answer.IsMade);
-        writer.Number(Wire.RememberedWrite.RevisionFieldNumber, write.Answer.Revision);
-        writer.Number(Wire.RememberedWrite.NumberFieldNumber, (ulong)write.Answer.Number);
-        writer.Number(Wire.RememberedWrite.UnfitValueFieldNumber, (uint)(write.Answer.Unfit ?? 0));
-        writer.Flag(Wire.RememberedWrite.IsHeldFieldNumber, write.Answer.IsHeld);
-    }
-
     private static void Write(ref WireWriter writer, RegisterLease lease)
     {
         writer.Guid(Wire.Lease.HolderFieldNumber, lease.Holder);
@@ -212,16 +220,16 @@ internal static class RegisterCodec
         writer.Number(Wire.Lease.FencingTokenFieldNumber, lease.FencingToken);
     }
 
-    /// <summary>
-    /// Reads the output of <see cref="Write(ref WireWriter, RegisterRecord)"/>. The result lacks the fields that are stored in the ordinary
-    /// record.
-    /// </summary>
-    private static (Ballot Promised, Ballot Accepted, Register Register) Read(WireReader reader)
+    /// <summary>Reads the output of <see cref="Write(ref WireWriter, RegisterRecord)"/>.</summary>
+    /// <param name="state">The Paxos state.</param>
+    /// <param name="plainVersion">The version that holds the register's value; null to leave the value unset.</param>
+    private static RegisterRecord Read(ReadOnlyMemory<byte> state, in WireSibling? plainVersion)
     {
         var (promised, accepted) = (default(Ballot), default(Ballot));
         var (revision, forgottenUpTo, lease) = (0ul, 0ul, default(RegisterLease?));
-        var remembered = ImmutableArray.CreateBuilder<RememberedWrite>();
-        while (reader.Next())
+        var remembered = default(RememberedWrites);
+        var reader = new WireReader(state);
+        for (var start = 0; reader.Next(); start = reader.Position)
         {
             switch (reader.Field, reader.Type)
             {
@@ -237,8 +245,14 @@ internal static class RegisterCodec
                 case (Wire.Register.ForgottenUpToFieldNumber, WireType.Fixed64):
                     forgottenUpTo = reader.Fixed64();
                     break;
+                case (Wire.Register.RememberedFieldNumber, WireType.Bytes)
+                    when RememberedWrites.Wrap(state[start..]) is { Count: > 0 } run:
+                    remembered = remembered.Concat(run);
+                    state = state[(start + run.Encoded.Length)..];
+                    reader = new WireReader(state);
+                    break;
                 case (Wire.Register.RememberedFieldNumber, WireType.Bytes):
-                    remembered.Add(ReadRemembered(reader.Part()));
+                    remembered = remembered.Concat([RememberedWrites.Decode(reader.Part())]);
                     break;
                 case (Wire.Register.LeaseFieldNumber, WireType.Bytes):
                     lease = ReadLease(reader.Part());
@@ -249,55 +263,18 @@ internal static class RegisterCodec
             }
         }
 
-        return (promised, accepted, new Register
+        var version = plainVersion.GetValueOrDefault();
+        return new RegisterRecord(promised, accepted, new Register
         {
             Revision = revision,
             ForgottenUpTo = forgottenUpTo,
-            Remembered = remembered.DrainToImmutable(),
+            Remembered = remembered,
             Lease = lease,
-        });
-    }
-
-    private static RememberedWrite ReadRemembered(WireReader reader)
-    {
-        var (writer, stamp, isRefused, revision) = (Guid.Empty, 0ul, false, 0ul);
-        var (number, unfit, isHeld) = (0L, 0u, false);
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Type)
-            {
-                case (Wire.RememberedWrite.WriterFieldNumber, WireType.Bytes):
-                    writer = GuidOf(reader.Bytes(), "writer");
-                    break;
-                case (Wire.RememberedWrite.StampFieldNumber, WireType.Fixed64):
-                    stamp = reader.Fixed64();
-                    break;
-                case (Wire.RememberedWrite.IsRefusedFieldNumber, WireType.Varint):
-                    isRefused = reader.Flag();
-                    break;
-                case (Wire.RememberedWrite.RevisionFieldNumber, WireType.Varint):
-                    revision = reader.Varint();
-                    break;
-                case (Wire.RememberedWrite.NumberFieldNumber, WireType.Varint):
-                    number = (long)reader.Varint();
-                    break;
-                case (Wire.RememberedWrite.UnfitValueFieldNumber, WireType.Varint):
-                    unfit = reader.Number32();
-                    break;
-                case (Wire.RememberedWrite.IsHeldFieldNumber, WireType.Varint):
-                    isHeld = reader.Flag();
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-        }
-
-        return new RememberedWrite(writer, stamp, new RegisterResponse(!isRefused, revision)
-        {
-            Number = number,
-            Unfit = unfit == 0 ? null : (UnfitValueReason)unfit,
-            IsHeld = isHeld,
+            IsDeleted = plainVersion is null || version.IsTombstone,
+            Value = version.Value,
+            ContentType = version.ContentType.IsEmpty ? "" : version.ContentTypeText(),
+            ExpiresAtUnixMilliseconds = version.ExpiresAt,
+            WrittenBy = plainVersion is null ? default : version.WriteId,
         });
     }
 
@@ -318,8 +295,4 @@ internal static class RegisterCodec
 
         return new RegisterLease(holder, duration, token);
     }
-
-    private static Guid GuidOf(ReadOnlyMemory<byte> bytes, string role) => bytes.Length == 16
-        ? new Guid(bytes.Span)
-        : throw new InvalidDataException($"A strong key's {role} ID has {bytes.Length} bytes; expected 16.");
 }

@@ -29,8 +29,17 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>How long a replica may lag behind the majority before a hint is stored for it; null to store no hints.</summary>
     public long? HintAfterMilliseconds { get; init; }
 
+    /// <summary>
+    /// How long a read waits for a bare majority before it is sent to the other replicas, and how long a round waits for silent replicas
+    /// after a rejection. If null, reads go to all replicas, and rounds wait until their next resend.
+    /// </summary>
+    public long? HedgeAfterMilliseconds { get; init; }
+
     /// <summary>Whether a replica is currently reachable.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
+
+    /// <summary>Whether a replica may have missed writes. Reads prefer the others.</summary>
+    public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
 
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
@@ -44,9 +53,9 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
 /// register that a majority of its replicas agrees on, as in CASPaxos (Rystsov, 2018).
 /// </summary>
 /// <remarks>
-/// <para>A <b>read</b> fetches the record from all replicas. If a majority has accepted the same ballot, the read returns that value and
-/// writes nothing. Otherwise it is unknown whether the newest value was chosen, so the read runs as a no-op proposal on the replica that
-/// orders the key's writes (<see cref="ContendedRead"/>).</para>
+/// <para>A <b>read</b> fetches the record from a majority of the replicas. If all of them have accepted the same ballot, the read returns
+/// that value and writes nothing. Otherwise it is unknown whether the newest value was chosen, so the read runs as a no-op proposal on the
+/// replica that orders the key's writes (<see cref="ContendedRead"/>).</para>
 /// <para>The key's <see cref="RegisterProposer"/> does everything else.</para>
 /// <para>Invariant: a process never reuses a ballot. New ballots therefore come from one round counter that all keys share and that
 /// outlives individual proposers.</para>
@@ -55,28 +64,22 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
 /// </remarks>
 internal sealed class RegisterCoordinator
 {
-    private readonly IRegisterPort _port;
-    private readonly RegisterHints _hints;
+    private const int IdleProposerLimit = 1_024;
 
     /// <summary>The proposers of all keys with in-flight requests.</summary>
     private readonly Dictionary<byte[], RegisterProposer> _proposers = new(RowKeyComparer.Instance);
-    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _inFlight = [];
+    private readonly Stack<RegisterProposer> _idleProposers = new();
 
     /// <summary>Rounds that are backing off, by restart time.</summary>
     private readonly PriorityQueue<Action, long> _waits = new();
-    private Ring _ring;
-    private ulong _lastNumber;
-    private ulong _lastRound;
 
-    /// <summary>A lower bound on the due times of all in-flight broadcasts.</summary>
-    private long _firstDueAt = long.MaxValue;
+    /// <summary>The highest round that this process has used or reserved.</summary>
+    private ulong _lastRound;
 
     public RegisterCoordinator(RegisterEnvironment environment, IRegisterPort port, Ring ring)
     {
         Environment = environment;
-        _port = port;
-        _hints = new RegisterHints(StoreHint);
-        _ring = ring;
+        Broadcaster = new RegisterBroadcaster(environment, port, ring);
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
         Leases = new LeaseArbiter(environment.MinimumFencingToken);
     }
@@ -86,12 +89,8 @@ internal sealed class RegisterCoordinator
     /// <summary>The ring for new broadcasts. Setting it fails in-flight broadcasts whose replica set has changed.</summary>
     public Ring Ring
     {
-        get => _ring;
-        set
-        {
-            _ring = value;
-            foreach (var broadcast in Open(IsOutdated)) End(broadcast, broadcast.OnFailure);
-        }
+        get => Broadcaster.Ring;
+        set => Broadcaster.Ring = value;
     }
 
     /// <summary>Cached promises that let a key's next write skip the prepare phase.</summary>
@@ -101,13 +100,15 @@ internal sealed class RegisterCoordinator
     public LeaseArbiter Leases { get; }
 
     /// <summary>When <see cref="Sweep"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
-    public long DueAt => Math.Min(_hints.DueAt, _waits.TryPeek(out _, out var time) ? Math.Min(time, _firstDueAt) : _firstDueAt);
+    public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, Broadcaster.DueAt) : Broadcaster.DueAt;
 
     /// <summary>The error to return while this node's clock is too inaccurate to expire values; otherwise null.</summary>
-    public ClockOff? ClockFault => Environment.Clocks.CanCheckExpiry ? null : Environment.Clocks.Off(_ring.NameOf(Environment.Self));
+    public ClockOff? ClockFault => Environment.Clocks.CanCheckExpiry ? null : Environment.Clocks.Off(Ring.NameOf(Environment.Self));
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Monotonic.Milliseconds(Environment.Time);
+
+    internal RegisterBroadcaster Broadcaster { get; }
 
     /// <summary>Starts a request.</summary>
     public void Start(RegisterCall call)
@@ -125,7 +126,7 @@ internal sealed class RegisterCoordinator
     /// <param name="then">Called with the failure, or with null on success.</param>
     public void Settle(ReadOnlyMemory<byte> key, Action<RequestFailure?> then)
     {
-        if (StrongOwners.NeedsRecovery(_ring.Document, _ring.PartitionAt(_ring.PartitionOf(Token.Of(key.Span)))))
+        if (StrongOwners.NeedsRecovery(Ring.Document, Ring.PartitionAt(Ring.PartitionOf(Token.Of(key.Span)))))
         {
             // Nothing can be decided before a recovery, which settles every key. Ordinary keys must not wait for it.
             then(null);
@@ -136,7 +137,7 @@ internal sealed class RegisterCoordinator
         {
             Deadline = Now + Environment.DefaultTimeoutMilliseconds,
         };
-        Broadcast(_ring, new RegisterQuery(key), call.Deadline.Value, tally =>
+        Broadcast(new RegisterQuery(key), call.Deadline.Value, tally =>
         {
             if (tally.IsSettled) then(null);
             else Propose(call);
@@ -151,7 +152,7 @@ internal sealed class RegisterCoordinator
     /// <param name="otherwise">Called if it is not, or if no majority responds.</param>
     public void FindDuplicate(RegisterCall call, Action otherwise)
     {
-        Broadcast(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+        Broadcast(new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
         {
             var newest = tally.Newest;
             if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
@@ -161,53 +162,16 @@ internal sealed class RegisterCoordinator
     }
 
     /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
-    public void OnResponse(ulong number, ReplicaReply reply)
-    {
-        if (!_inFlight.Remove(number, out var sent))
-        {
-            _hints.OnResponse(number, reply);
-            return;
-        }
-
-        var (broadcast, owner) = sent;
-        broadcast.Tally.Add(owner, reply);
-        _lastRound = Math.Max(_lastRound, broadcast.Tally.HighestRound);
-        if (broadcast.Tally.IsEnough)
-        {
-            if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
-            End(broadcast, broadcast.OnMajority);
-        }
-        else if (broadcast.Tally.IsImpossible)
-        {
-            End(broadcast, broadcast.OnFailure);
-        }
-    }
+    public void OnResponse(ulong number, ReplicaReply reply) => Broadcaster.OnResponse(number, reply);
 
     /// <summary>Fails the in-flight requests to a replica whose lane has gone down.</summary>
-    public void OnPeerLost(ReplicaId replica)
-    {
-        foreach (var number in _inFlight.Where(sent => sent.Value.Owner == replica).Select(sent => sent.Key).ToList())
-            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
-    }
+    public void OnPeerLost(ReplicaId replica) => Broadcaster.OnPeerLost(replica);
 
     /// <summary>Resends or ends the broadcasts that are due, and restarts rounds after their backoff.</summary>
     public void Sweep()
     {
         var now = Now;
-        _hints.Sweep(now);
-        if (now >= _firstDueAt)
-        {
-            _firstDueAt = _inFlight.Values.Select(sent => sent.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
-            foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
-            {
-                var isExpired = now >= broadcast.Deadline;
-                if (isExpired) broadcast.Tally.Close();
-                // After a rejection, a higher ballot may succeed without the silent replicas.
-                if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, broadcast.OnFailure);
-                else Send(broadcast, [.. broadcast.Tally.Reopen()]);
-            }
-        }
-
+        Broadcaster.Sweep(now);
         while (_waits.TryPeek(out var action, out var time) && time <= now)
         {
             _waits.Dequeue();
@@ -219,9 +183,10 @@ internal sealed class RegisterCoordinator
     internal Ballot NewBallot()
     {
         // A revision that jumps to the minimum fencing token or to the ring's revision floor must still be bounded by its round.
-        var jump = Math.Max(Environment.MinimumFencingToken, (ulong)_ring.Document.RevisionFloor);
+        var jump = Math.Max(Environment.MinimumFencingToken, (ulong)Ring.Document.RevisionFloor);
         _lastRound = Math.Max(_lastRound, (jump + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound);
-        return new Ballot(++_lastRound, Environment.Process);
+        _lastRound = Math.Max(_lastRound, Broadcaster.HighestRound) + 1;
+        return new Ballot(_lastRound, Environment.Process);
     }
 
     /// <summary>
@@ -235,80 +200,34 @@ internal sealed class RegisterCoordinator
         return next;
     }
 
-    /// <summary>Sends a request to all replicas of a key. Exactly one of the continuations is called, once.</summary>
-    /// <param name="ring">The ring that determines the replicas.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="deadline">Monotonic milliseconds.</param>
-    /// <param name="then">Called when a majority has granted the request.</param>
-    /// <param name="otherwise">Called when a majority is no longer possible, or the deadline passes.</param>
-    internal void Broadcast(Ring ring, ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise)
-    {
-        var partition = ring.PartitionOf(request.RowToken!.Value);
-        var broadcast = new RegisterBroadcast
-        {
-            Request = request,
-            RingEpoch = ring.Epoch,
-            Deadline = deadline,
-            Tally = new RegisterTally(ring.MajorityOf(partition)),
-            OnMajority = then,
-            OnFailure = otherwise,
-            IntervalMilliseconds = Environment.ResendMilliseconds,
-        };
-        Send(broadcast, ring.WriteOwnerIdsOf(partition).AsSpan());
-    }
-
     /// <summary>Schedules an action.</summary>
     internal void After(long milliseconds, Action action) => _waits.Enqueue(action, Now + milliseconds);
 
-    /// <summary>Removes the proposer of a key that has no more in-flight requests.</summary>
-    internal void End(RegisterProposer proposer) => _proposers.Remove(proposer.RowKey);
-
-    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
+    /// <summary>Removes the proposer of a key that has no more in-flight requests. It may then be reused for another key.</summary>
+    internal void End(RegisterProposer proposer)
     {
-        broadcast.DueAt = Math.Min(broadcast.Deadline, Now + broadcast.IntervalMilliseconds);
-        broadcast.IntervalMilliseconds *= 2;
-        _firstDueAt = Math.Min(_firstDueAt, broadcast.DueAt);
-        foreach (var owner in owners)
-        {
-            _inFlight.Add(++_lastNumber, (broadcast, owner));
-            broadcast.Numbers.Add(_lastNumber);
-            _port.Send(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
-        }
+        _proposers.Remove(proposer.RowKey);
+        if (_idleProposers.Count < IdleProposerLimit) _idleProposers.Push(proposer);
     }
 
-    private void TrackLaggingOwners(RegisterBroadcast broadcast, ReadOnlyMemory<byte> key)
+    private void Broadcast(ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise) =>
+        Broadcaster.SendToAll(Ring, Ring.PartitionOf(request.RowToken!.Value), request, deadline, new Callbacks(then, otherwise));
+
+    private void Read(RegisterCall call)
     {
-        if (Environment.HintAfterMilliseconds is not { } delay) return;
-        foreach (var owner in broadcast.Tally.Unavailable) StoreHint(key, owner);
-        foreach (var number in broadcast.Numbers)
-        {
-            // The key is copied because it may share a buffer with a large value.
-            if (_inFlight.TryGetValue(number, out var sent)) _hints.Track(number, key.ToArray(), sent.Owner, Now + delay);
-        }
+        var key = call.Request.Key;
+        var partition = Ring.PartitionOf(Token.Of(key.Span));
+        Broadcaster.SendToMajority(partition, new ReplicaRead(key), call.Deadline!.Value, new Reader(this, call));
     }
 
-    private void StoreHint(ReadOnlyMemory<byte> key, ReplicaId owner)
-    {
-        if (owner == Environment.Self || _ring.MemberOf(owner) is null) return;
-        var deadline = Now + Environment.DefaultTimeoutMilliseconds;
-        _port.Send(Environment.Self, ++_lastNumber, new StoreRegisterHint(key, owner), deadline, _ring.Epoch);
-    }
-
-    private bool IsOutdated(RegisterBroadcast broadcast) =>
-        _ring.PartitionAt(_ring.PartitionOf(broadcast.Request.RowToken!.Value)).ChangedInEpoch > broadcast.RingEpoch;
-
-    private void Read(RegisterCall call) => Broadcast(_ring, new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
+    private void OnRead(RegisterCall call, RegisterTally tally)
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
-        else if (!newest.IsDeleted && newest.Revision < (ulong)_ring.Document.RevisionFloor) Propose(call);
+        else if (!newest.IsDeleted && newest.Revision < (ulong)Ring.Document.RevisionFloor) Propose(call);
         else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Shown(newest, now));
         else Propose(call);
-    }, tally =>
-    {
-        if (tally.NotEnough is { } failure) call.Respond(failure);
-        else Propose(call);
-    });
+    }
 
     private void Propose(RegisterCall call)
     {
@@ -319,16 +238,32 @@ internal sealed class RegisterCoordinator
         }
 
         var rowKey = RowKey.Of(call.Request.Key.Span);
-        if (!_proposers.TryGetValue(rowKey, out var proposer)) _proposers.Add(rowKey, proposer = new RegisterProposer(this, rowKey));
-        proposer.Submit(call);
+        if (_proposers.TryGetValue(rowKey, out var proposer))
+        {
+            proposer.Enqueue(call);
+            return;
+        }
+
+        proposer = _idleProposers.TryPop(out var idle) ? idle : new RegisterProposer(this);
+        _proposers.Add(rowKey, proposer);
+        proposer.Begin(rowKey, call);
     }
 
-    private List<RegisterBroadcast> Open(Func<RegisterBroadcast, bool> predicate) =>
-        [.. _inFlight.Values.Select(sent => sent.Broadcast).Where(predicate).Distinct()];
-
-    private void End(RegisterBroadcast broadcast, Action<RegisterTally> next)
+    private sealed class Reader(RegisterCoordinator coordinator, RegisterCall call) : IBroadcastListener
     {
-        foreach (var number in broadcast.Numbers) _inFlight.Remove(number);
-        next(broadcast.Tally);
+        public void OnMajority(RegisterTally tally) => coordinator.OnRead(call, tally);
+
+        public void OnFailure(RegisterTally tally)
+        {
+            if (tally.NotEnough is { } failure) call.Respond(failure);
+            else coordinator.Propose(call);
+        }
+    }
+
+    private sealed class Callbacks(Action<RegisterTally> then, Action<RegisterTally> otherwise) : IBroadcastListener
+    {
+        public void OnMajority(RegisterTally tally) => then(tally);
+
+        public void OnFailure(RegisterTally tally) => otherwise(tally);
     }
 }

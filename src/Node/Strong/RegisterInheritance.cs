@@ -24,18 +24,31 @@ internal static class RegisterInheritance
     /// <returns>
     /// The register and the ballot that it was accepted with; no ballot if it is derived from ordinary records or floors.
     /// </returns>
-    public static (Register Register, Ballot Accepted) NewestOf(IReadOnlyList<RegisterRecord> records)
+    public static (Register Register, Ballot Accepted) NewestOf(ReadOnlySpan<RegisterRecord> records)
     {
-        var newest = records.MaxBy(record => record.Accepted)!;
-        var ordinary = records.Where(record => !record.HasAccepted).Select(record => record.Register.Before).OfType<Record>().ToList();
-        if (newest.HasAccepted)
+        var newest = records[0];
+        foreach (var record in records)
         {
-            if (!ordinary.Exists(record => Supersedes(record, newest))) return (newest.Register, newest.Accepted);
-            ordinary.Add(RegisterCodec.OrdinaryOf(newest));
+            if (record.Accepted > newest.Accepted) newest = record;
         }
 
-        var floor = records.Aggregate(default(RegisterFloor), (merged, record) => merged.Merge(record.Floor));
-        return (ordinary.Count == 0 ? Register.After(floor) : From(ordinary.Aggregate(Record.Merge), floor), default);
+        var (ordinary, isSuperseded) = (default(Record), false);
+        foreach (var record in records)
+        {
+            if (record.HasAccepted || record.Register.Before is not { } before) continue;
+            ordinary = ordinary is null ? before : Record.Merge(ordinary, before);
+            isSuperseded |= newest.HasAccepted && Supersedes(before, newest);
+        }
+
+        if (newest.HasAccepted)
+        {
+            if (!isSuperseded) return (newest.Register, newest.Accepted);
+            ordinary = Record.Merge(ordinary!, RegisterCodec.OrdinaryOf(newest));
+        }
+
+        var floor = default(RegisterFloor);
+        foreach (var record in records) floor = floor.Merge(record.Floor);
+        return (ordinary is null ? Register.After(floor) : From(ordinary, floor), default);
     }
 
     /// <summary>

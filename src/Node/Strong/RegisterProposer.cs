@@ -19,16 +19,31 @@ namespace AkkaKv.Node;
 /// their outcome, because the register remembers recent writes.</para>
 /// </remarks>
 /// <param name="coordinator">Sends requests to the replicas.</param>
-/// <param name="rowKey">The row key.</param>
-internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] rowKey)
+internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroadcastListener
 {
     /// <summary>The backoff stops growing after this many consecutive failures.</summary>
     private const int MaximumDoublings = 5;
 
-    private readonly Token _token = Node.RowKey.TokenOf(rowKey);
-    private readonly ReadOnlyMemory<byte> _key = Node.RowKey.KeyOf(rowKey);
     private readonly List<RegisterCall> _waiting = [];
-    private bool _isBusy;
+
+    /// <summary>The requests in the current accept phase; empty in any other phase.</summary>
+    private readonly List<RegisterCall> _batch = [];
+
+    /// <summary>The responses to <see cref="_batch"/>, which are sent if the phase succeeds.</summary>
+    private readonly List<ClientReply> _replies = [];
+
+    /// <summary>The ring of the current round; null while the proposer has no key.</summary>
+    private Ring? _ring;
+    private int _partition;
+
+    /// <summary>The ballot that the replicas will have promised when the current phase succeeds.</summary>
+    private Ballot _promised;
+
+    /// <summary>The record in the current accept phase; null in any other phase.</summary>
+    private byte[]? _proposed;
+
+    /// <summary>The number of requests that were waiting when the prepare was sent.</summary>
+    private int _queuedAtPrepare;
     private int _failures;
     private long _sentAt;
 
@@ -38,39 +53,61 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     /// <summary>The duration of the last successful phase; at least 1 ms.</summary>
     private long _roundTripMilliseconds = 1;
 
-    public byte[] RowKey { get; } = rowKey;
+    public byte[] RowKey { get; private set; } = [];
+
+    private ReadOnlyMemory<byte> Key => Node.RowKey.KeyOf(RowKey);
 
     private int BackoffFactor => 1 << Math.Min(_failures, MaximumDoublings);
 
-    /// <summary>Queues a request for this round or the next.</summary>
-    public void Submit(RegisterCall call)
+    /// <summary>Starts the first round for a key. The proposer must be new or have ended.</summary>
+    public void Begin(byte[] rowKey, RegisterCall call)
     {
+        Invariant.Assert(_ring is null && _waiting.Count == 0);
+        (RowKey, _failures, _roundTripMilliseconds) = (rowKey, 0, 1);
         _waiting.Add(call);
-        if (_isBusy) return;
-        _isBusy = true;
         Start();
+    }
+
+    /// <summary>Queues a request for this round or the next.</summary>
+    public void Enqueue(RegisterCall call) => _waiting.Add(call);
+
+    void IBroadcastListener.OnMajority(RegisterTally tally)
+    {
+        _roundTripMilliseconds = Math.Max(1, coordinator.Now - _sentAt);
+        if (_proposed is null) Accept(_promised, tally.Newest, tally.IsAgreed ? _queuedAtPrepare : 0);
+        else Finish(_promised, _proposed);
+    }
+
+    /// <summary>Retries a failed round. If too few replicas are reachable, rejects the requests that cannot have taken effect.</summary>
+    void IBroadcastListener.OnFailure(RegisterTally tally)
+    {
+        _waiting.InsertRange(0, _batch);
+        ClearBatch();
+        if (tally.NotEnough is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
+        BackOff();
     }
 
     private void Start()
     {
-        Invariant.Assert(_isBusy);
-        _waiting.RemoveAll(call => call.IsOver);
+        Invariant.Assert(_batch.Count == 0 && _proposed is null);
+        RemoveEnded();
         if (_waiting.Count == 0)
         {
-            coordinator.End(this);
+            End();
             return;
         }
 
-        var ring = coordinator.Ring;
-        if (!ring.Conflicts.IsStrong(_key.Span))
+        var ring = _ring = coordinator.Ring;
+        if (!ring.Conflicts.IsStrong(Key.Span))
         {
             // The key is ordinary again, so its replicas must not vote on it. Requests that were never proposed can be rerouted.
             foreach (var call in _waiting) call.Respond(call.IsRepeated ? new RequestTimeout(0, 0) : new StaleRing(ring.Epoch));
-            coordinator.End(this);
+            End();
             return;
         }
 
-        if (ring.MajorityOf(ring.PartitionOf(_token)).Unreachable(coordinator.Environment.IsReachable) is { } failure)
+        _partition = ring.PartitionOf(Node.RowKey.TokenOf(RowKey));
+        if (ring.MajorityOf(_partition).Unreachable(coordinator.Environment.IsReachable) is { } failure)
         {
             // Nothing is sent, so requests that were never proposed cannot take effect.
             Reject(failure);
@@ -78,33 +115,26 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
             return;
         }
 
-        var promise = coordinator.Promises.Take(RowKey);
-        if (promise is not null && ring.PartitionAt(ring.PartitionOf(_token)).ChangedInEpoch <= promise.RingEpoch)
-            Accept(ring, promise.Ballot, promise.Register, informed: 0);
+        if (coordinator.Promises.Take(RowKey) is { } promise && ring.PartitionAt(_partition).ChangedInEpoch <= promise.RingEpoch)
+            Accept(promise.Ballot, promise.DecodeRegister(), informed: 0);
         else
-            Prepare(ring);
+            Prepare();
     }
 
-    private void Prepare(Ring ring)
+    private void Prepare()
     {
-        var (ballot, queued) = (coordinator.NewBallot(), _waiting.Count);
-        Broadcast(
-            ring,
-            new RegisterPrepare(_key, ballot),
-            _waiting,
-            tally => Accept(ring, ballot, tally.Newest, tally.IsAgreed ? queued : 0),
-            TryLater);
+        (_promised, _queuedAtPrepare) = (coordinator.NewBallot(), _waiting.Count);
+        Broadcast(new RegisterPrepare(Key, _promised), _waiting);
     }
 
     /// <summary>Applies the waiting requests, and asks the replicas to accept the result.</summary>
-    /// <param name="ring">The ring under which the replicas promised the ballot.</param>
     /// <param name="ballot">The promised ballot.</param>
     /// <param name="held">The newest register that the replicas hold.</param>
     /// <param name="informed">
     /// How many of the waiting requests can skip the accept phase if they change nothing. These are the requests that arrived before the
     /// prepare was sent, provided that a majority holds the register. For later requests, the register may be stale.
     /// </param>
-    private void Accept(Ring ring, Ballot ballot, Register held, int informed)
+    private void Accept(Ballot ballot, Register held, int informed)
     {
         if (coordinator.ClockFault is { } off)
         {
@@ -114,59 +144,77 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
         }
 
         // Requests that timed out during the prepare phase are not applied.
-        informed -= _waiting.Take(informed).Count(call => call.IsOver);
-        _waiting.RemoveAll(call => call.IsOver);
+        for (var i = Math.Min(informed, _waiting.Count) - 1; i >= 0; i--) informed -= _waiting[i].IsOver ? 1 : 0;
+        RemoveEnded();
 
-        if (held.Revision < (ulong)ring.Document.RevisionFloor)
+        var revisionFloor = (ulong)_ring!.Document.RevisionFloor;
+        if (held.Revision < revisionFloor)
         {
             // A recovery may have lost later revisions. The replicas must accept the raised revision before a client sees it.
-            held = held with { Revision = (ulong)ring.Document.RevisionFloor };
+            held = held with { Revision = revisionFloor };
             if (!held.IsDeleted) informed = 0;
         }
 
         // Batch no more writes than the register remembers, so that each one can be deduplicated after a failure.
-        var batch = _waiting.GetRange(0, Math.Min(_waiting.Count, Register.RememberedLimit));
-        _waiting.RemoveRange(0, batch.Count);
-        var (next, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds);
-        var replies = new ClientReply[batch.Count];
-        for (var i = 0; i < replies.Length; i++)
-            (next, replies[i]) = coordinator.Leases.Apply(RowKey, batch[i], next, now, coordinator.Now);
-        Invariant.Assert(next.Revision >= held.Revision);
-        if (batch.Count <= informed && ReferenceEquals(next, held))
+        var count = Math.Min(_waiting.Count, Register.RememberedLimit);
+        var (next, wallTime, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds, coordinator.Now);
+        for (var i = 0; i < count; i++)
         {
-            Finish(ballot);
+            (next, var reply) = coordinator.Leases.Apply(RowKey, _waiting[i], next, wallTime, now);
+            _batch.Add(_waiting[i]);
+            _replies.Add(reply);
+        }
+
+        _waiting.RemoveRange(0, count);
+        Invariant.Assert(next.Revision >= held.Revision);
+        if (count <= informed && ReferenceEquals(next, held))
+        {
+            // Encoding would add the unused ballot to the version vector of an inherited value, so that promise is not cached.
+            Finish(ballot, held.Before is null ? RegisterCodec.Encode(RegisterRecord.Proposed(ballot, held)) : null);
             return;
         }
 
-        foreach (var call in batch) call.MayTakeEffect();
-        var following = coordinator.BallotAfter(ballot);
-        var record = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, next));
-        Broadcast(ring, new RegisterAccept(_key, record), batch, _ => Finish(following), tally =>
-        {
-            _waiting.InsertRange(0, batch);
-            TryLater(tally);
-        });
-
-        void Finish(Ballot promised)
-        {
-            _failures = 0;
-            coordinator.Promises.Keep(RowKey, new RegisterPromise(ring.Epoch, promised, next));
-            for (var i = 0; i < replies.Length; i++)
-            {
-                coordinator.Leases.Decided(RowKey, batch[i].Request, replies[i], coordinator.Now);
-                batch[i].Respond(replies[i]);
-            }
-
-            Start();
-        }
+        foreach (var call in _batch) call.MayTakeEffect();
+        _promised = coordinator.BallotAfter(ballot);
+        _proposed = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, next));
+        Broadcast(new RegisterAccept(Key, _proposed), _batch);
     }
 
-    /// <summary>Handles a failed round. If too few replicas are reachable, rejects the requests that cannot have taken effect.</summary>
-    private void TryLater(RegisterTally tally)
+    /// <summary>Responds to the batch, and starts the next round.</summary>
+    /// <param name="promised">The ballot that a majority has promised.</param>
+    /// <param name="record">The replicas' newest register, to cache with the promise; null to discard the promise.</param>
+    private void Finish(Ballot promised, byte[]? record)
     {
-        if (tally.NotEnough is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
-        BackOff();
+        _failures = 0;
+        if (record is not null) coordinator.Promises.Keep(RowKey, new RegisterPromise(_ring!.Epoch, promised, record));
+        var now = coordinator.Now;
+        for (var i = 0; i < _batch.Count; i++)
+        {
+            coordinator.Leases.Decided(RowKey, _batch[i].Request, _replies[i], now);
+            _batch[i].Respond(_replies[i]);
+        }
+
+        ClearBatch();
+        Start();
     }
+
+    private void End()
+    {
+        _waiting.Clear();
+        // Do not retain a queue that a hot key has inflated.
+        if (_waiting.Capacity > Register.RememberedLimit) _waiting.Capacity = 0;
+        _ring = null;
+        coordinator.End(this);
+    }
+
+    private void ClearBatch()
+    {
+        _batch.Clear();
+        _replies.Clear();
+        _proposed = null;
+    }
+
+    private void RemoveEnded() => _waiting.RemoveAll(static call => call.IsOver);
 
     /// <summary>
     /// Restarts after a randomized exponential backoff, because competing coordinators preempt each other's ballots.
@@ -183,20 +231,15 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator, byte[] r
     {
         var rejected = _waiting.FindAll(call => !call.IsRepeated && (!onlyExpired || call.Deadline <= _deadline));
         foreach (var call in rejected) call.Respond(failure);
-        _waiting.RemoveAll(call => call.IsOver);
+        RemoveEnded();
     }
 
     /// <summary>Sends a request to all replicas, and waits until the latest deadline among the calls.</summary>
-    private void Broadcast(
-        Ring ring, ReplicaRequest request, List<RegisterCall> calls, Action<RegisterTally> then, Action<RegisterTally> otherwise)
+    private void Broadcast(ReplicaRequest request, List<RegisterCall> calls)
     {
         _sentAt = coordinator.Now;
-        var minimumWait = coordinator.Environment.ResendMilliseconds * BackoffFactor;
-        _deadline = Math.Max(calls.Max(call => call.Deadline!.Value), _sentAt + minimumWait);
-        coordinator.Broadcast(ring, request, _deadline, tally =>
-        {
-            _roundTripMilliseconds = Math.Max(1, coordinator.Now - _sentAt);
-            then(tally);
-        }, otherwise);
+        _deadline = _sentAt + (coordinator.Environment.ResendMilliseconds * BackoffFactor);
+        foreach (var call in calls) _deadline = Math.Max(_deadline, call.Deadline!.Value);
+        coordinator.Broadcaster.SendToAll(_ring!, _partition, request, _deadline, this);
     }
 }

@@ -20,8 +20,8 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     public bool HasAccepted => Accepted != default;
 
     /// <summary>The bounds that stand in for this record once the deleted key is purged.</summary>
-    public RegisterFloor Floor => new(
-        Promised.Round, Register.Remembered.Select(write => write.Stamp).Append(Register.ForgottenUpTo).Max(), Register.Revision);
+    public RegisterFloor Floor =>
+        new(Promised.Round, Math.Max(Register.Remembered.HighestStamp(), Register.ForgottenUpTo), Register.Revision);
 
     /// <summary>A replica's effective state for a key, from its stored row and the bounds that purges have left behind.</summary>
     /// <param name="row">The stored record, if any.</param>

@@ -1,13 +1,22 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Counts the replicas' responses to one request for a strong key.</summary>
-/// <param name="majority">A majority of the replicas. During a partition move, both the old and the new set need a majority.</param>
-internal sealed class RegisterTally(QuorumRequirement majority)
+/// <summary>Counts the replicas' responses to one request for a strong key. Reusable.</summary>
+internal sealed class RegisterTally
 {
+    private static readonly RegisterRecord _missing = RegisterRecord.Of(null, default);
+
     private readonly List<ReplicaVote> _votes = new(4);
+
+    /// <summary>The records in <see cref="_votes"/>.</summary>
+    private readonly List<RegisterRecord> _records = new(4);
+
+    /// <summary>The last record that was decoded. Replicas usually return identical bytes.</summary>
+    private (ReadOnlyMemory<byte> Bytes, RegisterRecord? Record) _decoded;
+    private QuorumRequirement? _majority;
 
     private enum Vote
     {
@@ -29,14 +38,17 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     /// <summary>The highest round that any replica has reported.</summary>
     public ulong HighestRound { get; private set; }
 
+    /// <summary>True if any replica has not granted the request in its response.</summary>
+    public bool HasRefusal => _votes.Exists(static cast => cast.Vote != Vote.Yes);
+
     /// <summary>The replicas that were unreachable or could not vote.</summary>
     public IEnumerable<ReplicaId> Unavailable => _votes.Where(cast => cast.Vote == Vote.Absent).Select(cast => cast.Owner);
 
     /// <summary>True once a majority has granted the request.</summary>
-    public bool IsEnough => IsMajority(cast => cast.Vote == Vote.Yes);
+    public bool IsEnough => IsMajority(Vote.Yes, Vote.Yes);
 
     /// <summary>True once a majority is no longer possible.</summary>
-    public bool IsImpossible => !IsMajority(cast => cast.Vote is Vote.Yes or Vote.Open);
+    public bool IsImpossible => !IsMajority(Vote.Yes, Vote.Open);
 
     /// <summary>True if a replica rejected the request because it knows a higher ballot or a newer ring.</summary>
     public bool IsPreempted => _votes.Exists(cast => cast.Vote == Vote.Preempted);
@@ -46,8 +58,8 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     {
         get
         {
-            var weakest = majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
-            return weakest.Shortfall > 0 ? majority.NotEnough(weakest) : null;
+            var weakest = Majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
+            return weakest.Shortfall > 0 ? Majority.NotEnough(weakest) : null;
         }
     }
 
@@ -59,8 +71,8 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     {
         get
         {
-            Debug.Assert(Records.Any(), "No replica has returned a record.");
-            return RegisterInheritance.NewestOf([.. Records]).Register;
+            Debug.Assert(_records.Count > 0, "No replica has returned a record.");
+            return RegisterInheritance.NewestOf(CollectionsMarshal.AsSpan(_records)).Register;
         }
     }
 
@@ -72,11 +84,23 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     {
         get
         {
-            var (newest, ballot) = RegisterInheritance.NewestOf([.. Records]);
+            var (newest, ballot) = RegisterInheritance.NewestOf(CollectionsMarshal.AsSpan(_records));
             // An inherited value has no stable revision until a majority has accepted it.
             if (ballot == default && !newest.IsDeleted) return false;
-            return IsMajority(cast => cast.Record is { } record && record.Accepted == ballot
-                && (ballot != default || Equals(record.Register.Before, Before)));
+            var before = ballot == default ? MergedBefore() : null;
+            foreach (var group in Majority.Groups)
+            {
+                var count = 0;
+                foreach (var owner in group.Owners)
+                {
+                    if (VoteOf(owner).Record is not { } record || record.Accepted != ballot) continue;
+                    if (ballot != default || Equals(record.Register.Before, before)) count++;
+                }
+
+                if (count < group.Required) return false;
+            }
+
+            return true;
         }
     }
 
@@ -84,28 +108,48 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     /// True if the register is chosen and no proposal prepared before this request can still succeed, because the responding majority has
     /// made no further promise.
     /// </summary>
-    public bool IsSettled =>
-        IsAgreed && Records.All(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted));
+    public bool IsSettled => IsAgreed
+        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted));
 
-    /// <summary>The replicas' merged records from before the key became strong; null if there are none.</summary>
-    private Record? Before => Records.Select(record => record.Register.Before).OfType<Record>()
-        .Aggregate(default(Record), (all, next) => all is null ? next : Record.Merge(all, next));
+    private QuorumRequirement Majority => _majority!;
 
-    private IEnumerable<RegisterRecord> Records => _votes.Where(cast => cast.Record is not null).Select(cast => cast.Record!);
+    /// <summary>Starts counting for a request.</summary>
+    /// <param name="majority">A majority of the replicas. During a partition move, both the old and the new set need a majority.</param>
+    public void Begin(QuorumRequirement majority)
+    {
+        Invariant.Assert(_majority is null);
+        _majority = majority;
+    }
+
+    /// <summary>Discards the responses.</summary>
+    public void Clear()
+    {
+        _votes.Clear();
+        _records.Clear();
+        (_majority, _decoded, HighestRound) = (null, default, 0);
+    }
+
+    /// <summary>True if a replica has granted the request.</summary>
+    public bool IsGrantedBy(ReplicaId owner) => VoteOf(owner).Vote == Vote.Yes;
 
     /// <summary>Adds a replica's response. Only its first response counts as a vote.</summary>
     public void Add(ReplicaId owner, ReplicaReply reply)
     {
         (Vote Vote, RegisterRecord? Record) cast = reply switch
         {
-            ReplicaRecord { Hash: 0 } => (Vote.Yes, RegisterRecord.Of(null, default)),
+            ReplicaRecord { Hash: 0 } => (Vote.Yes, _missing),
             ReplicaRecord read => GrantedWith(read.Record),
             RegisterVote { IsGranted: true, Record.IsEmpty: true } => (Vote.Yes, null),
             RegisterVote { IsGranted: true } vote => GrantedWith(vote.Record),
             RegisterVote or ReplicaRefusal { Reason: RefusalReason.StaleRing } => (Vote.Preempted, null),
             _ => (Vote.Absent, null),
         };
-        if (VoteOf(owner).Vote == Vote.Open) _votes.Add(new ReplicaVote(owner, cast.Vote, cast.Record));
+        if (VoteOf(owner).Vote == Vote.Open)
+        {
+            _votes.Add(new ReplicaVote(owner, cast.Vote, cast.Record));
+            if (cast.Record is not null) _records.Add(cast.Record);
+        }
+
         var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
         HighestRound = Math.Max(HighestRound, promised.Round);
     }
@@ -114,7 +158,7 @@ internal sealed class RegisterTally(QuorumRequirement majority)
     public List<ReplicaId> Reopen()
     {
         _votes.RemoveAll(cast => cast.Vote == Vote.Absent);
-        return [.. majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
+        return [.. Majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
     }
 
     /// <summary>Marks all replicas that have not voted as absent, once the deadline has passed.</summary>
@@ -123,11 +167,13 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         foreach (var owner in Reopen()) _votes.Add(new ReplicaVote(owner, Vote.Absent, null));
     }
 
-    private static (Vote Vote, RegisterRecord? Record) GrantedWith(ReadOnlyMemory<byte> record)
+    private (Vote Vote, RegisterRecord? Record) GrantedWith(ReadOnlyMemory<byte> record)
     {
         try
         {
-            return (Vote.Yes, RegisterCodec.Decode(record));
+            if (_decoded.Record is null || !_decoded.Bytes.Span.SequenceEqual(record.Span))
+                _decoded = (record, RegisterCodec.Decode(record));
+            return (Vote.Yes, _decoded.Record);
         }
         catch (InvalidDataException)
         {
@@ -135,10 +181,22 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         }
     }
 
+    /// <summary>The replicas' merged records from before the key became strong; null if there are none.</summary>
+    private Record? MergedBefore()
+    {
+        Record? all = null;
+        foreach (var record in _records)
+        {
+            if (record.Register.Before is { } next) all = all is null ? next : Record.Merge(all, next);
+        }
+
+        return all;
+    }
+
     /// <summary>A replica's vote; the default if it has not responded.</summary>
     private ReplicaVote VoteOf(ReplicaId owner)
     {
-        foreach (var cast in _votes)
+        foreach (ref var cast in CollectionsMarshal.AsSpan(_votes))
         {
             if (cast.Owner == owner) return cast;
         }
@@ -146,14 +204,16 @@ internal sealed class RegisterTally(QuorumRequirement majority)
         return default;
     }
 
-    private bool IsMajority(Func<ReplicaVote, bool> counts)
+    /// <summary>True if a majority has cast one of two votes.</summary>
+    private bool IsMajority(Vote one, Vote other)
     {
-        foreach (var group in majority.Groups)
+        foreach (var group in Majority.Groups)
         {
             var count = 0;
             foreach (var owner in group.Owners)
             {
-                if (counts(VoteOf(owner))) count++;
+                var vote = VoteOf(owner).Vote;
+                if (vote == one || vote == other) count++;
             }
 
             if (count < group.Required) return false;

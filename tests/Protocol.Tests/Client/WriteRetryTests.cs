@@ -24,6 +24,29 @@ public sealed class WriteRetryTests
     }
 
     [Fact]
+    public void Key_should_see_one_writer_however_many_other_keys_are_written_at_once()
+    {
+        var keys = Enumerable.Range(0, 1_024).Select(key => new Token((ulong)key * 64)).ToList();
+        var first = keys.Select(key => (Key: key, Id: _pool.Take(key))).ToList();
+        foreach (var (key, id) in first) _pool.Complete(key, id, Done);
+
+        var ids = keys.Select(_pool.Take).Concat(first.Select(write => write.Id)).ToList();
+
+        Assert.Distinct(ids);
+        Assert.Single(ids.Select(id => id.StoredForm.Source).Distinct());
+    }
+
+    [Fact]
+    public void Shared_writer_should_not_be_reused_for_a_key_after_a_timeout()
+    {
+        var timedOut = _pool.Take(Key);
+        _pool.Complete(Key, timedOut, new RequestTimeout(0, 0));
+        _pool.Complete(Key, _pool.Take(Key), Done);
+
+        Assert.NotEqual(timedOut.StoredForm.Source, _pool.Take(Key).StoredForm.Source);
+    }
+
+    [Fact]
     public void Stale_write_should_get_a_later_stamp_unless_it_may_have_taken_effect()
     {
         const ulong Stamp = 1UL << 60;

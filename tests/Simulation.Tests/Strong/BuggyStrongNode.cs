@@ -26,6 +26,8 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         _used.Clear();
         _reading.Clear();
         _told.Clear();
+        // The planted read bugs assume that a read goes to all replicas.
+        environment = environment with { HedgeAfterMilliseconds = null };
         // When registers forget something, coordinators must not cache it.
         return base.Begin(IsForgetful ? environment with { PromisedBytesLimit = 0 } : environment);
     }
@@ -41,7 +43,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
                 break;
             case StrongBug.ConditionJudgedByMemory when coordinator.Promises.Take(rowKey) is { } remembered:
                 coordinator.Promises.Keep(rowKey, remembered);
-                var (_, answer) = new RegisterCall(request, reply).Apply(remembered.Register, coordinator.Environment.Clocks.PhysicalMilliseconds);
+                var (_, answer) = new RegisterCall(request, reply).Apply(remembered.DecodeRegister(), coordinator.Environment.Clocks.PhysicalMilliseconds);
                 if (answer is not PreconditionFailed) break;
                 reply(answer);
                 return;
@@ -135,7 +137,7 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
             Register = bug switch
             {
                 StrongBug.WritesForgotten => register with { Remembered = [], ForgottenUpTo = 0 },
-                StrongBug.RefusalsForgotten => register with { Remembered = register.Remembered.RemoveAll(write => !write.Answer.IsMade) },
+                StrongBug.RefusalsForgotten => register with { Remembered = [.. register.Remembered.Where(write => write.Answer.IsMade)] },
                 _ => register with { ForgottenUpTo = 0 },
             },
         });

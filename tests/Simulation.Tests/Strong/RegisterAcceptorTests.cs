@@ -154,6 +154,53 @@ public sealed class RegisterAcceptorTests
         Assert.Equal(register with { Value = default, Remembered = [] }, back.Register with { Value = default, Remembered = [] });
     });
 
+    [Fact]
+    public void Record_should_start_with_its_ordinary_encoding() => Records.Sample(record =>
+    {
+        var ordinary = RecordCodec.Encode(RegisterCodec.OrdinaryOf(record));
+        Assert.Equal(ordinary, RegisterCodec.Encode(record)[..ordinary.Length]);
+    });
+
+    [Fact]
+    public void Remembered_writes_should_match_a_list() => Gen.Select(Gen.Int[0, 5], Gen.ULong[0, 9], Gen.Long, Gen.Bool).Array[1, 30].Sample(steps =>
+    {
+        var (writes, model) = (default(RememberedWrites), new List<RememberedWrite>());
+        foreach (var (number, stamp, sum, isRemoved) in steps)
+        {
+            var write = new RememberedWrite(new Guid(number, 0, 0, new byte[8]), stamp, new RegisterResponse(true, stamp) { Number = sum });
+            Assert.Equal(model.Cast<RememberedWrite?>().SingleOrDefault(old => old!.Value.Writer == write.Writer), writes.Find(write.Writer));
+            model.RemoveAll(old => old.Writer == write.Writer);
+            if (!isRemoved) model.Add(write);
+            writes = isRemoved ? writes.Without(write.Writer) : writes.With(write);
+
+            Assert.Equal(model, writes.AsEnumerable());
+            Assert.Equal((model.Count, model.Count), (writes.Count, RememberedWrites.Wrap(writes.Encoded.ToArray()).Count));
+            if (model.Count > 0) Assert.Equal((model.MinBy(old => old.Stamp), model.Max(old => old.Stamp)), (writes.Oldest(), writes.HighestStamp()));
+        }
+    });
+
+    /// <summary>The coordinator reads the remembered writes later, where an exception would fail unrelated requests.</summary>
+    [Fact]
+    public void Corrupt_record_should_be_rejected_when_it_is_decoded_or_not_at_all() => Gen.Select(Records, Gen.Int[0, 9_999], Gen.Byte).Sample(
+        (record, place, value) =>
+        {
+            var bytes = RegisterCodec.Encode(record);
+            bytes[place % bytes.Length] = value;
+            Register register;
+            try
+            {
+                register = RegisterCodec.Decode(bytes).Register;
+            }
+            catch (InvalidDataException)
+            {
+                return;
+            }
+
+            RecordCodec.Decode(bytes);
+            Assert.Equal(register.Remembered.Count, register.Remembered.Count(write => register.Remembered.Find(write.Writer) is not null));
+        },
+        iter: 5_000);
+
     /// <summary>Merkle trees, scans and SSTables treat the row like any other.</summary>
     [Fact]
     public void Row_should_be_an_ordinary_record_whose_hash_changes_with_the_accepted_ballot()

@@ -36,6 +36,19 @@ public sealed class RegisterCoordinatorTests
     }
 
     [Fact]
+    public void Response_should_omit_the_metadata_that_the_client_does_not_use()
+    {
+        var write = _hand.Send(Put("a", Anna, 1) with { OmitsMetadata = true });
+        _hand.Answer(A, B, C);
+        var read = _hand.Send(new Get(_key) { OmitsMetadata = true });
+        _hand.Answer(A, B, C);
+
+        var found = Assert.IsType<Found>(Assert.Single(read));
+        Assert.Equal(["a"], ScriptedCluster.ValuesOf(found));
+        Assert.Equal(("", ""), (Assert.IsType<Written>(Assert.Single(write)).ETag, found.ETag));
+    }
+
+    [Fact]
     public void Requests_that_come_during_a_round_should_share_the_next_one()
     {
         _hand.Send(Put("a", Anna, 1));

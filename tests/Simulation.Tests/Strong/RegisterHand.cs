@@ -10,17 +10,19 @@ internal sealed class RegisterHand : IRegisterPort
 {
     private readonly EventQueue _events = new();
     private readonly Owners _owners;
+    private readonly long? _hedgeAfterMilliseconds;
     private readonly List<(ReplicaId Owner, ulong Number, ReplicaRequest Request, long RingEpoch)> _asks = [];
 
     /// <summary>Starts with a ring in which all keys are strong.</summary>
-    public RegisterHand(Ring ring)
-        : this(new Ring(ring.Document with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] }), new Owners())
+    public RegisterHand(Ring ring, long? hedgeAfterMilliseconds = null)
+        : this(new Ring(ring.Document with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] }), new Owners(), hedgeAfterMilliseconds)
     {
     }
 
-    private RegisterHand(Ring ring, Owners owners)
+    private RegisterHand(Ring ring, Owners owners, long? hedgeAfterMilliseconds)
     {
         _owners = owners;
+        _hedgeAfterMilliseconds = hedgeAfterMilliseconds;
         Coordinator = Begin(ring);
     }
 
@@ -36,7 +38,7 @@ internal sealed class RegisterHand : IRegisterPort
         _asks.Add((replica, number, request, ringEpoch));
 
     /// <summary>Creates another coordinator for the same replicas.</summary>
-    public RegisterHand Another() => new(Coordinator.Ring, _owners);
+    public RegisterHand Another() => new(Coordinator.Ring, _owners, _hedgeAfterMilliseconds);
 
     /// <summary>A replica loses its rows.</summary>
     public void Forget(ReplicaId owner)
@@ -112,8 +114,8 @@ internal sealed class RegisterHand : IRegisterPort
     private RegisterCoordinator Begin(Ring ring)
     {
         var time = new NodeClock(_events);
-        return new RegisterCoordinator(
-            new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1)), this, ring);
+        var environment = new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1));
+        return new RegisterCoordinator(environment with { HedgeAfterMilliseconds = _hedgeAfterMilliseconds }, this, ring);
     }
 
     /// <summary>Computes a replica's response and updates its row.</summary>

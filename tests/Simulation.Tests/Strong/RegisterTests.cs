@@ -46,7 +46,7 @@ public sealed class RegisterTests
         var register = Enumerable.Range(1, Register.RememberedLimit + 1)
             .Select(writer => Put("x", new Guid(writer, 0, 0, new byte[8]), 10ul + (ulong)writer))
             .Aggregate(Empty, (held, write) => held.Apply(write, isRepeated: false, Now).Next);
-        Assert.Equal((Register.RememberedLimit, 11ul), (register.Remembered.Length, register.ForgottenUpTo));
+        Assert.Equal((Register.RememberedLimit, 11ul), (register.Remembered.Count, register.ForgottenUpTo));
         var (same, again) = register.Apply(Put("x", new Guid(1, 0, 0, new byte[8]), 11), isRepeated: true, Now);
         Assert.Same(register, same);
         Assert.Null(again);
@@ -116,7 +116,7 @@ public sealed class RegisterTests
         Assert.Equal((unfit is null, unfit), (answer!.Value.IsMade, answer.Value.Unfit));
         Assert.Equal(unfit is null ? sum : value, Text(next));
         var (refused, told) = held.Apply(Add(by, Ben, 2), isRepeated: true, Now);
-        Assert.Equal(told, RegisterCodec.Decode(RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(1, 7), refused))).Register.Remembered[^1].Answer);
+        Assert.Equal(told, RegisterCodec.Decode(RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(1, 7), refused))).Register.Remembered.Last().Answer);
     }
 
     [Fact]

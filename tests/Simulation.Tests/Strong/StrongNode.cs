@@ -29,6 +29,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
                 _coordinator = Begin(new RegisterEnvironment(node.Id, (ulong)process, node.Time, node.Clocks, new Random(seed))
                 {
                     ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
+                    HedgeAfterMilliseconds = seed % 2 == 0 ? 5 : null,
                     PromisedBytesLimit = Simulation.Chance.OneOf([0, 1_000_000]),
                 });
             }

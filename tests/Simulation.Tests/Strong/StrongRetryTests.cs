@@ -48,7 +48,7 @@ public sealed class StrongRetryTests
         const long Now = 1_800_000_000_000;
         var (register, ahead) = (new Register(), Now + TimeSpan.MillisecondsPerHour);
         WriteAhead(Register.RecentLimit + 1);
-        Assert.Equal(Register.RecentLimit, register.Remembered.Length);
+        Assert.Equal(Register.RecentLimit, register.Remembered.Count);
 
         var stale = Assert.IsType<StaleWrite>(Write(HybridTimestamp.Of(Now).Value));
         WriteAhead(100);

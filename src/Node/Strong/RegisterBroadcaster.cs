@@ -1,0 +1,234 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Sends requests to the replicas of strong keys, and resends them until a majority responds or the deadline passes.</summary>
+/// <remarks>Not thread-safe. Memory is bounded by the in-flight requests, which the caller limits.</remarks>
+internal sealed class RegisterBroadcaster
+{
+    private const int IdleLimit = 1_024;
+
+    /// <summary>How long reads avoid a replica that made one of them hedge.</summary>
+    private const long AvoidMilliseconds = 5_000;
+
+    private readonly RegisterEnvironment _environment;
+    private readonly IRegisterPort _port;
+    private readonly RegisterHints _hints;
+    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _inFlight = [];
+    private readonly Dictionary<ReplicaId, long> _avoidedUntil = [];
+    private readonly Stack<RegisterBroadcast> _idle = new();
+    private Ring _ring;
+    private ulong _lastNumber;
+
+    /// <summary>A lower bound on the due times of all in-flight broadcasts.</summary>
+    private long _firstDueAt = long.MaxValue;
+
+    public RegisterBroadcaster(RegisterEnvironment environment, IRegisterPort port, Ring ring)
+    {
+        _environment = environment;
+        _port = port;
+        _hints = new RegisterHints(StoreHint);
+        _ring = ring;
+    }
+
+    /// <summary>The current ring. Setting it fails in-flight broadcasts whose replica set has changed.</summary>
+    public Ring Ring
+    {
+        get => _ring;
+        set
+        {
+            _ring = value;
+            foreach (var broadcast in Open(IsOutdated)) End(broadcast, hasMajority: false);
+        }
+    }
+
+    /// <summary>The highest round that any replica has reported.</summary>
+    public ulong HighestRound { get; private set; }
+
+    /// <summary>When <see cref="Sweep"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
+    public long DueAt => Math.Min(_hints.DueAt, _firstDueAt);
+
+    private long Now => Monotonic.Milliseconds(_environment.Time);
+
+    /// <summary>Sends a request to all replicas of a partition.</summary>
+    /// <param name="ring">The ring that determines the replicas.</param>
+    /// <param name="partition">The key's partition in that ring.</param>
+    /// <param name="request">The request. The key of an accept is kept for hints, so it must not be a slice of a larger buffer.</param>
+    /// <param name="deadline">Monotonic milliseconds.</param>
+    /// <param name="listener">Receives the outcome.</param>
+    public void SendToAll(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
+    {
+        var broadcast = Begin(ring, partition, request, deadline, listener);
+        Send(broadcast, broadcast.Owners.AsSpan());
+    }
+
+    /// <summary>Sends a read to a bare majority if possible, and to the other replicas only if one of those fails or is slow.</summary>
+    public void SendToMajority(int partition, ReplicaRead read, long deadline, IBroadcastListener listener)
+    {
+        var broadcast = Begin(_ring, partition, read, deadline, listener);
+        // With several data centers, the fastest majority is not known in advance. During a move, there are two majorities.
+        if (_environment.HedgeAfterMilliseconds is { } delay && _ring.DataCenters.Length == 1
+            && _ring.MajorityOf(partition).Groups is [var group] && group.Required < broadcast.Owners.Length)
+        {
+            var now = Now;
+            Span<ReplicaId> chosen = stackalloc ReplicaId[group.Required];
+            if (TryChoose(group.Owners.AsSpan(), chosen, now))
+            {
+                broadcast.FirstAttempts = chosen.Length;
+                Send(broadcast, chosen, now + Math.Min(delay, (deadline - now) / 2));
+                return;
+            }
+        }
+
+        Send(broadcast, broadcast.Owners.AsSpan());
+    }
+
+    /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
+    public void OnResponse(ulong number, ReplicaReply reply)
+    {
+        if (!_inFlight.Remove(number, out var sent))
+        {
+            _hints.OnResponse(number, reply);
+            return;
+        }
+
+        var (broadcast, owner) = sent;
+        var tally = broadcast.Tally;
+        tally.Add(owner, reply);
+        HighestRound = Math.Max(HighestRound, tally.HighestRound);
+        if (tally.IsEnough)
+        {
+            if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
+            if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) AvoidLaggingOwners(broadcast);
+            End(broadcast, hasMajority: true);
+        }
+        else if (tally.HasRefusal)
+        {
+            if (tally.IsImpossible) End(broadcast, hasMajority: false);
+            else if (broadcast.CanHedge) Hedge(broadcast);
+            // The remaining replicas may have hung, and a higher ballot may succeed without them.
+            else if (tally.IsPreempted && _environment.HedgeAfterMilliseconds is { } delay)
+                Schedule(broadcast, Math.Min(broadcast.DueAt, Now + delay));
+        }
+    }
+
+    /// <summary>Fails the in-flight requests to a replica whose lane has gone down.</summary>
+    public void OnPeerLost(ReplicaId replica)
+    {
+        foreach (var number in _inFlight.Where(sent => sent.Value.Owner == replica).Select(sent => sent.Key).ToList())
+            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost"));
+    }
+
+    /// <summary>Hedges, resends or ends the broadcasts that are due.</summary>
+    public void Sweep(long now)
+    {
+        _hints.Sweep(now);
+        if (now < _firstDueAt) return;
+        _firstDueAt = _inFlight.Values.Select(sent => sent.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
+        foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
+        {
+            var isExpired = now >= broadcast.Deadline;
+            if (isExpired) broadcast.Tally.Close();
+            // After a rejection, a higher ballot may succeed without the silent replicas.
+            if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
+            else if (broadcast.CanHedge) Hedge(broadcast);
+            else Send(broadcast, [.. broadcast.Tally.Reopen()]);
+        }
+    }
+
+    private RegisterBroadcast Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
+    {
+        var broadcast = _idle.TryPop(out var idle) ? idle : new RegisterBroadcast();
+        broadcast.Begin(ring, partition, request, deadline, listener);
+        broadcast.IntervalMilliseconds = _environment.ResendMilliseconds;
+        return broadcast;
+    }
+
+    /// <summary>Chooses the local replica, then others in ring order. False if too few are reachable and responsive.</summary>
+    private bool TryChoose(ReadOnlySpan<ReplicaId> owners, Span<ReplicaId> chosen, long now)
+    {
+        var (self, count) = (_environment.Self, 0);
+        if (owners.Contains(self) && IsResponsive(self, now)) chosen[count++] = self;
+        foreach (var owner in owners)
+        {
+            if (count < chosen.Length && owner != self && IsResponsive(owner, now)) chosen[count++] = owner;
+        }
+
+        return count == chosen.Length;
+    }
+
+    private bool IsResponsive(ReplicaId owner, long now) =>
+        _environment.IsReachable(owner) && !_environment.IsBehind(owner) && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
+
+    private void Hedge(RegisterBroadcast broadcast) =>
+        Send(broadcast, [.. broadcast.Owners.Except(broadcast.Attempts.Select(attempt => attempt.Owner))]);
+
+    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
+    {
+        var dueAt = Now + broadcast.IntervalMilliseconds;
+        broadcast.IntervalMilliseconds *= 2;
+        Send(broadcast, owners, dueAt);
+    }
+
+    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners, long dueAt)
+    {
+        Schedule(broadcast, dueAt);
+        foreach (var owner in owners)
+        {
+            _inFlight.Add(++_lastNumber, (broadcast, owner));
+            broadcast.Attempts.Add((_lastNumber, owner));
+            _port.Send(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
+        }
+    }
+
+    private void Schedule(RegisterBroadcast broadcast, long dueAt)
+    {
+        broadcast.DueAt = Math.Min(broadcast.Deadline, dueAt);
+        _firstDueAt = Math.Min(_firstDueAt, broadcast.DueAt);
+    }
+
+    private void AvoidLaggingOwners(RegisterBroadcast broadcast)
+    {
+        for (var i = 0; i < broadcast.FirstAttempts; i++)
+        {
+            var owner = broadcast.Attempts[i].Owner;
+            if (!broadcast.Tally.IsGrantedBy(owner)) _avoidedUntil[owner] = Now + AvoidMilliseconds;
+        }
+    }
+
+    private void TrackLaggingOwners(RegisterBroadcast broadcast, ReadOnlyMemory<byte> key)
+    {
+        if (_environment.HintAfterMilliseconds is not { } delay) return;
+        if (broadcast.Tally.HasRefusal)
+        {
+            foreach (var owner in broadcast.Tally.Unavailable) StoreHint(key, owner);
+        }
+
+        foreach (var (number, owner) in broadcast.Attempts)
+        {
+            if (_inFlight.ContainsKey(number)) _hints.Track(number, key, owner, Now + delay);
+        }
+    }
+
+    private void StoreHint(ReadOnlyMemory<byte> key, ReplicaId owner)
+    {
+        if (owner == _environment.Self || _ring.MemberOf(owner) is null) return;
+        var deadline = Now + _environment.DefaultTimeoutMilliseconds;
+        _port.Send(_environment.Self, ++_lastNumber, new StoreRegisterHint(key, owner), deadline, _ring.Epoch);
+    }
+
+    private bool IsOutdated(RegisterBroadcast broadcast) =>
+        _ring.PartitionAt(_ring.PartitionOf(broadcast.Request.RowToken!.Value)).ChangedInEpoch > broadcast.RingEpoch;
+
+    private List<RegisterBroadcast> Open(Func<RegisterBroadcast, bool> predicate) =>
+        [.. _inFlight.Values.Select(sent => sent.Broadcast).Where(predicate).Distinct()];
+
+    private void End(RegisterBroadcast broadcast, bool hasMajority)
+    {
+        foreach (var (number, _) in broadcast.Attempts) _inFlight.Remove(number);
+        if (hasMajority) broadcast.Listener.OnMajority(broadcast.Tally);
+        else broadcast.Listener.OnFailure(broadcast.Tally);
+        broadcast.Clear();
+        if (_idle.Count < IdleLimit) _idle.Push(broadcast);
+    }
+}
