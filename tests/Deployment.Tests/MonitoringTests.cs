@@ -32,7 +32,7 @@ public sealed class MonitoringTests
             """));
         await node.WhenServing;
         using var client = new HttpClient();
-        (await client.PutAsync(new Uri($"http://127.0.0.1:{http}/kv/a?value=1"), null)).EnsureSuccessStatusCode();
+        (await client.PutAsync(new Uri($"http://127.0.0.1:{http}/kv/a?value=1&timeout=60000"), null)).EnsureSuccessStatusCode();
         await client.GetStringAsync(new Uri($"http://127.0.0.1:{http}/kv/a"));
 
         var settings = Path.Combine(temporary, "prometheus.yaml");

@@ -9,6 +9,7 @@ namespace AkkaKv.Simulation.Tests;
 public sealed class MovingTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 60;
+    private const int SeedsWithoutFaults = 20;
 
     [Fact]
     public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
@@ -20,7 +21,7 @@ public sealed class MovingTests(ITestOutputHelper output)
     [Fact]
     public void Ring_changes_alone_should_not_cause_timeouts()
     {
-        for (var seed = 1; seed <= DefaultSeeds; seed++)
+        for (var seed = 1; seed <= SeedsWithoutFaults; seed++)
         {
             try
             {

@@ -11,36 +11,12 @@ public class DevTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Dev_should_start_three_nodes_and_stop_on_ctrl_c(bool inProcesses)
-    {
-        var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
-        var (http, akka) = DevPorts.Find(3);
-        string[] arguments =
-        [
-            "dev", "--data", folder.FullName, "--http-port", http.ToString(CultureInfo.InvariantCulture),
-            "--remote-port", akka.ToString(CultureInfo.InvariantCulture),
-        ];
-        await using (var dev = AkkaKvProcess.Start(inProcesses ? [.. arguments, "--processes"] : arguments))
-        {
-            await dev.WaitForLineAsync("curl -X PUT", Limit);
-            using var client = new HttpClient();
-            using var put = await client.PutAsync(new Uri($"http://127.0.0.1:{http}/kv/name?value=john"), null);
-            Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
-            Assert.Equal(
-                """{"key":"name","value":"john","version":"[n1,1]"}""".Split("\"version\"")[0],
-                (await client.GetStringAsync(new Uri($"http://127.0.0.1:{http + 2}/kv/name"))).Split("\"version\"")[0]);
-            using var missing = await client.GetAsync(new Uri($"http://127.0.0.1:{http + 1}/kv/missing"));
-            Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
+    [Fact]
+    public Task Dev_should_start_three_processes_and_stop_on_ctrl_c() => StartAndInterruptAsync(inProcesses: true);
 
-            dev.Interrupt();
-            Assert.Equal(0, await dev.WaitForExitAsync(Limit));
-        }
-
-        folder.Delete(recursive: true);
-    }
+    [Fact]
+    [Trait("Category", "Soak")]
+    public Task Dev_should_start_three_nodes_in_one_process_and_stop_on_ctrl_c() => StartAndInterruptAsync(inProcesses: false);
 
     [Fact]
     [Trait("Category", "Soak")]
@@ -82,5 +58,33 @@ public class DevTests
         await meanwhile(dev);
         dev.Interrupt();
         Assert.Equal(0, await dev.WaitForExitAsync(Limit));
+    }
+
+    private static async Task StartAndInterruptAsync(bool inProcesses)
+    {
+        var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
+        var (http, akka) = DevPorts.Find(3);
+        string[] arguments =
+        [
+            "dev", "--data", folder.FullName, "--http-port", http.ToString(CultureInfo.InvariantCulture),
+            "--remote-port", akka.ToString(CultureInfo.InvariantCulture),
+        ];
+        await using (var dev = AkkaKvProcess.Start(inProcesses ? [.. arguments, "--processes"] : arguments))
+        {
+            await dev.WaitForLineAsync("curl -X PUT", Limit);
+            using var client = new HttpClient();
+            using var put = await client.PutAsync(new Uri($"http://127.0.0.1:{http}/kv/name?value=john&timeout=60000"), null);
+            Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
+            Assert.Equal(
+                """{"key":"name","value":"john","version":"[n1,1]"}""".Split("\"version\"")[0],
+                (await client.GetStringAsync(new Uri($"http://127.0.0.1:{http + 2}/kv/name"))).Split("\"version\"")[0]);
+            using var missing = await client.GetAsync(new Uri($"http://127.0.0.1:{http + 1}/kv/missing"));
+            Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
+
+            dev.Interrupt();
+            Assert.Equal(0, await dev.WaitForExitAsync(Limit));
+        }
+
+        folder.Delete(recursive: true);
     }
 }

@@ -24,6 +24,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private readonly Stopwatch _running = Stopwatch.StartNew();
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Cluster_should_grow_from_three_to_five_and_shrink_to_three_under_load()
     {
         // Throttle streaming so that each transfer takes several seconds.

@@ -15,6 +15,7 @@ public sealed class HintTests(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Killed_node_should_receive_what_was_written_while_it_was_down()
     {
         // Only hinted handoff may deliver the writes.

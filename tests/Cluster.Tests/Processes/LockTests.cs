@@ -16,7 +16,7 @@ public sealed class LockTests
         Assert.Equal(("-4\n", ""), await AddAsync("-5"));
 
         Assert.Equal(7, (int)(await LockAsync("--", "bash", "-c", "exit 7")).ExitCode);
-        await using var kv = AkkaKvCluster.Connect(server);
+        await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [server], Timeout = TimeSpan.FromMinutes(1) });
         Assert.NotNull(Assert.IsType<Found>(await kv.SendAsync(new Get("counter/a"))).Versions[0].TimeToLive);
         await kv.PutAsync("counter/a", "1");
         // Options end at the command's first word.

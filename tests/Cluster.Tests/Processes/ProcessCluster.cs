@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Http.Headers;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
@@ -43,6 +44,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, $"{hocon}\n{hoconOf?.Invoke(node)}");
         await cluster.StartAsync(0, 1, 2);
         await cluster.UntilReadyAsync(0, 1, 2);
+        await cluster.WarmUpAsync(0, 1, 2);
         return cluster;
     }
 
@@ -115,6 +117,22 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     /// <summary>Reserves free ports.</summary>
     public static int[] FreePorts(int count) => [.. Enumerable.Range(LoopbackPorts.Reserve(count), count)];
+
+    /// <summary>
+    /// Sends requests that store nothing. A node compiles the request path on first use, which can exceed the default request timeout on
+    /// a busy machine.
+    /// </summary>
+    private async Task WarmUpAsync(params int[] nodes)
+    {
+        using var http = new HttpClient();
+        foreach (var node in nodes)
+        {
+            using var read = await http.GetAsync(HttpOf(node, "/kv/warm-up?r=all&timeout=60000"));
+            using var put = new HttpRequestMessage(HttpMethod.Put, HttpOf(node, "/kv/warm-up?value=x&timeout=60000"));
+            put.Headers.IfMatch.Add(EntityTagHeaderValue.Any);
+            using var rejected = await http.SendAsync(put);
+        }
+    }
 
     private void WriteConfiguration(int node, string hocon) => File.WriteAllText(PathOf($"n{node}.conf"), $$"""
         akkakv {

@@ -64,6 +64,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Tests_with_the_cluster_in_memory_should_pass()
     {
         var said = await Command.RunAsync(Command.Repository, "dotnet", "test", "samples/CartTests", "--no-build", "-c", Configuration());
@@ -71,6 +72,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Shop_should_run_by_itself_and_keep_orders_and_bestsellers()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-shop-");
@@ -106,7 +108,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
 
     private async Task<long> OffsetAsync()
     {
-        await using var kv = AkkaKvCluster.Connect(nodes.Address);
+        await using var kv = nodes.Connect();
         return await kv.GetAsync<long>("projection/orders");
     }
 
@@ -147,8 +149,22 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
 
         internal string Address => _cluster!.HttpOf(0, "").ToString();
 
-        public async Task InitializeAsync() => _cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
+        public async Task InitializeAsync()
+        {
+            _cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
+
+            // The samples use the default timeout, so the nodes must already have compiled the code that serves .NET clients.
+            await using var kv = Connect();
+            foreach (var key in (string[])["warm-up", "lock/warm-up"])
+            {
+                await kv.PutAsync(key, "value");
+                await kv.GetAsync<string>(key);
+            }
+        }
 
         public async Task DisposeAsync() => await _cluster!.DisposeAsync();
+
+        internal IAkkaKvClient Connect() =>
+            AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Address], Timeout = TimeSpan.FromMinutes(1) });
     }
 }

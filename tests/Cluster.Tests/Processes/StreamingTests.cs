@@ -89,6 +89,7 @@ public sealed partial class StreamingTests : IDisposable
     [ReleaseTheory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Soak")]
     public async Task Join_should_work_from_and_to_the_previous_release(bool isReceiverReleased)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Second, Small, spares: 1);
@@ -114,7 +115,8 @@ public sealed partial class StreamingTests : IDisposable
 
     private Task FillAsync(ProcessCluster cluster) => Parallel.ForAsync(0, Keys, async (key, cancellation) =>
     {
-        using var response = await _http.PutAsync(cluster.HttpOf(1, $"/kv/key-{key}?w=all"), new StringContent(ValueOf(key)), cancellation);
+        using var response = await _http.PutAsync(
+            cluster.HttpOf(1, $"/kv/key-{key}?w=all&timeout=25000"), new StringContent(ValueOf(key)), cancellation);
         Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
     });
 

@@ -11,13 +11,16 @@ internal sealed class ReleasedClient : IAsyncDisposable
 
     private ReleasedClient(object client) => _client = client;
 
-    /// <summary>As <c>AkkaKvClient.Connect(contacts)</c>.</summary>
+    /// <summary>Calls <c>AkkaKvClient.Connect</c> with a timeout that lets a busy machine start the client's actor system.</summary>
     public static async Task<ReleasedClient> ConnectAsync(string release, params string[] contacts)
     {
         var protocol = new ReleasedAssemblies(await ReleasedBuild.FolderAsync(release)).LoadFromAssemblyName(new AssemblyName("AkkaKv.Protocol"));
         var client = protocol.GetType("AkkaKv.Protocol.AkkaKvClient", throwOnError: true)!;
-        var connect = client.GetMethod("Connect", BindingFlags.Public | BindingFlags.Static, [typeof(string[])])!;
-        return new ReleasedClient(connect.Invoke(null, [contacts])!);
+        var optionsType = protocol.GetType("AkkaKv.Protocol.AkkaKvClientOptions", throwOnError: true)!;
+        var options = Activator.CreateInstance(optionsType);
+        optionsType.GetProperty("Timeout")!.SetValue(options, TimeSpan.FromSeconds(30));
+        var connect = client.GetMethod("Connect", [typeof(IReadOnlyList<string>), optionsType, typeof(string)])!;
+        return new ReleasedClient(connect.Invoke(null, [contacts, options, "127.0.0.1"])!);
     }
 
     public async Task PutAsync(string key, string value) => await _client.PutAsync(key, value, CancellationToken.None);

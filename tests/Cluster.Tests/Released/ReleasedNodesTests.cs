@@ -78,7 +78,8 @@ public sealed class ReleasedNodesTests
         async Task OrderedListingShouldFailClearlyAsync()
         {
             if (release == ReleasedBuild.First) return;
-            await using var current = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.HttpOf(0, "/").ToString()] });
+            await using var current = AkkaKvCluster.Connect(
+                new AkkaKvOptions { Endpoints = [cluster.HttpOf(0, "/").ToString()], Timeout = Limit });
             for (var attempt = 0; attempt < 10; attempt++) Assert.IsType<Protocol.IndexNotReady>(await current.SendAsync(new Protocol.ListKeys()));
             Assert.Equal(Nodes * 4, await current.ScanAsync<string>("one-is-new").CountAsync());
             var listed = await Cli.Tests.CliRun.Of(["list", "one-is-new", .. cluster.ServerOptions]);

@@ -32,7 +32,7 @@ public sealed class ReleasedStateTests
             await using (var released = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(ReleasedBuild.First), "node", "--config", configuration))
             {
                 await released.WaitForLineAsync("n1 serves", Limit);
-                using var put = await http.PutAsync(new Uri(door + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine"), null);
+                using var put = await http.PutAsync(new Uri(door + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine&timeout=60000"), null);
                 Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
                 await Wait.UntilAsync(Limit, async () =>
                 {

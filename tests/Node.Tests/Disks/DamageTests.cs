@@ -65,6 +65,7 @@ public sealed class DamageTests
 
     /// <summary>Corrupts each kind of file of a stopped node in turn.</summary>
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Bit_flip_in_any_file_should_be_repaired_without_a_wrong_read()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);

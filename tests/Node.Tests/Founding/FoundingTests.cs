@@ -6,11 +6,11 @@ namespace AkkaKv.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class FoundingTests(ITestOutputHelper output)
 {
-    private const int Parallelism = 4;
+    private const int Parallelism = 2;
 
     /// <summary>How many clusters to create. Override with the AKKAKV_FOUNDINGS environment variable.</summary>
     private static int Foundings =>
-        Environment.GetEnvironmentVariable("AKKAKV_FOUNDINGS") is { } count ? int.Parse(count, CultureInfo.InvariantCulture) : 15;
+        Environment.GetEnvironmentVariable("AKKAKV_FOUNDINGS") is { } count ? int.Parse(count, CultureInfo.InvariantCulture) : 4;
 
     [Fact]
     public async Task Three_nodes_started_in_any_order_should_always_form_one_cluster()

@@ -108,7 +108,7 @@ public sealed class RestartTests
         var acknowledged = new Dictionary<string, string>();
         var traffic = Task.Run(async () =>
         {
-            for (var number = 0; !stopping.IsCancellationRequested; number++)
+            await foreach (var number in Workload.IterationsAsync(stopping.Token))
             {
                 var (node, target) = (cluster[number % 2], $"/kv/restart-{number % 50}");
                 var put = await node.Http.PutAsync(target, $"{number}");

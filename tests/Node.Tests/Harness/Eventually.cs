@@ -5,7 +5,8 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Waits for an expected event, and names it on a timeout.</summary>
 internal static class Eventually
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ShortestPollInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan LongestPollInterval = TimeSpan.FromMilliseconds(200);
 
     public static TimeSpan Limit { get; } = TimeSpan.FromSeconds(60);
 
@@ -29,7 +30,7 @@ internal static class Eventually
         return await task;
     }
 
-    /// <summary>Polls until a condition holds.</summary>
+    /// <summary>Polls until a condition holds. The interval grows with the wait, because most conditions send HTTP requests.</summary>
     public static Task HoldsAsync(Func<bool> condition, string what) => HoldsAsync(() => Task.FromResult(condition()), what);
 
     /// <inheritdoc cref="HoldsAsync(Func{bool}, string)"/>
@@ -41,10 +42,11 @@ internal static class Eventually
     public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> what)
     {
         var watch = Stopwatch.StartNew();
-        using var polls = new PeriodicTimer(PollInterval);
+        using var polls = new PeriodicTimer(ShortestPollInterval);
         while (!await condition())
         {
             if (watch.Elapsed > Limit) Assert.Fail($"Not within {Limit.TotalSeconds} s: {what()}");
+            polls.Period = TimeSpan.FromTicks(Math.Clamp(watch.Elapsed.Ticks / 5, ShortestPollInterval.Ticks, LongestPollInterval.Ticks));
             await polls.WaitForNextTickAsync();
         }
     }

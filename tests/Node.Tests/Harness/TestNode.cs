@@ -14,7 +14,7 @@ internal sealed class TestNode : IAsyncDisposable
         akkakv.lanes { heartbeat-interval = 50ms, silence-limit = 3s }
         akkakv.liveness { interval = 50ms, suspect-after = 3s, trust-after = 200ms }
         akkakv.request.failover-after = 3s
-        akkakv.disks { confirm-within = 20s, look-interval = 50ms }
+        akkakv.disks { confirm-within = 20s, look-interval = 100ms }
         akkakv.storage.memtable-bytes = 4194304
         akkakv.log-level = error
         akka.stdout-loglevel = OFF
@@ -23,8 +23,8 @@ internal sealed class TestNode : IAsyncDisposable
           seed-node-timeout = 250ms
           retry-unsuccessful-join-after = 250ms
           periodic-tasks-initial-delay = 10ms
-          gossip-interval = 50ms
-          leader-actions-interval = 50ms
+          gossip-interval = 100ms
+          leader-actions-interval = 100ms
           unreachable-nodes-reaper-interval = 100ms
           singleton.hand-over-retry-interval = 100ms
         }

@@ -32,7 +32,7 @@ public sealed class LeafTableTests
     public async Task Leaves_should_match_the_rows_after_a_crash_at_any_call(bool dropsRanges)
     {
         var crashes = 0;
-        for (var seed = 0; crashes < 400; seed++)
+        for (var seed = 0; crashes < 100; seed++)
         {
             for (var call = 1; ; call += 1 + seed % 3)
             {

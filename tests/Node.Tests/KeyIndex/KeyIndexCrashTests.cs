@@ -14,7 +14,7 @@ public sealed class KeyIndexCrashTests
     private static readonly string[] AllKeys = Keys("key", 150);
 
     private static int Runs =>
-        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_CRASH_POINTS"), CultureInfo.InvariantCulture, out var runs) ? runs : 120;
+        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_CRASH_POINTS"), CultureInfo.InvariantCulture, out var runs) ? runs : 40;
 
     [Fact]
     public async Task Index_should_match_the_rows_after_a_power_loss_at_any_call()

@@ -61,6 +61,7 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task all_nodes_restart()
     {
         await using var cluster = await TestCluster.StartAsync();

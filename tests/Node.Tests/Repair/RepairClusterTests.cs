@@ -95,6 +95,7 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Two_jobs_of_one_partition_should_do_no_harm()
     {
         await using var cluster = await StartAsync(3);
@@ -116,6 +117,7 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Jobs_should_resume_when_the_shard_coordinators_node_is_killed()
     {
         await using var cluster = await StartAsync(5);

@@ -291,7 +291,7 @@ public sealed class RingChangeClusterTests
 
         private async Task RunAsync(TestNode node)
         {
-            for (var number = 0; !_stop.IsCancellationRequested; number++)
+            await foreach (var number in Workload.IterationsAsync(_stop.Token))
             {
                 var key = $"/kv/load{number % 50}";
                 var put = await node.Http.PutAsync($"{key}?value={number}");

@@ -151,7 +151,7 @@ public sealed class StrongMovesTests
 
         private async Task RunAsync(TestNode reader, TestNode writer)
         {
-            while (!_stop.IsCancellationRequested)
+            await foreach (var _ in Workload.IterationsAsync(_stop.Token))
             {
                 var read = await reader.Http.GetAsync("/kv/lock/counter");
                 if (read.Status is not (HttpStatusCode.OK or HttpStatusCode.NotFound)) continue;

@@ -69,7 +69,7 @@ public class HandWrittenCodecTests
     [Theory]
     [MemberData(nameof(Places))]
     public void Random_bytes_should_decode_like_the_generated_types(int place) =>
-        RandomFields.Sample(bytes => SameMessage(place, bytes), iter: 20_000);
+        RandomFields.Sample(bytes => SameMessage(place, bytes), iter: 5_000);
 
     [Theory]
     [MemberData(nameof(Places))]

@@ -9,7 +9,8 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class EventLogTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 30;
+    private const int DefaultSeeds = 20;
+    private const int SeedsForBugs = 100;
 
     private static PersistenceSettings Settings => LogSeeds.Settings;
 
@@ -21,7 +22,7 @@ public sealed class EventLogTests(ITestOutputHelper output)
     [Fact]
     public void Non_overlapping_quorums_should_be_caught()
     {
-        var caught = Enumerable.Range(1, DefaultSeeds).Count(seed =>
+        var caught = Enumerable.Range(1, SeedsForBugs).Any(seed =>
         {
             try
             {
@@ -33,7 +34,7 @@ public sealed class EventLogTests(ITestOutputHelper output)
                 return true;
             }
         });
-        Assert.True(caught > 0, "Nobody noticed that reads and writes need not meet.");
+        Assert.True(caught, "No seed detected that the read and write quorums do not overlap.");
     }
 
     private static IReadOnlyDictionary<string, int> Run(int seed, PersistenceSettings settings) => LogSeeds.InOrder(() =>

@@ -31,9 +31,12 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(BugsSeenFromOutside))]
     [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     public void Checker_should_find_while_partitions_move() => Find(nameof(PlantedBug.MoveFenceIgnored), looksInside: true);
 
     private static bool IsMetByChance(PlantedBug bug) => bug is not (PlantedBug.None or PlantedBug.CaughtUpTooEarly) && bug < PlantedBug.MoveFenceIgnored;

@@ -45,7 +45,8 @@ public sealed class SessionScenarios
                 {
                     var shape = new ClusterShape(replicas + 1, replicas, w, r);
                     var seen = 0;
-                    for (var seed = 1; seed <= 4; seed++) seen += Simulation.RunIn(shape, seed).GetValueOrDefault("promised and seen");
+                    for (var seed = 1; seed <= 4 && seen == 0; seed++)
+                        seen += Simulation.RunIn(shape, seed).GetValueOrDefault("promised and seen");
                     Assert.True(seen > 0, $"{shape}: no read was promised anything.");
                 }
             }

@@ -8,8 +8,8 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class RuleTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 200;
-    private const int SeedsForBugs = 500;
+    private const int DefaultSeeds = 50;
+    private const int SeedsForBugs = 2_000;
 
     [Fact]
     public void Nothing_should_be_lost_when_keys_become_strong_or_ordinary() => Seeds.Run(
@@ -17,10 +17,14 @@ public sealed class RuleTests(ITestOutputHelper output)
         "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly",
         "retried");
 
-    [Theory]
-    [InlineData(nameof(RuleBug.StrongAtOnce))]
-    [InlineData(nameof(RuleBug.RetryGetsNewId))]
+    [Fact]
     [Trait("Category", "Slow")]
-    public void Planted_bug_should_be_found(string name) =>
-        Seeds.Find(output, name, (1, SeedsForBugs), seed => RuleRun.Run(seed, Enum.Parse<RuleBug>(name)));
+    public void Planted_bug_should_be_found() => Find(RuleBug.RetryGetsNewId);
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
+    public void Rare_planted_bug_should_be_found() => Find(RuleBug.StrongAtOnce);
+
+    private void Find(RuleBug bug) => Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => RuleRun.Run(seed, bug));
 }

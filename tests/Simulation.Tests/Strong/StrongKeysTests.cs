@@ -7,10 +7,22 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class StrongKeysTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 500;
-    private const int SeedsForBugs = 3_000;
+    private const int DefaultSeeds = 400;
+    private const int SeedsForBugs = 10_000;
 
-    public static TheoryData<string> Bugs => [.. Enum.GetNames<StrongBug>().Where(name => name != nameof(StrongBug.None))];
+    /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>
+    private static readonly Dictionary<StrongBug, int> LikelySeeds = new()
+    {
+        [StrongBug.OldOwnersDecide] = 195,
+        [StrongBug.PulledBeforeFence] = 1_337,
+        [StrongBug.PurgedBesideStrayCopy] = 200,
+        [StrongBug.RepairIgnoresPromises] = 253,
+        [StrongBug.ShorterListNotPulled] = 526,
+        [StrongBug.ShownBeforeSync] = 299,
+    };
+
+    public static TheoryData<string> Bugs =>
+        [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None), nameof(StrongBug.PulledBeforeFence)])];
 
     [Fact]
     public void Every_history_should_be_linearizable() => Seeds.Run(
@@ -21,6 +33,17 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Bugs))]
     [Trait("Category", "Slow")]
-    public void Planted_bug_should_be_found(string name) =>
-        Seeds.Find(output, name, (1, Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs), seed => StrongRun.Run(seed, Enum.Parse<StrongBug>(name)));
+    public void Planted_bug_should_be_found(string name) => Find(Enum.Parse<StrongBug>(name));
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
+    public void Rare_planted_bug_should_be_found() => Find(StrongBug.PulledBeforeFence);
+
+    private void Find(StrongBug bug)
+    {
+        var first = LikelySeeds.GetValueOrDefault(bug, 1);
+        var count = Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs;
+        Seeds.Find(output, bug.ToString(), (first, first + count - 1), seed => StrongRun.Run(seed, bug));
+    }
 }

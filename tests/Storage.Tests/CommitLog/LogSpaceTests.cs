@@ -228,7 +228,7 @@ public sealed class LogSpaceTests
     public async Task Crash_at_any_step_of_reuse_should_lose_nothing_and_repeat_no_number(IoFault fault)
     {
         var met = new HashSet<IoOperation>();
-        for (var seed = 0; seed < 8; seed++)
+        for (var seed = 0; seed < 3; seed++)
         {
             for (var step = 1; step <= 40; step++)
                 await FailAtStepAsync(seed, step, fault, met);

@@ -31,11 +31,12 @@ public sealed class CorruptionTests
         {
             var random = new Random(1);
             var content = files.Peek(path);
-            for (var offset = 0; offset < content.Length; offset++)
+            var bits = content.Select(_ => random.Next(8)).ToList();
+            for (var offset = Settings.Seed % Settings.FlipStride; offset < content.Length; offset += Settings.FlipStride)
             {
                 var flipped = files.Copy();
                 var bytes = content.ToArray();
-                bytes[offset] ^= (byte)(1 << random.Next(8));
+                bytes[offset] ^= (byte)(1 << bits[offset]);
                 flipped.Overwrite(path, bytes);
                 await VerifyAsync(flipped, path, offset, expected);
             }

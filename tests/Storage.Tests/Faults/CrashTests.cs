@@ -77,7 +77,9 @@ public sealed class CrashTests(ITestOutputHelper output)
         for (var seed = Settings.Seed; !progress.IsDone; seed++)
         {
             var calls = await CountCallsAsync(seed, options);
-            for (var call = 1; call <= calls && !progress.IsDone; call++)
+            // If the scenario has more calls than there are crash points, sample all of it instead of only its start.
+            var stride = (calls + Settings.CrashPoints - 1) / Settings.CrashPoints;
+            for (var call = 1 + seed % stride; call <= calls && !progress.IsDone; call += stride)
             {
                 await CrashAtAsync(seed, call, options);
                 progress.Count();

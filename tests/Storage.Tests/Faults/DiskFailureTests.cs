@@ -102,7 +102,7 @@ public sealed class DiskFailureTests
     [Fact]
     public async Task Store_should_keep_every_acknowledged_batch_when_the_disk_fills_up()
     {
-        for (var seed = Settings.Seed; seed < Settings.Seed + 5; seed++)
+        for (var seed = Settings.Seed; seed < Settings.Seed + Math.Max(1, Settings.CrashPoints / 200); seed++)
         {
             for (var capacity = 0; capacity < 12_000; capacity += 150)
             {

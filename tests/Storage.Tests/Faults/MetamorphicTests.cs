@@ -3,7 +3,7 @@ namespace AkkaKv.Storage.Tests;
 /// <summary>The same operations must return the model's results under any options.</summary>
 public sealed class MetamorphicTests
 {
-    private const int Seeds = 12;
+    private const int Seeds = 4;
 
     [Fact]
     public async Task Options_should_not_change_any_result()

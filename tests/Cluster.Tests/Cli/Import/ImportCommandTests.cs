@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Cluster.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -210,21 +211,21 @@ public sealed class ImportCommandTests : IDisposable
         const int InFlightQueuedAndInHand = 1 + 4 + 1;
         await using var server = await FakeServer.OpenAsync();
         using var stop = new StopSignals();
-        server.Script = async (_, _) =>
-        {
-            await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return true;
-        };
-        await using var endless = new EndlessRecords(signalAt: InFlightQueuedAndInHand);
+        // The server must not respond until the import has ended. An earlier response would race with the cancellation.
+        var response = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        server.Script = (_, _) => response.Task;
+        await using var endless = new EndlessRecords();
         using var client = new KvClient(new ServerSet([server.Address], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
         await using var source = new FileSource(endless, "endless", new ImportOptions(), TimeProvider.System, _ => { });
         using var importer = new Importer(client, writers: 1, TimeSpan.FromMinutes(1), default, TimeProvider.System);
 
         var import = importer.RunAsync(source, stop.Token);
-        await endless.Signal;
+        await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => importer.LinesRead >= InFlightQueuedAndInHand, "the queue is full");
         stop.Request();
+        var failure = await Record.ExceptionAsync(() => import);
+        response.SetResult(true);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => import);
+        Assert.IsAssignableFrom<OperationCanceledException>(failure);
         Assert.Equal(InFlightQueuedAndInHand, importer.LinesRead);
     }
 
@@ -356,20 +357,13 @@ public sealed class ImportCommandTests : IDisposable
     private static long Number(CliRun run, string name) => run.Json.GetProperty(name).GetInt64();
 
     /// <summary>An endless file that returns one line per read.</summary>
-    private sealed class EndlessRecords(int signalAt) : MemoryStream
+    private sealed class EndlessRecords : MemoryStream
     {
-        private readonly TaskCompletionSource _signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _number;
-
-        public Task Signal => _signal.Task;
 
         public override bool CanSeek => false;
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            if (++_number == signalAt)
-                _signal.SetResult();
-            return ValueTask.FromResult(Encoding.UTF8.GetBytes($"key{_number}\tvalue\n", buffer.Span));
-        }
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            ValueTask.FromResult(Encoding.UTF8.GetBytes($"key{++_number}\tvalue\n", buffer.Span));
     }
 }
