@@ -48,6 +48,44 @@ public class ClusterOptionsTests
     }
 
     [Fact]
+    public void Release_columns_should_require_the_release_and_replace_its_default_column()
+    {
+        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--systems", "AkkaKv release HTTP"]));
+
+        var options = ClusterOptions.Parse(
+            ["--systems", "AkkaKv strong,AkkaKv release strong", "--release", typeof(Report).Assembly.Location]);
+
+        Assert.Equal(["AkkaKv strong", "AkkaKv release strong"], options.Systems.Select(system => system.Name));
+    }
+
+    [Fact]
+    public void Only_should_limit_a_workload_to_the_systems_that_it_names()
+    {
+        var options = ClusterOptions.Parse(["--systems", "AkkaKv,etcd", "--only", "synced writes, 64", "--only", "ycsb*64 in@etcd"]);
+
+        Assert.Equal(["synced writes, 64 in flight"], WorkloadsOf(options.Systems[0]));
+        Assert.Equal(
+            ["synced writes, 64 in flight", "YCSB A, 64 in flight", "YCSB B, 64 in flight", "YCSB C, 64 in flight"],
+            WorkloadsOf(options.Systems[1]));
+
+        IEnumerable<string> WorkloadsOf(ClusterSystem system) =>
+            options.Workloads.Where(workload => options.Runs(system, workload)).Select(workload => workload.Name);
+    }
+
+    [Theory]
+    [InlineData("YCSB D")]
+    [InlineData("YCSB@Valkey")]
+    public void Only_should_be_rejected_if_it_selects_nothing(string filter) =>
+        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--only", "synced", "--only", filter]));
+
+    [Fact]
+    public void Faults_should_accept_only_clients_that_fail_over()
+    {
+        Assert.Equal(["AkkaKv", "etcd"], ClusterOptions.Parse(["--faults"]).Systems.Select(system => system.Name));
+        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--faults", "--systems", "AkkaKv HTTP"]));
+    }
+
+    [Fact]
     public void Peers_should_include_strong_keys() =>
         Assert.Contains(ClusterOptions.Parse(["--peers"]).Systems, system => system.Name == "AkkaKv strong");
 

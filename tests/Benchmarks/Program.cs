@@ -2,7 +2,7 @@ using AkkaKv.Benchmarks;
 
 // dotnet run -c Release --project tests/Benchmarks -- storage --peers [--quick] [--rounds N] [--only WORKLOAD] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key [--quick] [--rounds N] [--seconds N] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key | --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
@@ -23,9 +23,16 @@ return args switch
 
 static Task<int> RunClusterAsync(ClusterOptions options)
 {
+    if (options.InstalledSystems.Count == 0)
+    {
+        Console.Error.WriteLine("None of the selected systems is installed.");
+        return Task.FromResult(1);
+    }
+
     ServerProcess.Cpus = options.ServerCpus;
     return options.IsOverload ? OverloadSuite.RunAsync(options)
         : options.IsHotKey ? HotKeySuite.RunAsync(options)
+        : options.IsFaults ? FaultSuite.RunAsync(options)
         : ClusterSuite.RunAsync(options);
 }
 

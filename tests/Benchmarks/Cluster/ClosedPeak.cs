@@ -12,7 +12,7 @@ internal static class ClosedPeak
         var target = new DriverTarget(driver, rows);
         await target.FillAsync(stop);
         var length = new LoadLength(
-            TimeSpan.FromSeconds(options.WarmUpSeconds), TimeSpan.FromSeconds(options.Seconds), options.OperationsLimit);
+            TimeSpan.FromSeconds(options.RampUpSeconds), TimeSpan.FromSeconds(options.Seconds), options.OperationsLimit);
         var result = await new Load(target, servers).RunClosedAsync(workload, workload.Concurrency, length, stop);
         return result.Failures is { } failures
             ? throw new InvalidOperationException($"Could not measure the peak throughput: {failures}")

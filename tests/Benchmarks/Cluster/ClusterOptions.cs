@@ -6,25 +6,33 @@ namespace AkkaKv.Benchmarks;
 internal sealed record ClusterOptions
 {
     public const string Usage = """
-        cluster [--peers | --overload | --hot-key] [--quick] [--matrix] [--rounds N] [--only WORKLOAD] [--systems A,B] [--release PATH]
-                [--concurrency N,M] [--clients N] [--rows N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE]
-                [--program PATH] [--directory DIR]
-          --peers        Also run AkkaKv strong, Akka.DistributedData and, if they are on PATH, etcd, Redis Cluster and Garnet
+        cluster [--peers | --overload | --hot-key | --faults] [--quick] [--matrix] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
+                [--release PATH] [--program PATH] [--keep-running] [--concurrency N,M] [--clients N] [--rows N] [--rate N] [--warm-up N]
+                [--ramp-up N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE] [--directory DIR]
+          --peers        Also run AkkaKv strong, Akka.DistributedData and, if they are on PATH, etcd, Valkey, Redis Cluster and Garnet
           --overload     Offer 2, 5 and 10 times the peak rate of synced writes, and measure the recovery time
           --hot-key      Send half of a mixed workload to one key, and measure the effect on the other keys
+          --faults       Measure writes at a fixed rate while a server hangs, crashes, recovers or joins (default systems: AkkaKv, etcd)
           --quick        Smoke test: 20,000 rows, one round, one second per workload
           --matrix       Run N/W/R = 3/1/1, 3/2/2 and 3/3/1 with values of 10 B, 100 B, 1 KiB and 10 KiB
-          --rounds       Number of rounds; each system runs once per round (default 3; 1 with --quick, --overload or --hot-key)
-          --only         Run only the workloads whose names contain this text; can be repeated
+          --rounds       Number of rounds (default 3; 1 with --quick, --overload, --hot-key or --faults)
+          --only         Run only the workloads whose names contain this text, in which * matches anything; can be repeated.
+                         "YCSB*64 in@AkkaKv,Valkey" limits the matching workloads to those systems
           --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis";
                          "AkkaKv,AkkaKv no repair,AkkaKv fast repair" shows the cost of anti-entropy
           --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client.
                          --systems can select "AkkaKv release HTTP" and "AkkaKv release strong" as well, or instead
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, in the other AkkaKv columns (default: this build)
+          --keep-running Start, load and warm up every system once, and let them take turns (default: one at a time, anew in each round)
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
           --clients      Number of AkkaKvClient instances, each starting at a different node (default 1; 4 with --overload or --hot-key)
           --rows         Number of rows to load before measuring (default 200,000)
-          --seconds      Measurement time per workload, capped at 2 million operations (default 60; 20 with --overload or --hot-key)
+          --rate         Requests per second for --faults (default 1,000) and for the half-load workloads (default: half of the system's
+                         peak; with --keep-running, half of the slowest system's peak, so that all get the same rate)
+          --warm-up      Seconds of mixed load after the rows are loaded (default: ramp-up plus measurement, at most 30)
+          --ramp-up      Unmeasured seconds at the start of each workload (default: half of the measurement, at most 10)
+          --seconds      Measurement time per workload, capped at 2 million operations (default 60; 20 with --overload or --hot-key; 10
+                         per phase with --faults)
           --server-cpus  Pin the servers to these CPUs, in taskset syntax, to keep them apart from the load generator
           --deadline     Request deadline in seconds, for --overload and --hot-key (default 1)
           --json         Also write the results to a JSON file
@@ -33,6 +41,10 @@ internal sealed record ClusterOptions
 
     private static readonly RowSet[] Standard = [new(200_000, 100)];
     private static readonly RowSet[] Sizes = [new(200_000, 10), new(200_000, 100), new(200_000, 1024), new(20_000, 10_240)];
+
+    /// <summary>The pairs that are comparable with each other, but not with the first column.</summary>
+    private static readonly (string Numerator, string Denominator)[] EqualGuarantees =
+        [("AkkaKv strong", "etcd"), ("AkkaKv strong", "AkkaKv release strong"), ("AkkaKv HTTP", "AkkaKv release HTTP")];
 
     public bool WithPeers { get; init; }
 
@@ -45,6 +57,15 @@ internal sealed record ClusterOptions
 
     /// <summary>Runs the hot key suite instead of the standard workloads.</summary>
     public bool IsHotKey { get; init; }
+
+    /// <summary>Runs the fault suite instead of the standard workloads.</summary>
+    public bool IsFaults { get; init; }
+
+    /// <summary>Starts every system once, instead of once per round.</summary>
+    public bool KeepsRunning { get; init; }
+
+    /// <summary>Overrides the requests per second of the fixed-rate workloads.</summary>
+    public int? Rate { get; init; }
 
     public int Rounds { get; init; } = 3;
 
@@ -72,7 +93,7 @@ internal sealed record ClusterOptions
 
     public int Clients { get; init; } = 1;
 
-    public IReadOnlyList<string> Only { get; init; } = [];
+    public IReadOnlyList<WorkloadFilter> Only { get; init; } = [];
 
     /// <summary>The selected columns, or empty for the default selection.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
@@ -81,13 +102,17 @@ internal sealed record ClusterOptions
 
     public string Directory { get; init; } = Path.GetTempPath();
 
-    /// <summary>The unmeasured time at the start of each workload, after all rows are loaded.</summary>
-    public double WarmUpSeconds => IsQuick ? Math.Min(0.5, Seconds / 2) : Math.Min(10, Seconds / 2);
+    /// <summary>The unmeasured time at the start of each workload.</summary>
+    public double RampUpSeconds { get => field > 0 ? field : Math.Min(IsQuick ? 0.5 : 10, Seconds / 2); init; }
+
+    /// <summary>The time for which a mixed workload runs after the rows are loaded, so that the JIT optimizes the request path.</summary>
+    public double WarmUpSeconds { get => field > 0 ? field : Math.Min(30, RampUpSeconds + Seconds); init; }
 
     public IReadOnlyList<RowSet> RowSets => [.. (IsMatrix ? Sizes : Standard).Select(set => set with { Rows = Rows ?? set.Rows })];
 
     public IReadOnlyList<ClusterWorkload> Workloads =>
-        [.. (IsMatrix ? ClusterWorkloads.Matrix(Concurrencies[^1]) : ClusterWorkloads.Standard(Concurrencies)).Where(workload => Asks(workload.Name))];
+        [.. (IsMatrix ? ClusterWorkloads.Matrix(Concurrencies[^1]) : ClusterWorkloads.Standard(Concurrencies))
+            .Where(workload => Only.Count == 0 || Only.Any(filter => filter.Matches(workload)))];
 
     /// <summary>The selected systems, including those whose programs are not installed.</summary>
     public IReadOnlyList<ClusterSystem> Systems
@@ -96,6 +121,7 @@ internal sealed record ClusterOptions
         {
             var selected = ClusterSystem.All.Where(system => Names.Count > 0
                 ? Names.Contains(system.Name, StringComparer.OrdinalIgnoreCase)
+                : IsFaults ? system.SupportsFaults && (system.Servers == ServerKind.AkkaKv || system.Servers == ServerKind.Etcd)
                 : !system.IsOnlyByName && (WithPeers || system.Servers == ServerKind.AkkaKv)).ToList();
             if (ReleaseProgram is not null && !selected.Any(system => system.Servers.IsRelease))
                 selected.Add(ClusterSystem.All.First(system => system.Servers == ServerKind.Release));
@@ -103,13 +129,26 @@ internal sealed record ClusterOptions
         }
     }
 
+    public IReadOnlyList<ClusterSystem> InstalledSystems => [.. Systems.Where(system => !system.Servers.MissingPrograms.Any())];
+
+    /// <summary>One note for each selected product that is not installed.</summary>
+    public IEnumerable<string> SkippedNotes => Systems.Except(InstalledSystems).Select(system => system.Servers).Distinct()
+        .Select(servers => $"Skipped {servers.Name}: {string.Join(" and ", servers.MissingPrograms)} not found on PATH.");
+
     public static ClusterOptions Parse(IReadOnlyList<string> args)
     {
-        var options = new ClusterOptions { IsOverload = args.Contains("--overload"), IsHotKey = args.Contains("--hot-key") };
-        if (options is { IsOverload: true, IsHotKey: true })
-            throw new ArgumentException($"--overload and --hot-key cannot be combined.\n{Usage}");
+        var options = new ClusterOptions
+        {
+            IsOverload = args.Contains("--overload"),
+            IsHotKey = args.Contains("--hot-key"),
+            IsFaults = args.Contains("--faults"),
+        };
+        if (options is { IsOverload: true, IsHotKey: true } || (options.IsFaults && (options.IsOverload || options.IsHotKey)))
+            throw new ArgumentException($"Specify only one of --overload, --hot-key and --faults.\n{Usage}");
         if (options.IsOverload || options.IsHotKey)
             options = options with { Rounds = 1, Seconds = 20, Clients = 4 };
+        if (options.IsFaults)
+            options = options with { Rounds = 1, Seconds = 10 };
         if (args.Contains("--quick"))
             options = options with { IsQuick = true, Rounds = 1, Seconds = 1, Rows = 20_000 };
         for (var at = 0; at < args.Count; at++)
@@ -117,13 +156,17 @@ internal sealed record ClusterOptions
             options = args[at] switch
             {
                 "--peers" => options with { WithPeers = true },
-                "--quick" or "--overload" or "--hot-key" => options,
+                "--quick" or "--overload" or "--hot-key" or "--faults" => options,
+                "--keep-running" => options with { KeepsRunning = true },
+                "--rate" => options with { Rate = Number(Next()) },
+                "--warm-up" => options with { WarmUpSeconds = Positive(Next()) },
+                "--ramp-up" => options with { RampUpSeconds = Positive(Next()) },
                 "--matrix" => options with { IsMatrix = true },
                 "--rounds" => options with { Rounds = Number(Next()) },
                 "--seconds" => options with { Seconds = Positive(Next()) },
                 "--concurrency" => options with { Concurrencies = [.. Next().Split(',').Select(Number).Order()] },
                 "--clients" => options with { Clients = Number(Next()) },
-                "--only" => options with { Only = [.. options.Only, Next()] },
+                "--only" => options with { Only = [.. options.Only, WorkloadFilter.Parse(Next())] },
                 "--systems" => options with { Names = Next().Split(',', StringSplitOptions.TrimEntries) },
                 "--deadline" => options with { Deadline = TimeSpan.FromSeconds(Positive(Next())) },
                 "--server-cpus" => options with { ServerCpus = Next() },
@@ -144,19 +187,29 @@ internal sealed record ClusterOptions
             throw new ArgumentException("--release cannot be combined with --overload or --hot-key.");
         if (options.ReleaseProgram is null && options.Systems.FirstOrDefault(system => system.Servers.IsRelease) is { } release)
             throw new ArgumentException($"The system '{release.Name}' requires --release PATH.");
-        if (options.Workloads.Count == 0)
-            throw new ArgumentException($"No workload name contains {string.Join(" or ", options.Only)}.");
+        if (options.IsFaults && options.Systems.FirstOrDefault(system => !system.SupportsFaults) is { } unsupported)
+            throw new ArgumentException($"--faults does not support '{unsupported.Name}'. Choose etcd or a system that uses AkkaKvClient.");
+        foreach (var filter in options.Only)
+        {
+            if (!options.Workloads.Any(filter.Matches))
+                throw new ArgumentException($"No workload name contains '{filter.Text}'.");
+            var selected = options.Systems.Select(system => system.Name);
+            if (filter.Systems.Except(selected, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } name)
+                throw new ArgumentException($"--only names the system '{name}', which is not selected. Add it to --systems.");
+        }
+
         return options;
     }
+
+    /// <summary>Whether --only selects a workload for a system.</summary>
+    public bool Runs(ClusterSystem system, ClusterWorkload workload) =>
+        Only.Count == 0 || Only.Any(filter => filter.Matches(workload) && filter.Includes(system));
 
     public ReportHead HeadFor(IReadOnlyList<ClusterSystem> systems)
     {
         var head = HeadFor(systems.ToDictionary(system => system.Name, system => system.Description), hasRatios: true);
-
-        // Strong keys and etcd are both linearizable, so this is the ratio that compares equal guarantees.
-        var strong = systems.FirstOrDefault(system => system.Servers == ServerKind.AkkaKvStrong);
-        var etcd = systems.FirstOrDefault(system => system.Servers == ServerKind.Etcd);
-        return strong is null || etcd is null || strong == systems[0] ? head : head with { ExtraRatios = [(strong.Name, etcd.Name)] };
+        var pairs = EqualGuarantees.Where(pair => head.Systems.Skip(1).Contains(pair.Numerator) && head.Systems.Contains(pair.Denominator));
+        return head with { ExtraRatios = [.. pairs] };
     }
 
     /// <param name="systems">The name and description of each column.</param>
@@ -170,6 +223,9 @@ internal sealed record ClusterOptions
             Rounds,
             Seconds,
             WarmUpSeconds,
+            RampUpSeconds,
+            KeepsRunning,
+            Rate,
             OperationsLimit,
             Concurrencies,
             Clients,
@@ -180,8 +236,6 @@ internal sealed record ClusterOptions
             systems,
         },
         hasRatios);
-
-    private bool Asks(string workload) => Only.Count == 0 || Only.Any(part => workload.Contains(part, StringComparison.OrdinalIgnoreCase));
 
     public static string ExistingFile(string path) => File.Exists(path)
         ? Path.GetFullPath(path)

@@ -1,138 +1,195 @@
+using System.Diagnostics;
+
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Runs the cluster workloads. In each round, one product's servers are started, loaded, measured and stopped before the next product's
-/// start, so idle servers never compete for CPU. The starting product rotates between rounds to spread background noise evenly. The clients
-/// run in this process.
+/// Runs the cluster workloads, with the clients in this process. By default, each round starts, loads, measures and stops one product at a
+/// time, so idle servers never compete for CPU. With --keep-running, all products are started once and take turns at each workload, which
+/// saves the repeated warm-up and puts comparable measurements close together in time. Either way, the order rotates between rounds.
 /// </summary>
 internal sealed class ClusterSuite
 {
     private readonly ClusterOptions _options;
-    private readonly List<ClusterSystem> _systems;
+    private readonly IReadOnlyList<ClusterSystem> _systems;
     private readonly Report _report;
     private readonly string _root;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly List<RunningProduct> _running = [];
 
-    /// <summary>This round's peak throughput, by system and request mix.</summary>
-    private readonly Dictionary<(string System, (double, int, int, bool) Kind), double> _peaks = [];
+    /// <summary>The peak throughput of the running systems, by request mix.</summary>
+    private readonly Dictionary<(ClusterSystem, RequestMix), double> _peaks = [];
+
+    /// <summary>The rates of the half-load workloads. They are set on first use, so that later rounds repeat them.</summary>
+    private readonly Dictionary<(ClusterSystem, RequestMix), double> _rates = [];
+
+    private string _table = "";
 
     private ClusterSuite(ClusterOptions options)
     {
         _options = options;
-        _systems = [.. options.Systems.Where(system => !system.Servers.MissingPrograms.Any())];
+        _systems = options.InstalledSystems;
         _report = new Report(options.HeadFor(_systems));
         _root = SuiteRun.FolderIn(options.Directory);
-        foreach (var servers in options.Systems.Select(system => system.Servers).Distinct())
-        {
-            if (string.Join(" and ", servers.MissingPrograms) is { Length: > 0 } missing)
-                _report.AddNote($"Skipped {servers.Name}: {missing} not found on PATH.");
-        }
+        foreach (var note in options.SkippedNotes)
+            _report.AddNote(note);
     }
 
-    public static async Task<int> RunAsync(ClusterOptions options)
+    public static Task<int> RunAsync(ClusterOptions options)
     {
         var suite = new ClusterSuite(options);
-        if (suite._systems.Count == 0)
-        {
-            await Console.Error.WriteLineAsync("None of the selected systems is installed.");
-            return 1;
-        }
-
-        return await SuiteRun.RunAsync(suite._report, suite._root, options.JsonFile, suite.RunRoundsAsync);
+        return SuiteRun.RunAsync(suite._report, suite._root, options.JsonFile, suite.RunRoundsAsync);
     }
 
     private async Task RunRoundsAsync(CancellationToken stop)
     {
         var products = _systems.Select(system => system.Servers).Distinct().ToList();
+        var rounds = Enumerable.Range(0, _options.Rounds).ToList();
         foreach (var rowSet in _options.RowSets)
         {
+            _table = rowSet.Name;
             var rows = new LoadRows(rowSet);
-            for (var round = 0; round < _options.Rounds; round++)
+            if (_options.KeepsRunning)
             {
-                _peaks.Clear();
-                for (var turn = 0; turn < products.Count; turn++)
-                    await RunProductAsync(products[(turn + round) % products.Count], rowSet, rows, round, stop);
+                await RunProductsAsync(products, rounds, rows, stop);
+                continue;
+            }
+
+            foreach (var round in rounds)
+            {
+                foreach (var product in Rotated(products, round))
+                    await RunProductsAsync([product], [round], rows, stop);
             }
         }
     }
 
-    private async Task RunProductAsync(ServerKind product, RowSet rowSet, LoadRows rows, int round, CancellationToken stop)
+    /// <summary>Starts the products, runs some rounds on them, and stops them.</summary>
+    private async Task RunProductsAsync(List<ServerKind> products, List<int> rounds, LoadRows rows, CancellationToken stop)
     {
-        var where = $"{rowSet.Name}, round {round + 1} of {_options.Rounds}";
-        var systems = _systems.Where(system => system.Servers == product).ToList();
-        var drivers = new Dictionary<ClusterSystem, IClusterDriver>();
-        var folder = Path.Combine(_root, product.Name);
         try
         {
-            await Console.Error.WriteLineAsync($"{where}: starting {product.Name}");
-            await using var servers = await product.StartAsync(folder, _options, stop);
-            Load LoadOf(IClusterDriver driver) => new(new DriverTarget(driver, rows), servers);
-            try
+            foreach (var product in products)
+                await StartAsync(product, rows, stop);
+            foreach (var round in rounds)
             {
-                foreach (var system in systems)
-                    drivers.Add(system, await system.ConnectAsync(servers, _options));
-                await new DriverTarget(drivers[systems[0]], rows).FillAsync(stop);
-                foreach (var driver in drivers.Values)
-                    await LoadOf(driver).RunClosedAsync(ClusterWorkloads.WarmUp, ClusterWorkloads.PlainConnections, Length(), stop);
-
+                Progress($"round {round + 1} of {_options.Rounds}");
                 foreach (var workload in _options.Workloads)
                 {
-                    for (var turn = 0; turn < systems.Count; turn++)
-                    {
-                        var system = systems[(turn + round) % systems.Count];
-                        await Console.Error.WriteLineAsync($"{where}: {workload.Name}, {system.Name}");
-                        await RunWorkloadAsync(workload, system, drivers[system], LoadOf(drivers[system]), rowSet.Name, stop);
-                    }
+                    foreach (var system in Rotated(SystemsFor(workload), round))
+                        await OnProductAsync(system, product => MeasureAsync(product, system, workload, stop), stop);
                 }
+            }
 
-                if (await servers.DescribeAsync(stop) is { Length: > 0 } summary)
-                    _report.AddNote($"{where}, {product.Name}: {summary}");
-            }
-            finally
-            {
-                foreach (var driver in drivers.Values)
-                    await driver.DisposeAsync();
-            }
+            foreach (var system in _running.Select(product => product.Systems[0]).ToList())
+                await OnProductAsync(system, DescribeAsync, stop);
         }
-        catch (Exception failure) when (failure is not OperationCanceledException)
+        finally
+        {
+            await Task.WhenAll(_running.Select(product => product.DisposeAsync().AsTask()));
+            _running.Clear();
+            _peaks.Clear();
+            _rates.Clear();
+        }
+
+        async Task DescribeAsync(RunningProduct product)
+        {
+            if (await product.Servers.DescribeAsync(stop) is { Length: > 0 } summary)
+                _report.AddNote($"{_table}, after round {rounds[^1] + 1}, {product.Name}: {summary}");
+        }
+    }
+
+    private async Task StartAsync(ServerKind product, LoadRows rows, CancellationToken stop)
+    {
+        var systems = _systems.Where(system => system.Servers == product).ToList();
+        Progress($"starting {product.Name}");
+        try
+        {
+            _running.Add(await RunningProduct.StartAsync(systems, _root, rows, _options, stop));
+        }
+        catch (Exception failure) when (!stop.IsCancellationRequested)
         {
             foreach (var system in systems)
-                _report.AddFailure(rowSet.Name, system.Name, "remaining workloads", failure.Message);
+                _report.AddFailure(_table, system.Name, "startup", failure.Message);
         }
-
-        if (Directory.Exists(folder))
-            Directory.Delete(folder, recursive: true);
     }
 
-    private async Task RunWorkloadAsync(
-        ClusterWorkload workload, ClusterSystem system, IClusterDriver driver, Load load, string table, CancellationToken stop)
+    /// <summary>Runs a step if the system's servers are running. If it throws, stops them, and the other products continue.</summary>
+    private async Task OnProductAsync(ClusterSystem system, Func<RunningProduct, Task> stepAsync, CancellationToken stop)
     {
-        var concurrency = Math.Min(workload.Concurrency, driver.Connections ?? int.MaxValue);
-        if (concurrency < workload.Concurrency && !workload.TakesFewer)
+        if (_running.Find(running => running.Systems.Contains(system)) is not { } product)
             return;
-
-        double? pace = workload.IsAtHalfLoad ? await PeakAsync() / 2 : null;
-        var result = pace is { } perSecond
-            ? await load.RunPacedAsync(workload, perSecond, Length(), stop)
-            : await load.RunClosedAsync(workload, concurrency, Length(), stop);
-        if (pace is null)
-            Remember(result);
-        foreach (var figure in result.FiguresOf(workload, pace))
-            _report.Add(table, system.Name, figure);
-        if (result.Failures is { } failures)
-            _report.AddFailure(table, system.Name, workload.Name, failures);
-
-        async Task<double> PeakAsync()
+        try
         {
-            // If only the fixed-rate workload was selected, measure the peak first.
-            if (!_peaks.ContainsKey((system.Name, workload.Kind)))
-                Remember(await load.RunClosedAsync(workload, concurrency, Length(), stop));
-            return Math.Max(2, _peaks[(system.Name, workload.Kind)]);
+            await stepAsync(product);
+        }
+        catch (Exception failure) when (!stop.IsCancellationRequested)
+        {
+            foreach (var affected in product.Systems)
+                _report.AddFailure(_table, affected.Name, "remaining workloads", failure.Message);
+            if (_running.Remove(product))
+                await product.DisposeAsync();
+        }
+    }
+
+    private async Task MeasureAsync(RunningProduct product, ClusterSystem system, ClusterWorkload workload, CancellationToken stop)
+    {
+        double? rate = workload.IsAtHalfLoad ? _options.Rate ?? await HalfLoadAsync(system, workload, stop) : null;
+        var (begin, othersBefore) = (_clock.Elapsed, OtherCpuSeconds(product));
+        var result = rate is { } perSecond
+            ? await product.LoadOf(system).RunPacedAsync(workload, perSecond, Length(), stop)
+            : await RunClosedAsync(product, system, workload, stop);
+        foreach (var figure in result.FiguresOf(workload, rate))
+            _report.Add(_table, system.Name, figure);
+        if (_running.Count > 1)
+        {
+            var cores = Math.Max(0, OtherCpuSeconds(product) - othersBefore) / (_clock.Elapsed - begin).TotalSeconds;
+            _report.Add(_table, system.Name, new Figure($"{workload.Name}: CPU of the idle systems", cores, "cores", false));
         }
 
-        void Remember(LoadResult found) => _peaks[(system.Name, workload.Kind)] =
-            Math.Max(_peaks.GetValueOrDefault((system.Name, workload.Kind)), found.Steady.DonePerSecond);
+        var p99 = result.Steady.Latencies.MillisecondsAt(0.99);
+        Progress($"{workload.Name}, {system.Name}: {Report.Text(result.Steady.DonePerSecond)} ops/s, p99 {Report.Text(p99)} ms");
+        if (result.Failures is { } failures)
+            _report.AddFailure(_table, system.Name, workload.Name, failures);
     }
+
+    private async Task<LoadResult> RunClosedAsync(
+        RunningProduct product, ClusterSystem system, ClusterWorkload workload, CancellationToken stop)
+    {
+        var concurrency = Math.Min(workload.Concurrency, product.DriverOf(system).Connections ?? int.MaxValue);
+        var result = await product.LoadOf(system).RunClosedAsync(workload, concurrency, Length(), stop);
+        _peaks[(system, workload.Mix)] = Math.Max(_peaks.GetValueOrDefault((system, workload.Mix)), result.Steady.DonePerSecond);
+        return result;
+    }
+
+    /// <summary>Half of the system's peak. With --keep-running, half of the lowest peak among the systems that run the workload.</summary>
+    private async Task<double> HalfLoadAsync(ClusterSystem system, ClusterWorkload workload, CancellationToken stop)
+    {
+        if (_rates.TryGetValue((system, workload.Mix), out var rate))
+            return rate;
+
+        var compared = _options.KeepsRunning ? SystemsFor(workload) : [system];
+        // If no closed-loop workload with this mix was selected, measure the peak now.
+        foreach (var other in compared.Where(other => !_peaks.ContainsKey((other, workload.Mix))))
+            await OnProductAsync(other, product => RunClosedAsync(product, other, workload, stop), stop);
+        rate = Math.Max(1, compared.Min(other => _peaks.GetValueOrDefault((other, workload.Mix), double.MaxValue)) / 2);
+        foreach (var other in compared)
+            _rates[(other, workload.Mix)] = rate;
+        return rate;
+    }
+
+    /// <summary>The running systems that are selected for a workload and have enough connections for it.</summary>
+    private List<ClusterSystem> SystemsFor(ClusterWorkload workload) =>
+    [
+        .. _running.SelectMany(product => product.Systems.Where(system => _options.Runs(system, workload)
+            && (workload.TakesFewer || (product.DriverOf(system).Connections ?? int.MaxValue) >= workload.Concurrency))),
+    ];
+
+    private double OtherCpuSeconds(RunningProduct measured) =>
+        _running.Where(product => product != measured && product.Servers.IsAlive).Sum(product => product.Servers.CpuSeconds);
 
     private LoadLength Length() => new(
-        TimeSpan.FromSeconds(_options.WarmUpSeconds), TimeSpan.FromSeconds(_options.Seconds), _options.OperationsLimit);
+        TimeSpan.FromSeconds(_options.RampUpSeconds), TimeSpan.FromSeconds(_options.Seconds), _options.OperationsLimit);
+
+    private void Progress(string text) => Console.Error.WriteLine($@"{_clock.Elapsed:hh\:mm\:ss} {_table}: {text}");
+
+    private static IEnumerable<T> Rotated<T>(List<T> items, int round) => items.Select((_, turn) => items[(turn + round) % items.Count]);
 }

@@ -25,9 +25,12 @@ internal sealed record ClusterSystem(
             "AkkaKvClient; every key is strong, so reads and writes are linearizable"),
         Variant("AkkaKv release strong", ServerKind.ReleaseStrong, ConnectAkkaKvAsync,
             "AkkaKvClient of this build; nodes of the release; every key is strong"),
-        new("etcd", ServerKind.Etcd,
-            (servers, _) => Task.FromResult<IClusterDriver>(new EtcdDriver((EtcdServers)servers)),
-            "gRPC, one HTTP/2 channel to each of the three nodes"),
+        new("etcd", ServerKind.Etcd, ConnectEtcdAsync, "gRPC, one HTTP/2 channel to each of the three nodes"),
+        new("Valkey", ServerKind.Valkey,
+            (servers, options) => PooledValkeyDriver.ConnectAsync((ValkeyServers)servers, options.Concurrencies),
+            "SET and WAITAOF 1 1 in one round trip, one connection per write in flight; reads through one StackExchange.Redis multiplexer"),
+        new("Valkey batched", ServerKind.Valkey, (servers, _) => BatchedValkeyDriver.ConnectAsync((ValkeyServers)servers),
+            "queued SET commands share one WAITAOF 1 1, on a few connections; reads through one StackExchange.Redis multiplexer"),
         new("Redis", ServerKind.Redis, (servers, _) => PipelinedRedisDriver.ConnectAsync(((RedisServers)servers).Addresses),
             "StackExchange.Redis, one multiplexer: one connection to each master, requests pipelined"),
         new("Redis plain", ServerKind.Redis, (servers, _) => PlainRedisDriver.ConnectAsync((RedisServers)servers),
@@ -42,12 +45,18 @@ internal sealed record ClusterSystem(
     /// <summary>True for the variants that run only if --systems names them.</summary>
     public bool IsOnlyByName { get; private init; }
 
+    /// <summary>Whether the client fails over to another server, which the fault suite requires.</summary>
+    public bool SupportsFaults => ConnectAsync == ConnectAkkaKvAsync || ConnectAsync == ConnectEtcdAsync;
+
     private static ClusterSystem Variant(
         string name, ServerKind servers, Func<ServerGroup, ClusterOptions, Task<IClusterDriver>> connectAsync, string description) =>
         new(name, servers, connectAsync, description) { IsOnlyByName = true };
 
     private static Task<IClusterDriver> ConnectHttpAsync(ServerGroup servers, ClusterOptions options) =>
-        Task.FromResult<IClusterDriver>(new HttpDriver((AkkaKvServers)servers, options.Concurrencies));
+        HttpDriver.ConnectAsync((AkkaKvServers)servers, options.Concurrencies);
+
+    private static Task<IClusterDriver> ConnectEtcdAsync(ServerGroup servers, ClusterOptions options) => Task.FromResult<IClusterDriver>(
+        options.IsFaults ? new FailoverEtcdDriver((EtcdServers)servers) : new EtcdDriver((EtcdServers)servers, IClusterDriver.Timeout));
 
     private static Task<IClusterDriver> ConnectAkkaKvAsync(ServerGroup servers, ClusterOptions options) =>
         Task.FromResult<IClusterDriver>(new AkkaKvDriver((AkkaKvServers)servers, options.Clients));

@@ -9,16 +9,18 @@ namespace AkkaKv.Benchmarks;
 /// <param name="R">The read quorum.</param>
 /// <param name="Concurrency">The number of requests in flight.</param>
 /// <param name="TakesFewer">Whether a system with too few connections runs at lower concurrency instead of being skipped.</param>
-/// <param name="IsAtHalfLoad">Runs at a fixed rate: half of the system's peak throughput for the same request mix.</param>
+/// <param name="IsAtHalfLoad">Runs at a fixed rate: by default, half of the peak throughput for the same request mix.</param>
 /// <param name="IsSkewed">Chooses keys from a Zipf distribution.</param>
 /// <param name="IsOneRow">Sends every request to the same key.</param>
 internal sealed record ClusterWorkload(
     string Name, double WriteShare, int W, int R, int Concurrency, bool TakesFewer = false, bool IsAtHalfLoad = false, bool IsSkewed = false,
     bool IsOneRow = false)
 {
-    /// <summary>Identifies the request mix.</summary>
-    public (double WriteShare, int W, int R, bool IsOneRow) Kind => (WriteShare, W, R, IsOneRow);
+    public RequestMix Mix => new(WriteShare, W, R, IsSkewed, IsOneRow);
 }
+
+/// <summary>The requests that a workload sends, regardless of its concurrency or rate.</summary>
+internal readonly record struct RequestMix(double WriteShare, int W, int R, bool IsSkewed, bool IsOneRow);
 
 internal static class ClusterWorkloads
 {
@@ -41,8 +43,9 @@ internal static class ClusterWorkloads
         .. concurrencies.Select(SyncedWrites),
         .. concurrencies.Select(many => new ClusterWorkload($"quorum reads, {Text(many)} in flight", 0, Quorum, Quorum, many)),
         .. concurrencies.Select(many => new ClusterWorkload($"reads R=1, {Text(many)} in flight", 0, Quorum, 1, many)),
-        .. concurrencies.Select(Mixed),
-        .. concurrencies.Select(many => new ClusterWorkload($"95% reads, skewed keys, {Text(many)} in flight", 0.05, Quorum, Quorum, many, IsSkewed: true)),
+        .. concurrencies.Select(many => Ycsb('A', writeShare: 0.5, many)),
+        .. concurrencies.Select(many => Ycsb('B', writeShare: 0.05, many)),
+        .. concurrencies.Select(many => Ycsb('C', writeShare: 0, many)),
         new ClusterWorkload($"synced writes to one key, {Text(PlainConnections)} in flight", 1, Quorum, Quorum, PlainConnections, IsOneRow: true),
         new ClusterWorkload("synced writes at half load", 1, Quorum, Quorum, concurrencies[^1], TakesFewer: true, IsAtHalfLoad: true),
         new ClusterWorkload("quorum reads at half load", 0, Quorum, Quorum, concurrencies[^1], TakesFewer: true, IsAtHalfLoad: true),
@@ -56,6 +59,10 @@ internal static class ClusterWorkloads
         .. new[] { (W: 1, R: 1), (W: 2, R: 2), (W: 3, R: 1) }.Select(quorums =>
             new ClusterWorkload($"mixed 50/50, N/W/R 3/{Text(quorums.W)}/{Text(quorums.R)}", 0.5, quorums.W, quorums.R, concurrency, TakesFewer: true)),
     ];
+
+    /// <summary>The request mix and key distribution of a YCSB core workload. An update replaces the whole value.</summary>
+    private static ClusterWorkload Ycsb(char letter, double writeShare, int concurrency) =>
+        new($"YCSB {letter}, {Text(concurrency)} in flight", writeShare, Quorum, Quorum, concurrency, IsSkewed: true);
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -56,7 +56,7 @@ internal sealed class HotKeySuite
         var peak = await ClosedPeak.FindAsync(servers, rows, ClusterWorkloads.Mixed(_options.Concurrencies[^1]), _options, stop);
         await using var target = await ClientTarget.ConnectAsync(servers, rows, _options);
         var runner = new StepRunner(target, servers, rows);
-        var (length, warmUp) = (TimeSpan.FromSeconds(_options.Seconds), TimeSpan.FromSeconds(_options.WarmUpSeconds));
+        var (length, warmUp) = (TimeSpan.FromSeconds(_options.Seconds), TimeSpan.FromSeconds(_options.RampUpSeconds));
 
         // Alternate the order between rounds, because the stores grow and the JIT warms up.
         var (others, hot) = (runner.NewWindow(), runner.NewWindow());

@@ -70,7 +70,7 @@ internal sealed class OverloadSuite
             var length = TimeSpan.FromSeconds(_options.Seconds);
 
             Begin("half load");
-            await runner.RunWritesAsync("warm-up", peak / 2, TimeSpan.FromSeconds(_options.WarmUpSeconds), stop);
+            await runner.RunWritesAsync("warm-up", peak / 2, TimeSpan.FromSeconds(_options.RampUpSeconds), stop);
             List<LoadStep> steps = [await runner.RunWritesAsync("half load", peak / 2, length, stop)];
             await runner.SettleAsync(stop);
             var normal = NormalFactor * steps[0].Window.PercentileOfAll(0.99);

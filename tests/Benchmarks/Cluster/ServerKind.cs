@@ -32,6 +32,8 @@ internal sealed record ServerKind(
 
     public static ServerKind Etcd { get; } = Peer("etcd", [EtcdServers.Program], EtcdServers.StartAsync);
 
+    public static ServerKind Valkey { get; } = Peer("Valkey", [ValkeyServers.Program], ValkeyServers.StartAsync);
+
     public static ServerKind Redis { get; } = Peer("Redis Cluster", [RedisServers.Server, RedisServers.Cli], RedisServers.StartAsync);
 
     public static ServerKind Garnet { get; } = Peer("Garnet", [GarnetServers.Program], GarnetServers.StartAsync);
@@ -40,6 +42,9 @@ internal sealed record ServerKind(
 
     /// <summary>Whether the servers run the build that --release names.</summary>
     public bool IsRelease { get; private init; }
+
+    /// <summary>Whether the servers are compiled ahead of time, and so have no JIT to warm up.</summary>
+    public bool IsNative => this == Etcd || this == Valkey || this == Redis;
 
     public IEnumerable<string> MissingPrograms => Programs.Where(program => ExternalPrograms.Find(program) is null);
 

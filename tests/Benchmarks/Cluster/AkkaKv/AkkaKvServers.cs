@@ -28,7 +28,7 @@ internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string 
 }
 
 /// <summary>A cluster of <c>akkakv node</c> processes with default settings (N=3, synced writes) and optional overrides.</summary>
-internal sealed class AkkaKvServers : ServerGroup
+internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
 {
     private readonly List<NodeSlot> _nodes = [];
     private readonly Dictionary<NodeSlot, ServerProcess> _running = [];
@@ -131,6 +131,50 @@ internal sealed class AkkaKvServers : ServerGroup
     }
 
     public ValueTask StopAsync(NodeSlot node) => _running.Remove(node, out var process) ? StopAsync(process) : ValueTask.CompletedTask;
+
+    /// <summary>There is no leader. The first node is spared, because it receives the administrative requests.</summary>
+    public Task<ServerProcess> ChooseVictimAsync(CancellationToken stop) => Task.FromResult(ProcessOf(_nodes[Replicas - 1]));
+
+    public async Task RestartAsync(ServerProcess killed)
+    {
+        var node = _running.First(entry => entry.Value == killed).Key;
+        await StopAsync(node);
+        Start(node);
+    }
+
+    public async Task WaitUntilHealthyAsync(CancellationToken stop)
+    {
+        using var api = new NodeApi(stop);
+        foreach (var node in _nodes)
+            await WaitAsync(() => api.IsReadyAsync(node), $"{node.Name} to be ready", stop);
+    }
+
+    /// <summary>Starts another node and stages its join.</summary>
+    public async Task PlanJoinAsync(CancellationToken stop)
+    {
+        using var api = new NodeApi(stop);
+        var node = AddNode();
+        Start(node);
+        await WaitAsync(
+            async () => (await api.GetAsync(_nodes[0], "cluster/plan")).GetProperty("waiting").GetArrayLength() > 0,
+            $"{node.Name} to ask to join",
+            stop);
+        await api.PostAsync(_nodes[0], $"cluster/plan:join?node={node.Name}");
+    }
+
+    /// <summary>Commits the staged join, and waits until the new node has the data of all its partitions.</summary>
+    public async Task CommitJoinAsync(CancellationToken stop)
+    {
+        using var api = new NodeApi(stop);
+        var epoch = (await api.PostAsync(_nodes[0], "cluster/commit")).GetProperty("ringEpoch").GetInt64();
+        await WaitAsync(HasMovedAsync, "the partitions to move", stop);
+
+        async Task<bool> HasMovedAsync()
+        {
+            var moves = await api.GetAsync(_nodes[0], "cluster/moves");
+            return moves.GetProperty("ringEpoch").GetInt64() >= epoch && moves.GetProperty("pending").GetInt32() == 0;
+        }
+    }
 
     private async Task StartNodesAsync(CancellationToken stop)
     {

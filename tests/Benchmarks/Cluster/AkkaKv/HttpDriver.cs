@@ -1,72 +1,86 @@
-using System.Globalization;
+using System.Buffers;
+using System.Buffers.Text;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>The HTTP API through <see cref="HttpClient"/>, with persistent connections spread across the nodes.</summary>
-internal sealed class HttpDriver : IClusterDriver
+/// <summary>
+/// The HTTP API through a minimal HTTP/1.1 client, with persistent connections spread across the nodes and no pipelining. The client shares
+/// its cores with the nodes, so the CPU time of <see cref="HttpClient"/> would hide differences between the servers.
+/// </summary>
+internal sealed class HttpDriver(ConnectionPool pool) : IClusterDriver
 {
     private const int ConnectionsLimit = 512;
 
-    private static readonly MediaTypeWithQualityHeaderValue Bytes = new("application/octet-stream");
+    public int? Connections => pool.Size;
 
-    private readonly HttpClient _http;
-    private readonly string[] _nodes;
-
-    /// <summary>Creates a client with one connection for each request in flight at peak concurrency.</summary>
-    public HttpDriver(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
+    /// <summary>Opens one connection for each request in flight at peak concurrency.</summary>
+    public static async Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
     {
-        Connections = Math.Max(ClusterWorkloads.PlainConnections, concurrencies.Where(many => many <= ConnectionsLimit).DefaultIfEmpty().Max());
-        _nodes = [.. servers.HttpAddresses.Select(address => address.ToString())];
-        _http = new HttpClient(new SocketsHttpHandler
-        {
-            MaxConnectionsPerServer = (Connections!.Value + _nodes.Length - 1) / _nodes.Length,
-            PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-            UseProxy = false,
-        })
-        {
-            Timeout = IClusterDriver.Timeout,
-        };
-        _http.DefaultRequestHeaders.Accept.Add(Bytes);
+        var connections = concurrencies.Where(many => many <= ConnectionsLimit).Append(ClusterWorkloads.PlainConnections).Max();
+        var addresses = servers.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.HttpPort)).ToList();
+        return new HttpDriver(await ConnectionPool.ConnectAsync(addresses, connections));
     }
 
-    public int? Connections { get; }
+    public async ValueTask<Answer> PutAsync(int lane, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, int w)
+    {
+        var connection = await pool.RentAsync().ConfigureAwait(false);
+        var request = connection.Request;
+        WriteStart(request, "PUT /kv/"u8, key.Span, "?w="u8, w);
+        request.Write("Content-Length: "u8);
+        request.WriteNumber(value.Length);
+        request.Write("\r\n\r\n"u8);
+        request.Write(value.Span);
+        var answer = await connection.ExchangeAsync(Parse).ConfigureAwait(false);
+        pool.Return(connection);
+        return answer;
+    }
 
-    public ValueTask<Answer> PutAsync(int lane, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, int w) =>
-        SendAsync(new HttpRequestMessage(HttpMethod.Put, AddressOf(lane, key, "w", w)) { Content = new ReadOnlyMemoryContent(value) });
-
-    public ValueTask<Answer> GetAsync(int lane, ReadOnlyMemory<byte> key, int r) =>
-        SendAsync(new HttpRequestMessage(HttpMethod.Get, AddressOf(lane, key, "r", r)));
+    public async ValueTask<Answer> GetAsync(int lane, ReadOnlyMemory<byte> key, int r)
+    {
+        var connection = await pool.RentAsync().ConfigureAwait(false);
+        WriteStart(connection.Request, "GET /kv/"u8, key.Span, "?r="u8, r);
+        connection.Request.Write("\r\n"u8);
+        var answer = await connection.ExchangeAsync(Parse).ConfigureAwait(false);
+        pool.Return(connection);
+        return answer;
+    }
 
     public ValueTask DisposeAsync()
     {
-        _http.Dispose();
+        pool.Dispose();
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask<Answer> SendAsync(HttpRequestMessage request)
+    /// <summary>Accepts 204, and 200 with a <c>Content-Length</c>. Returns null if the response is incomplete.</summary>
+    public static Answer? Parse(ReadOnlySpan<byte> received)
     {
-        try
-        {
-            using (request)
-            {
-                using var response = await _http.SendAsync(request).ConfigureAwait(false);
-                return response.StatusCode switch
-                {
-                    HttpStatusCode.NoContent => Answer.Done,
-                    HttpStatusCode.OK => new Answer(await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false), null),
-                    var status => Answer.Failed(((int)status).ToString(CultureInfo.InvariantCulture)),
-                };
-            }
-        }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
-        {
-            return Answer.Failed(failure.GetType().Name);
-        }
+        var headLength = received.IndexOf("\r\n\r\n"u8);
+        if (headLength < 0)
+            return null;
+        var head = received[..headLength];
+        if (head.StartsWith("HTTP/1.1 204"u8))
+            return Answer.Done;
+        if (!head.StartsWith("HTTP/1.1 200"u8))
+            return Answer.Failed(Encoding.ASCII.GetString(received[..received.IndexOf("\r\n"u8)]));
+
+        var name = "\r\nContent-Length: "u8;
+        var header = head.IndexOf(name);
+        if (header < 0 || !Utf8Parser.TryParse(head[(header + name.Length)..], out int length, out _))
+            return Answer.Failed("NoContentLength");
+        var body = received[(headLength + "\r\n\r\n"u8.Length)..];
+        return body.Length < length ? null : new Answer(body.ToArray(), null);
     }
 
-    private string AddressOf(int lane, ReadOnlyMemory<byte> key, string parameter, int quorum) =>
-        string.Create(CultureInfo.InvariantCulture, $"{_nodes[lane % _nodes.Length]}kv/{Encoding.ASCII.GetString(key.Span)}?{parameter}={quorum}");
+    /// <summary>Writes the request line and the common headers. The benchmark's keys are digits, so they need no escaping.</summary>
+    private static void WriteStart(
+        IBufferWriter<byte> request, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key, ReadOnlySpan<byte> parameter, int quorum)
+    {
+        request.Write(prefix);
+        request.Write(key);
+        request.Write(parameter);
+        request.WriteNumber(quorum);
+        request.Write(" HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: application/octet-stream\r\n"u8);
+    }
 }

@@ -10,12 +10,17 @@ namespace AkkaKv.Benchmarks;
 /// </summary>
 internal sealed class EtcdDriver : IClusterDriver
 {
+    public const string NotFound = "NotFound";
+
     private readonly GrpcChannel[] _channels;
     private readonly KV.KVClient[] _clients;
+    private readonly TimeSpan _timeout;
 
-    public EtcdDriver(EtcdServers servers)
+    public EtcdDriver(EtcdServers servers, TimeSpan timeout)
     {
-        _channels = [.. servers.Addresses.Select(address => GrpcChannel.ForAddress(address))];
+        _timeout = timeout;
+        var options = new GrpcChannelOptions { MaxReconnectBackoff = TimeSpan.FromSeconds(1) };
+        _channels = [.. servers.Addresses.Select(address => GrpcChannel.ForAddress(address, options))];
         _clients = [.. _channels.Select(channel => new KV.KVClient(channel))];
     }
 
@@ -41,7 +46,7 @@ internal sealed class EtcdDriver : IClusterDriver
         {
             var request = new RangeRequest { Key = UnsafeByteOperations.UnsafeWrap(key), Serializable = r == 1 };
             var response = await ClientOf(lane).RangeAsync(request, deadline: Deadline()).ResponseAsync.ConfigureAwait(false);
-            return response.Kvs is [var only] ? new Answer(only.Value.Memory, null) : Answer.Failed("NotFound");
+            return response.Kvs is [var only] ? new Answer(only.Value.Memory, null) : Answer.Failed(NotFound);
         }
         catch (RpcException failure)
         {
@@ -58,5 +63,5 @@ internal sealed class EtcdDriver : IClusterDriver
 
     private KV.KVClient ClientOf(int lane) => _clients[lane % _clients.Length];
 
-    private static DateTime Deadline() => DateTime.UtcNow + IClusterDriver.Timeout;
+    private DateTime Deadline() => DateTime.UtcNow + _timeout;
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Benchmarks.Etcd;
+using AkkaKv.Testing;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -7,7 +8,7 @@ using Grpc.Net.Client;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>Three members with etcd's defaults: a majority fsyncs each write before it is acknowledged.</summary>
-internal sealed class EtcdServers : ServerGroup
+internal sealed class EtcdServers : ServerGroup, IFaultTarget
 {
     public const string Program = "etcd";
 
@@ -16,26 +17,55 @@ internal sealed class EtcdServers : ServerGroup
     // etcd keeps every version of a row, so a long run would exceed the default quota of 2 GiB.
     private const long QuotaBytes = 8L << 30;
 
-    private readonly int[] _clientPorts = FreePorts(Members);
-    private readonly int[] _peerPorts = FreePorts(Members);
+    private readonly int[] _clientPorts = ReservePorts();
+    private readonly int[] _peerPorts = ReservePorts();
+    private readonly ServerProcess[] _members = new ServerProcess[Members];
+    private readonly string _folder;
 
-    private EtcdServers()
-    {
-    }
+    private EtcdServers(string folder) => _folder = folder;
 
     public IReadOnlyList<string> Addresses => [.. _clientPorts.Select(Url)];
 
     public static Task<ServerGroup> StartAsync(string folder, CancellationToken stop)
     {
-        var group = new EtcdServers();
-        return StartedAsync(group, () => group.StartMembersAsync(folder, stop));
+        var group = new EtcdServers(folder);
+        return StartedAsync(group, () =>
+        {
+            for (var member = 0; member < Members; member++)
+                group.StartMember(member);
+            return group.WaitUntilHealthyAsync(stop);
+        });
     }
 
-    private async Task StartMembersAsync(string folder, CancellationToken stop)
+    public async Task<ServerProcess> ChooseVictimAsync(CancellationToken stop)
     {
-        for (var member = 0; member < Members; member++)
-            StartMember(folder, member);
+        ServerProcess? leader = null;
+        await WaitAsync(FindLeaderAsync, "a member to become the leader", stop);
+        return leader!;
 
+        async Task<bool> FindLeaderAsync()
+        {
+            for (var member = 0; member < Members && leader is null; member++)
+            {
+                using var channel = GrpcChannel.ForAddress(Addresses[member]);
+                var status = await new Maintenance.MaintenanceClient(channel)
+                    .StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + IClusterDriver.Timeout, cancellationToken: stop);
+                if (status.Leader == status.Header.MemberId)
+                    leader = _members[member];
+            }
+
+            return leader is not null;
+        }
+    }
+
+    public async Task RestartAsync(ServerProcess killed)
+    {
+        await StopAsync(killed);
+        StartMember(Array.IndexOf(_members, killed));
+    }
+
+    public async Task WaitUntilHealthyAsync(CancellationToken stop)
+    {
         foreach (var address in Addresses)
         {
             using var channel = GrpcChannel.ForAddress(address);
@@ -44,11 +74,11 @@ internal sealed class EtcdServers : ServerGroup
         }
     }
 
-    private void StartMember(string folder, int member)
+    private void StartMember(int member)
     {
         var name = $"e{member + 1}";
-        var own = Path.Combine(folder, name);
-        Add(ServerProcess.Start(
+        var own = Path.Combine(_folder, name);
+        _members[member] = ServerProcess.Start(
             name,
             Program,
             own,
@@ -59,7 +89,8 @@ internal sealed class EtcdServers : ServerGroup
                 "--initial-cluster", string.Join(',', Enumerable.Range(0, Members).Select(other => $"e{other + 1}={Url(_peerPorts[other])}")),
                 "--initial-cluster-state", "new", "--initial-cluster-token", "akkakv-benchmark",
                 "--quota-backend-bytes", QuotaBytes.ToString(CultureInfo.InvariantCulture),
-            ]));
+            ]);
+        Add(_members[member]);
     }
 
     private static async Task<bool> AnswersAsync(KV.KVClient client)
@@ -74,6 +105,8 @@ internal sealed class EtcdServers : ServerGroup
             return false;
         }
     }
+
+    private static int[] ReservePorts() => [.. Enumerable.Range(LoopbackPorts.Reserve(Members), Members)];
 
     private static string Url(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
 }

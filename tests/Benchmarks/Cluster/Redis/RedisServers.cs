@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Benchmarks;
 
@@ -17,10 +18,8 @@ internal sealed class RedisServers : ServerGroup
     private const int ReplicasOfMaster = 2;
     private const int Processes = Masters * (1 + ReplicasOfMaster);
 
-    // The cluster bus uses each client port plus 10,000.
-    private const int BusOffset = 10_000;
-
-    private readonly int[] _ports = FreePorts(Processes, IPEndPoint.MaxPort - BusOffset);
+    /// <summary>The client ports. Each is followed by the port of the cluster bus.</summary>
+    private readonly int[] _ports = [.. Enumerable.Range(0, Processes).Select(_ => LoopbackPorts.Reserve(2))];
 
     private RedisServers()
     {
@@ -37,7 +36,7 @@ internal sealed class RedisServers : ServerGroup
     private async Task StartClusterAsync(string folder, CancellationToken stop)
     {
         foreach (var port in _ports)
-            StartServer(folder, Text(port));
+            StartServer(folder, Text(port), busPort: Text(port + 1));
         foreach (var port in _ports)
             await WaitAsync(() => SaysAsync(port, "PONG", "ping"), $"redis-server on port {Text(port)} to respond", stop);
 
@@ -52,13 +51,13 @@ internal sealed class RedisServers : ServerGroup
             await WaitAsync(() => IsCopyingAsync(port), $"port {Text(port)} to report all replicas in sync", stop);
     }
 
-    private void StartServer(string folder, string port) => Add(ServerProcess.Start(
+    private void StartServer(string folder, string port, string busPort) => Add(ServerProcess.Start(
         $"{Server} {port}",
         Server,
         Path.Combine(folder, port),
         [
             "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--appendonly", "yes", "--appendfsync", "always",
-            "--save", "", "--repl-diskless-sync-delay", "0",
+            "--cluster-port", busPort, "--save", "", "--repl-diskless-sync-delay", "0",
         ]));
 
     /// <summary>True for a master with two synchronized replicas, or a replica synchronized with its master.</summary>

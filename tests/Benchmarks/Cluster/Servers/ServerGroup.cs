@@ -9,7 +9,7 @@ internal abstract class ServerGroup : IAsyncDisposable
 {
     public static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly List<ServerProcess> _processes = [];
 
@@ -18,6 +18,8 @@ internal abstract class ServerGroup : IAsyncDisposable
     public long MemoryBytes => _processes.Sum(process => process.MemoryBytes);
 
     public long WrittenBytes => _processes.Sum(process => process.WrittenBytes);
+
+    public bool IsAlive => !_processes.Any(process => process.HasExited);
 
     /// <exception cref="InvalidOperationException">A process exited unexpectedly. The message includes its last output.</exception>
     public void CheckAlive()
@@ -73,7 +75,7 @@ internal abstract class ServerGroup : IAsyncDisposable
     }
 
     /// <summary>Returns loopback ports that are currently free.</summary>
-    protected static int[] FreePorts(int count, int highest = IPEndPoint.MaxPort)
+    protected static int[] FreePorts(int count)
     {
         var listeners = new List<TcpListener>();
         try
@@ -84,8 +86,7 @@ internal abstract class ServerGroup : IAsyncDisposable
                 var listener = new TcpListener(IPAddress.Loopback, 0);
                 listener.Start();
                 listeners.Add(listener);
-                if (((IPEndPoint)listener.LocalEndpoint).Port is var port && port <= highest)
-                    ports.Add(port);
+                ports.Add(((IPEndPoint)listener.LocalEndpoint).Port);
             }
 
             return [.. ports];

@@ -110,12 +110,25 @@ internal sealed class ServerProcess : IAsyncDisposable
             return $"Last output of {_name}: {(_tail.Count == 0 ? "none" : string.Join(" | ", _tail))}";
     }
 
+    /// <summary>Freezes the process with SIGSTOP. Its connections stay open, as in a hang.</summary>
+    public void Pause() => Signal(Signals.Stop);
+
+    public void Resume() => Signal(Signals.Continue);
+
+    /// <summary>Ends the process with SIGKILL.</summary>
+    public Task KillAsync()
+    {
+        _process.Kill();
+        return _process.WaitForExitAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (!_process.HasExited)
         {
-            using (var term = Process.Start("kill", ["-TERM", _process.Id.ToString(CultureInfo.InvariantCulture)]))
-                await term.WaitForExitAsync();
+            // A paused process handles no signal until it continues. It may also exit meanwhile, so errors are ignored.
+            _ = Signals.Send(Id, Signals.Terminate);
+            _ = Signals.Send(Id, Signals.Continue);
             using var limit = new CancellationTokenSource(StopLimit);
             try
             {
@@ -129,6 +142,12 @@ internal sealed class ServerProcess : IAsyncDisposable
         }
 
         _process.Dispose();
+    }
+
+    private void Signal(int signal)
+    {
+        if (HasExited || Signals.Send(Id, signal) != 0)
+            throw new InvalidOperationException($"Could not send signal {signal} to {_name}. {Tail()}");
     }
 
     private void Take(string? line)
