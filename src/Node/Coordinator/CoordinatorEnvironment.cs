@@ -52,12 +52,16 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 
+    /// <summary>The number of coordinators on this node, which share its memory limits.</summary>
+    public int Coordinators { get; init; } = 1;
+
     /// <summary>The subset that the coordinator of strong keys depends on.</summary>
     public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random)
     {
         IsReachable = IsReachable,
         IsBehind = IsBehind,
         MinimumFencingToken = MinimumFencingToken,
+        PromisedBytesLimit = RegisterEnvironment.NodePromisedBytes / Coordinators,
         HintAfterMilliseconds = HintAfterMilliseconds,
         HedgeAfterMilliseconds = HedgeAfterMilliseconds,
     };

@@ -43,7 +43,6 @@ public sealed record NodeSettings
         RequestTimeout = read.Duration("akkakv.request.timeout", TimeSpan.FromMilliseconds(10), MaximumTimeout);
         HedgeAfter = read.Duration("akkakv.request.hedge-after", TimeSpan.FromMilliseconds(1), MaximumTimeout);
         FailoverAfter = read.Duration("akkakv.request.failover-after", TimeSpan.FromMilliseconds(50), MaximumTimeout);
-        Loops = read.Number("akkakv.loops", 1, 16);
         Lanes = new LaneSettings
         {
             WindowBytes = (int)read.Bytes("akkakv.lanes.window-bytes", 65536, 64 * 1024 * 1024),
@@ -57,6 +56,7 @@ public sealed record NodeSettings
         Transfers = TransferSettings.Read(read);
         Autoscale = AutoscaleSettings.Read(read, Cluster.Replicas);
         Memory = MemorySettings.Read(read, MemorySettings.AvailableBytes);
+        Loops = LoopSettings.Read(read, Environment.ProcessorCount, Memory.StoreLimit);
         BlockBytes = (int)read.Bytes("akkakv.storage.block-bytes", 1024, 1024 * 1024);
         LastLevelCompression = read.Choice(
             "akkakv.storage.last-level-compression",

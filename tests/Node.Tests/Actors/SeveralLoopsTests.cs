@@ -6,6 +6,15 @@ namespace AkkaKv.Node.Tests;
 /// <summary>A node whose keys are spread over several event loops.</summary>
 public sealed class SeveralLoopsTests
 {
+    [Theory]
+    [InlineData(2, 8, 1)]
+    [InlineData(7, 8, 1)]
+    [InlineData(12, 8, 2)]
+    [InlineData(32, 8, 4)]
+    [InlineData(32, 2, 2)]
+    public void Default_should_follow_the_cpus_and_the_memory(int cpus, int storeLimit, int loops) =>
+        Assert.Equal(loops, LoopSettings.Automatic(cpus, storeLimit));
+
     [Fact]
     public async Task Keys_of_all_loops_should_be_written_and_read_at_every_node()
     {

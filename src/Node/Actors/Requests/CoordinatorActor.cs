@@ -71,6 +71,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
+                Coordinators = traffic.Loops.Length,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
                 IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),
                 HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
