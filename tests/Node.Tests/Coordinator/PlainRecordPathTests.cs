@@ -21,7 +21,7 @@ public sealed class PlainRecordPathTests
         var (stored, encoded) = (default(Record), 0);
         for (var step = 0; step < 20; step++)
         {
-            var (request, replica, epoch) = (RandomWrite(random), RandomReplica(random), (uint)random.Next(1, 4));
+            var (request, replica, epoch) = (RandomWrite(random, mayRetry: step > 5), RandomReplica(random), (uint)random.Next(1, 4));
             var expected = MergeOf(replica, epoch).AssignDot(stored, request).Record!;
             if (MergeOf(replica, epoch).AssignDotToPlain(KeyToken, stored is null ? [] : RecordCodec.Encode(stored), request) is { } actual)
             {
