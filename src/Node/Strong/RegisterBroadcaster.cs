@@ -158,7 +158,8 @@ internal sealed class RegisterBroadcaster
     }
 
     private bool IsResponsive(ReplicaId owner, long now) =>
-        _environment.IsReachable(owner) && !_environment.IsBehind(owner) && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
+        _environment.IsReachable(owner) && !_environment.IsBehind(owner)
+        && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
 
     private void Hedge(RegisterBroadcast broadcast) =>
         Send(broadcast, [.. broadcast.Owners.Except(broadcast.Attempts.Select(attempt => attempt.Owner))]);
