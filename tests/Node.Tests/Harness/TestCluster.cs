@@ -5,6 +5,8 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Complete in-process nodes with temporary directories and reserved loopback ports.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
+    private static readonly Lazy<Task> WarmUp = new(() => Task.Run(WarmUpAsync));
+
     private readonly TempDirectory? _directory = new();
     private readonly string _hocon;
 
@@ -38,6 +40,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts a cluster and waits until it has a ring and all nodes are connected.</summary>
     public static async Task<TestCluster> StartAsync(int nodes = 3, string hocon = "")
     {
+        // A failed warm-up must not fail every test in the process.
+        await WarmUp.Value.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var cluster = new TestCluster(nodes, hocon);
         await cluster.StartAllAsync();
         return cluster;
@@ -85,5 +89,17 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         await StopAllAsync();
         _directory?.Dispose();
+    }
+
+    /// <summary>Compiles the request path on a temporary cluster. On a busy machine, that can exceed the default request timeout.</summary>
+    private static async Task WarmUpAsync()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAllAsync();
+        foreach (var node in cluster.Nodes)
+        {
+            await node.Http.PutAsync("/kv/warm-up?w=all&timeout=30000", "value");
+            await node.Http.GetAsync("/kv/warm-up?r=all&timeout=30000");
+        }
     }
 }
