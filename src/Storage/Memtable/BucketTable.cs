@@ -39,7 +39,8 @@ internal sealed unsafe class BucketTable
     public int BucketOf(ulong prefix) => (int)(prefix >> 1 >> (WordBits - 1 - _bits));
 
     /// <summary>A pseudo-node that precedes the bucket's nodes. It has only a link at level 0, and no key.</summary>
-    public byte* AnchorOf(int bucket) => (byte*)(&_buckets[bucket].First + 1);
+    /// <remarks>Taking the field's address instead can emit a null check, which would read the bucket before it is prefetched.</remarks>
+    public byte* AnchorOf(int bucket) => (byte*)(_buckets + bucket) + sizeof(nint);
 
     /// <summary>False only if no key with this prefix was added.</summary>
     public bool MayContain(ulong prefix) => (FilterBitsOf(prefix) & ~Volatile.Read(ref _buckets[BucketOf(prefix)].Filter)) == 0;
@@ -90,7 +91,9 @@ internal sealed unsafe class BucketTable
     [StructLayout(LayoutKind.Sequential)]
     private struct Bucket
     {
+        /// <summary>The anchor's link, which must come first. Accessed only through <see cref="AnchorOf"/>.</summary>
         public nint First;
+
         public uint Filter;
 
         /// <summary>Used only by the writer.</summary>
