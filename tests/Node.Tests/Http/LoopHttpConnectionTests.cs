@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Protocol;
@@ -22,7 +23,7 @@ public sealed class LoopHttpConnectionTests : IDisposable
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         _client.Connect(listener.LocalEndPoint!);
-        _connection = new LoopHttpConnection(listener.Accept(), _loop);
+        _connection = new LoopHttpConnection(listener.Accept(), _loop, MemoryPool<byte>.Shared);
     }
 
     public void Dispose()

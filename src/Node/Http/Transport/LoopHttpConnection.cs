@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace AkkaKv.Node;
 
@@ -13,7 +14,7 @@ namespace AkkaKv.Node;
 /// Kestrel's writes wait while the output pipe is full.</para>
 /// <para>The public members are thread-safe, except those that the loop calls. All other state belongs to the loop's thread.</para>
 /// </remarks>
-internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
+internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket, IMemoryPoolFeature
 {
     private const int InputLimitBytes = 1024 * 1024;
     private const int OutputLimitBytes = 64 * 1024;
@@ -38,7 +39,7 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
 
     /// <summary>Starts serving an accepted socket.</summary>
     /// <exception cref="SocketException">The connection has already been reset.</exception>
-    public LoopHttpConnection(Socket socket, EventLoop loop)
+    public LoopHttpConnection(Socket socket, EventLoop loop, MemoryPool<byte> pool)
     {
         (socket.NoDelay, socket.Blocking) = (true, false);
         (Socket, _loop, LocalEndPoint, RemoteEndPoint) = (socket, loop, socket.LocalEndPoint, socket.RemoteEndPoint);
@@ -47,12 +48,17 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
         _output = new Pipe(new PipeOptions(null, ours, kestrels, OutputLimitBytes, OutputLimitBytes / 2, useSynchronizationContext: false));
         Transport = new DuplexPipe(_input.Reader, _output.Writer);
         ConnectionClosed = _closed.Token;
+        MemoryPool = pool;
+        Features.Set<IMemoryPoolFeature>(this);
         Features.Set(this);
         loop.Post(static connection => _ = ((LoopHttpConnection)connection).RunAsync(), this);
     }
 
     /// <inheritdoc/>
     public Socket Socket { get; }
+
+    /// <summary>Kestrel's own pool. If Kestrel falls back to the shared pool, a response's <c>BodyWriter</c> gets empty buffers.</summary>
+    public MemoryPool<byte> MemoryPool { get; }
 
     /// <summary>
     /// Whether Kestrel continues on the loop after it has waited for this connection. Otherwise it continues on the thread pool, which is

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Protocol;
@@ -12,7 +13,7 @@ namespace AkkaKv.Node;
 /// reads, handles and responds on one thread, and exchanges requests with the router in batches (<see cref="HttpCalls"/>). The loops are
 /// separate from those of the stores, so HTTP clients cannot delay replication.
 /// </remarks>
-internal sealed class LoopTransport : IConnectionListenerFactory, IDisposable
+internal sealed class LoopTransport(IMemoryPoolFactory<byte> pools) : IConnectionListenerFactory, IDisposable
 {
     private const int LoopLimit = 16;
     private const int Backlog = 512;
@@ -20,6 +21,7 @@ internal sealed class LoopTransport : IConnectionListenerFactory, IDisposable
     private readonly EventLoop[] _loops = [.. Enumerable.Range(0, Math.Clamp(Environment.ProcessorCount / 2, 1, LoopLimit))
         .Select(number => new EventLoop($"akkakv-http-{number}"))];
 
+    private readonly MemoryPool<byte> _pool = pools.Create(new MemoryPoolOptions { Owner = "kestrel" });
     private uint _connections;
 
     /// <summary>Without <c>epoll</c>, an event loop cannot serve thousands of connections.</summary>
@@ -44,6 +46,7 @@ internal sealed class LoopTransport : IConnectionListenerFactory, IDisposable
     public void Dispose()
     {
         foreach (var loop in _loops) loop.Dispose();
+        _pool.Dispose();
     }
 
     private EventLoop NextLoop() => _loops[Interlocked.Increment(ref _connections) % _loops.Length];
@@ -60,7 +63,7 @@ internal sealed class LoopTransport : IConnectionListenerFactory, IDisposable
                 try
                 {
                     socket = await listener.AcceptAsync(cancellationToken).ConfigureAwait(false);
-                    return new LoopHttpConnection(socket, transport.NextLoop());
+                    return new LoopHttpConnection(socket, transport.NextLoop(), transport._pool);
                 }
                 catch (Exception e) when (e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
                 {
