@@ -36,6 +36,9 @@ internal sealed class RoundRow
     /// <summary>The encoded record, without a copy; empty if the key has none.</summary>
     public ReadOnlySpan<byte> Span => _encoded.Span;
 
+    /// <summary>Like <see cref="Encoded"/>, but without a copy.</summary>
+    public ReadOnlyMemory<byte>? Borrowed => Exists ? _encoded : default(ReadOnlyMemory<byte>?);
+
     /// <summary>The encoded record; null if the key has none.</summary>
     public ReadOnlyMemory<byte>? Encoded
     {
@@ -43,7 +46,7 @@ internal sealed class RoundRow
         {
             Invariant.Assert(IsLoaded);
             if (_isBorrowed) (_encoded, _isBorrowed) = (_encoded.ToArray(), false);
-            return Exists ? _encoded : default(ReadOnlyMemory<byte>?);
+            return Borrowed;
         }
     }
 

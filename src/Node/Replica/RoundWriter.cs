@@ -246,7 +246,7 @@ internal sealed class RoundWriter(
     /// </summary>
     private void Vote(CommitRound round, in PendingWrite write, RoundRow row, RegisterRequest request)
     {
-        var (vote, next) = RegisterAcceptor.Vote(request, row.Encoded, merge.Purges.FloorOf(row.Id.Token));
+        var (vote, next) = RegisterAcceptor.Vote(request, row.Borrowed, merge.Purges.FloorOf(row.Id.Token));
         if (next is { } record) round.Replace(row, record);
         if (vote.IsGranted) round.ReplyAfterCommit(write, vote);
         else ReplyNow(write, vote);
