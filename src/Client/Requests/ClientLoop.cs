@@ -260,8 +260,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
                 if (_loop.IsHere) Received(connection, message);
                 else Do(() => Received(connection, message));
             },
-            _ => Do(() => Ended(connection)),
-            readsPreface: true);
+            _ => Do(() => Ended(connection)));
         _awaitingWelcome.Add(connection);
         if (welcome is not null) Received(connection, welcome);
         else _loop.PostAfter((int)DialLimit.TotalMilliseconds, _ => GiveUp(connection), this);

@@ -116,8 +116,7 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>Delivers messages until the connection ends.</summary>
     /// <param name="received">Called for each message, on the thread that read it.</param>
     /// <param name="ended">Called once, with the reason, when the connection has ended.</param>
-    /// <param name="readsPreface">True on the connecting end. The accepting end has already read the preface.</param>
-    public abstract void Listen(Action<IProtocolMessage> received, Action<string> ended, bool readsPreface);
+    public abstract void Listen(Action<IProtocolMessage> received, Action<string> ended);
 
     /// <summary>
     /// Takes the socket out of an accepted connection whose hello has <see cref="LaneHello.OpensStream"/> set. This object must not be used

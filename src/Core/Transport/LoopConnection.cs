@@ -95,7 +95,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     }
 
     /// <inheritdoc/>
-    public override void Listen(Action<IProtocolMessage> received, Action<string> ended, bool readsPreface)
+    public override void Listen(Action<IProtocolMessage> received, Action<string> ended)
     {
         (_take, _onEnded) = (received, ended);
         if (EventLoop.Current is { } here) _loop = here;
@@ -263,8 +263,8 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
 
     private void Deliver()
     {
-        do TakeAll();
-        while (_tls is not null && _tls.TryDecrypt(_received));
+        TakeAll();
+        while (_tls is not null && _tls.TryDecrypt(_received)) TakeAll();
     }
 
     private void TakeAll()

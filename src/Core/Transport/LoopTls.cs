@@ -25,6 +25,7 @@ internal sealed class LoopTls : IDisposable
 
     /// <summary>Appends the encrypted bytes to <see cref="TlsRecordStream.Output"/>.</summary>
     /// <exception cref="IOException">The session has failed.</exception>
+    [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "The write is consumed once, after it completes.")]
     public void Encrypt(ReadOnlyMemory<byte> plaintext)
     {
         var write = Stream.WriteAsync(plaintext);

@@ -66,10 +66,9 @@ internal sealed record ConnectionNotMade(LaneWelcome Welcome, string Reason) : I
 internal sealed record ConnectionEnded(LaneConnection Connection, string Reason) : INoSerializationVerificationNeeded
 {
     /// <summary>Forwards all messages of a connection to a lane, and a <see cref="ConnectionEnded"/> when it closes.</summary>
-    public static void Listen(LaneConnection connection, IActorRef lane, bool isOutgoing) => connection.Listen(
+    public static void Listen(LaneConnection connection, IActorRef lane) => connection.Listen(
         message => lane.Tell(message, ActorRefs.NoSender),
-        reason => lane.Tell(new ConnectionEnded(connection, reason), ActorRefs.NoSender),
-        readsPreface: isOutgoing);
+        reason => lane.Tell(new ConnectionEnded(connection, reason), ActorRefs.NoSender));
 }
 
 /// <summary>The lane to a member has failed. Its in-flight requests will get no response.</summary>

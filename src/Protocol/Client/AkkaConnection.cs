@@ -18,7 +18,7 @@ internal sealed class AkkaConnection(IActorRef greeter, IActorRef node, ulong se
     public Address Address => node.Path.Address;
 
     /// <inheritdoc/>
-    public override void Listen(Action<IProtocolMessage> received, Action<string> ended, bool readsPreface)
+    public override void Listen(Action<IProtocolMessage> received, Action<string> ended)
     {
         (_received, _ended) = (received, ended);
         greeter.Tell(new ConnectionChange(this, IsOpen: true));

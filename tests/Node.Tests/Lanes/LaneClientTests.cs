@@ -33,7 +33,7 @@ public sealed class LaneClientTests(SharedCluster shared)
             .DialAsync(lane, new LaneHello(Guid.Empty, default, "client", 7, 0, 0) { Credentials = "john" }, loop, CancellationToken.None);
         var response = new TaskCompletionSource<IProtocolMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.Listen(message => response.TrySetResult(message), reason => ended.TrySetResult(reason), readsPreface: true);
+        connection.Listen(message => response.TrySetResult(message), reason => ended.TrySetResult(reason));
         Assert.Contains("connect without credentials", Assert.IsType<LaneRefused>(await response.Task.WaitAsync(Eventually.Limit)).Reason,
             StringComparison.Ordinal);
         await ended.Task.WaitAsync(Eventually.Limit);

@@ -48,8 +48,8 @@ public sealed class LaneConnectionTests : IDisposable
                 frames.Add(message);
                 far.Send(new LaneAck(77, ((LaneFrame)message).Sequence));
             },
-            frames.End, readsPreface: false);
-        near.Listen(acks.Add, acks.End, readsPreface: true);
+            frames.End);
+        near.Listen(acks.Add, acks.End);
 
         const int Count = 2_000;
         for (var number = 1; number <= Count; number++)
@@ -77,9 +77,9 @@ public sealed class LaneConnectionTests : IDisposable
         using var authority = new TestAuthority();
         var tls = way.Contains("encrypted", StringComparison.Ordinal) ? authority.Peer("node") : null;
         var (near, far, _) = await ConnectAsync(tls, tls, loop);
-        near.Listen(_ => { }, _ => { }, readsPreface: true);
+        near.Listen(_ => { }, _ => { });
         var frames = new Collected();
-        far.Listen(frames.Add, frames.End, readsPreface: false);
+        far.Listen(frames.Add, frames.End);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(thread => Task.Run(() =>
         {
             for (var number = 0; number < 500; number++) near.Send(Frame((ulong)(thread * 500 + number + 1), 100));
@@ -131,7 +131,7 @@ public sealed class LaneConnectionTests : IDisposable
         await peer.GetStream().WriteAsync(said, _limit.Token);
         var (connection, _) = await opening;
         var collected = new Collected();
-        connection.Listen(collected.Add, collected.End, readsPreface: false);
+        connection.Listen(collected.Add, collected.End);
         Assert.Contains(
             "2147483647", await Eventually.CompletesAsync(collected.Ended, "the connection has ended"), StringComparison.Ordinal);
         Assert.Empty(collected.Messages);
@@ -167,7 +167,7 @@ public sealed class LaneConnectionTests : IDisposable
 
         var (near, far, _) = await ConnectAsync(tls, tls, loop);
         var frames = new Collected();
-        far.Listen(frames.Add, frames.End, readsPreface: false);
+        far.Listen(frames.Add, frames.End);
         near.Send(Frame(1, 10));
         await Eventually.HoldsAsync(() => frames.Messages.Count == 1, "the frame has arrived");
         near.Dispose();
@@ -206,7 +206,7 @@ public sealed class LaneConnectionTests : IDisposable
         var tls = authority.Peer("node");
         var (near, far, _) = await ConnectAsync(tls, tls, loop);
         var frames = new Collected();
-        far.Listen(frames.Add, frames.End, readsPreface: false);
+        far.Listen(frames.Add, frames.End);
         ((LoopConnection)near).Socket.Send([23, 3, 3, 0, 32, .. new byte[32]]);
         await Eventually.CompletesAsync(frames.Ended, "the connection has ended");
         Assert.Empty(frames.Messages);

@@ -177,7 +177,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         _connection?.Dispose();
         _connection = accepted.Connection;
-        ConnectionEnded.Listen(accepted.Connection, Self, isOutgoing: false);
+        ConnectionEnded.Listen(accepted.Connection, Self);
         if (_client.IsNobody()) _connection.Send(Welcome);
     }
 

@@ -39,14 +39,14 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
     public void UseOutgoing(LaneConnection connection)
     {
         _outgoing = connection;
-        ConnectionEnded.Listen(connection, lane, isOutgoing: true);
+        ConnectionEnded.Listen(connection, lane);
     }
 
     public void UseIncoming(LaneConnection connection)
     {
         _incoming?.Dispose();
         _incoming = connection;
-        ConnectionEnded.Listen(connection, lane, isOutgoing: false);
+        ConnectionEnded.Listen(connection, lane);
     }
 
     /// <summary>Sends a frame. Returns false if the outgoing connection has closed.</summary>
