@@ -41,6 +41,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
     private readonly NativeBuffer _cacheMemory;
+    private readonly RowCache _cache;
     private readonly LoopLocal<StoreReplica>? _published;
     private int _scans;
     private bool _isRetryScheduled;
@@ -71,10 +72,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
-        _tellCommitted = failure => _self.Tell(new Committed(failure), _self);
+        _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
         _cacheMemory = new NativeBuffer(cacheBytes);
+        _cache = new RowCache(_cacheMemory.Memory);
         _published = published;
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory))
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, keepsKeys: !_keyIndexes.IsEmpty, _cache)
         {
             Hints = hints,
             Gate = gate,
@@ -97,7 +99,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         public static ScanDone Instance { get; } = new();
     }
 
-    private sealed record Committed(Exception? Failure);
+    private sealed record Committed(StorageActor Owner, Exception? Failure);
 
     private sealed record Ingested(Exception? Failure);
 
@@ -139,6 +141,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 _isRetryScheduled = false;
                 _readers.Retry();
                 _fetchers.Retry();
+                break;
+            // A commit of the instance that ran before a restart. It has changed rows that this instance may have cached.
+            case Committed earlier when earlier.Owner != this:
+                _cache.Clear();
                 break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);
