@@ -53,7 +53,8 @@ internal sealed partial class EpollPoller : ISocketPoller
     /// <inheritdoc/>
     public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
     {
-        if (_keys.TryGetValue(socket, out var key)) TryControl(ChangeSocket, socket, (wantsRead ? CanRead : 0) | (wantsWrite ? CanSend : 0), key);
+        if (_keys.TryGetValue(socket, out var key))
+            TryControl(ChangeSocket, socket, (wantsRead ? CanRead : 0) | (wantsWrite ? CanSend : 0), key);
     }
 
     /// <inheritdoc/>
