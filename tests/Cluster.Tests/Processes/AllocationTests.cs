@@ -14,9 +14,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
     private const int RoundLimit = 6;
-
-    /// <summary>Nodes admit this many requests however slow the machine is.</summary>
-    private const int InFlight = 256;
+    private const int InFlight = 1_024;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
     private static readonly byte[][] AllKeys =
@@ -29,8 +27,17 @@ public sealed class AllocationTests(ITestOutputHelper output)
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = Limit });
         var value = new byte[100];
 
-        await HoldAsync(cluster, "write", WriteBudgetBytes, async key => Assert.IsType<Written>(await client.SendAsync(new Put(key, value))));
-        await HoldAsync(cluster, "read", ReadBudgetBytes, async key => Assert.IsType<Found>(await client.SendAsync(new Get(key))));
+        await HoldAsync(cluster, "write", WriteBudgetBytes, key => SendAsync<Written>(client, new Put(key, value)));
+        await HoldAsync(cluster, "read", ReadBudgetBytes, key => SendAsync<Found>(client, new Get(key)));
+    }
+
+    /// <summary>Nodes on a slow machine may reject some requests, whose bytes then count toward the others.</summary>
+    private static async Task SendAsync<TReply>(AkkaKvClient client, ClientRequest request)
+    {
+        ClientReply reply;
+        do reply = await client.SendAsync(request);
+        while (reply is Overloaded);
+        Assert.IsType<TReply>(reply);
     }
 
     /// <summary>Reads each node's counter once it has passed its earlier value, because nodes cache their metrics briefly.</summary>

@@ -71,8 +71,12 @@ public sealed class FoundingTests(ITestOutputHelper output)
         }
 
         var singletons = later.ConvertAll(node => node.Running.ActorSystem.ActorSelection("/user/akkakv-claimant/akkakv-claimant"));
+        var stopped = first.Nodes.Select(node => Akka.Cluster.Cluster.Get(node.Running.ActorSystem).SelfAddress).ToList();
         await first.StopAllAsync();
 
+        // A stopping node waits only briefly for its leave, and nodes without a ring never down a member themselves.
+        var survivor = Akka.Cluster.Cluster.Get(later[0].Running.ActorSystem);
+        foreach (var address in stopped) survivor.Down(address);
         await Eventually.HoldsAsync(
             async () => (await Task.WhenAll(singletons.Select(IsThereAsync))).Any(isThere => isThere),
             "the claimant has moved to a node that came later");

@@ -30,23 +30,26 @@ internal static class Eventually
         return await task;
     }
 
-    /// <summary>Polls until a condition holds. The interval grows with the wait, because most conditions send HTTP requests.</summary>
-    public static Task HoldsAsync(Func<bool> condition, string what) => HoldsAsync(() => Task.FromResult(condition()), what);
+    /// <summary>Polls until a condition holds. The interval stays short, because some conditions advance a fake clock in small steps.</summary>
+    public static Task HoldsAsync(Func<bool> condition, string what) =>
+        PollAsync(() => Task.FromResult(condition()), () => what, ShortestPollInterval);
 
-    /// <inheritdoc cref="HoldsAsync(Func{bool}, string)"/>
+    /// <summary>Polls until a condition holds. The interval grows with the wait, because most such conditions send HTTP requests.</summary>
     public static Task HoldsAsync(Func<Task<bool>> condition, string what) => HoldsAsync(condition, () => what);
 
-    /// <inheritdoc cref="HoldsAsync(Func{bool}, string)"/>
+    /// <inheritdoc cref="HoldsAsync(Func{Task{bool}}, string)"/>
     /// <param name="condition">The condition to wait for.</param>
     /// <param name="what">Builds the failure message. Evaluated at the timeout, so it can show the latest state.</param>
-    public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> what)
+    public static Task HoldsAsync(Func<Task<bool>> condition, Func<string> what) => PollAsync(condition, what, LongestPollInterval);
+
+    private static async Task PollAsync(Func<Task<bool>> condition, Func<string> what, TimeSpan longestInterval)
     {
         var watch = Stopwatch.StartNew();
         using var polls = new PeriodicTimer(ShortestPollInterval);
         while (!await condition())
         {
             if (watch.Elapsed > Limit) Assert.Fail($"Not within {Limit.TotalSeconds} s: {what()}");
-            polls.Period = TimeSpan.FromTicks(Math.Clamp(watch.Elapsed.Ticks / 5, ShortestPollInterval.Ticks, LongestPollInterval.Ticks));
+            polls.Period = TimeSpan.FromTicks(Math.Clamp(watch.Elapsed.Ticks / 5, ShortestPollInterval.Ticks, longestInterval.Ticks));
             await polls.WaitForNextTickAsync();
         }
     }
