@@ -65,7 +65,7 @@ public static class AkkaKvHosting
     public static AkkaConfigurationBuilder WithAkkaKvNode(this AkkaConfigurationBuilder builder, Action<AkkaKvNodeOptions> configure)
     {
         var settings = SettingsOf(configure);
-        var node = NodeParts.Open(settings, LocalFileSystem.Instance, LoopClock.Instance);
+        var node = NodeParts.Open(settings, LocalFileSystem.Instance, TimeProvider.System);
         builder.AddStartup((system, _) =>
         {
             system.RegisterOnTermination(node.Dispose);

@@ -91,6 +91,9 @@ internal sealed class StoreReplica
         _writer = new RoundWriter(engine, _cache, merge, _pending, port, time, _fence, _watch);
     }
 
+    /// <summary>The row cache. Read rows through <see cref="TryReadCached"/>, which checks that they may be served.</summary>
+    public RowCache Cache => _cache;
+
     /// <summary>Stores hints; null if this replica keeps none.</summary>
     public HintStore? Hints
     {

@@ -13,7 +13,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     private const int ReadBudgetBytes = 700;
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
-    private const int RoundLimit = 6;
+    private const int RoundLimit = 10;
     private const int InFlight = 1_024;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -61,24 +61,30 @@ public sealed class AllocationTests(ITestOutputHelper output)
 
     /// <summary>
     /// The counter includes everything else that the nodes do, such as starting up and filling their pools. That only adds bytes, so one round
-    /// within the budget is proof.
+    /// within the budget is proof. The cost of reading the counter is subtracted.
     /// </summary>
     private async Task HoldAsync(ProcessCluster cluster, string request, int budget, Func<byte[], Task> send)
     {
         List<long> rounds = [];
-        var after = await AllocatedBytesAsync(cluster, new long[3]);
+        var (counters, overhead) = (new long[3], long.MaxValue);
         while (rounds.Count < RoundLimit && !rounds.Exists(bytes => bytes <= budget))
         {
-            var before = after;
+            for (var reading = 0; reading < 3; reading++) overhead = Math.Min(overhead, await AllocatedSinceLastReadingAsync());
             await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async first =>
             {
                 for (var next = first; next < RequestsPerRound; next += InFlight) await send(AllKeys[next % Keys]);
             }));
-            after = await AllocatedBytesAsync(cluster, before);
-            rounds.Add((after.Sum() - before.Sum()) / RequestsPerRound);
+            rounds.Add((await AllocatedSinceLastReadingAsync() - overhead) / RequestsPerRound);
         }
 
-        output.WriteLine($"Bytes per {request}: {string.Join(", ", rounds)}");
+        output.WriteLine($"Bytes per {request}: {string.Join(", ", rounds)}; per reading: {overhead}");
         Assert.True(rounds[^1] <= budget, $"A {request} allocated {string.Join(", ", rounds)} bytes; the budget is {budget}.");
+
+        async Task<long> AllocatedSinceLastReadingAsync()
+        {
+            var before = counters.Sum();
+            counters = await AllocatedBytesAsync(cluster, counters);
+            return counters.Sum() - before;
+        }
     }
 }

@@ -23,6 +23,8 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 {
+    private const int PrefetchedReads = 16;
+
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
     private readonly ulong _mark;
@@ -172,13 +174,29 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private void OnWork(ReadOnlySpan<CoordinatorWork> requests)
     {
         var (sender, now) = (Sender, _node.Time.GetTimestamp());
-        foreach (var work in requests)
+        for (var next = 0; next < requests.Length; next++)
         {
+            if (next % PrefetchedReads == 0) PrefetchRows(requests.Slice(next, Math.Min(PrefetchedReads, requests.Length - next)));
+            var work = requests[next];
             var ticket = ++_lastTicket;
             if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
             _clients.Add(ticket, (sender, work.Number, RequestMeters.KindOf(work.Request), now));
             _coordinator.Start(ticket, work.Request, work.Deadline);
         }
+    }
+
+    /// <summary>Overlaps the CPU cache misses of several reads in the row cache.</summary>
+    private void PrefetchRows(ReadOnlySpan<CoordinatorWork> requests)
+    {
+        Span<Token> tokens = stackalloc Token[PrefetchedReads];
+        var count = 0;
+        foreach (var work in requests)
+        {
+            if (work.Request is Get get) tokens[count++] = Token.Of(get.Key.Span);
+        }
+
+        foreach (var token in tokens[..count]) _path.ReplicaOnThisLoop(token)?.Cache.PrefetchBucket(token);
+        foreach (var token in tokens[..count]) _path.ReplicaOnThisLoop(token)?.Cache.PrefetchEntry(token);
     }
 
     private void Measure(RequestKind kind, long startedAt, ClientReply reply)

@@ -41,7 +41,6 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
     private readonly NativeBuffer _cacheMemory;
-    private readonly RowCache _cache;
     private readonly LoopLocal<StoreReplica>? _published;
     private int _scans;
     private bool _isRetryScheduled;
@@ -74,9 +73,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
         _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
         _cacheMemory = new NativeBuffer(cacheBytes);
-        _cache = new RowCache(_cacheMemory.Memory);
         _published = published;
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, keepsKeys: !_keyIndexes.IsEmpty, _cache)
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory))
         {
             Hints = hints,
             Gate = gate,
@@ -144,7 +142,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 break;
             // A commit of the instance that ran before a restart. It has changed rows that this instance may have cached.
             case Committed earlier when earlier.Owner != this:
-                _cache.Clear();
+                _replica.Cache.Clear();
                 break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);

@@ -48,6 +48,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <exception cref="NodeStartException">The directory cannot be used.</exception>
     public static NodeParts Open(NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null)
     {
+        if (time == TimeProvider.System) time = LoopClock.Instance;
         meters ??= new NodeMeters(settings.Name);
         var directory = DataDirectory.Open(files, settings.DataDirectory, settings.Name, settings.Loops, settings.Memory.StoreLimit);
         NodeDisk? disk = null;
