@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A replica's reads, and the consistency of its row cache with the store.</summary>
-public sealed class ReplicaReadsTests : IStorePort, IAsyncLifetime
+public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
 {
     private readonly GatedEngine _engine = new();
     private readonly WriteIdSource _writeIds = new();
@@ -21,9 +21,7 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncLifetime
         _replica = new StoreReplica(this, _engine, merge, time, cache: new RowCache(new byte[16 * 1024]));
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => _engine.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [Fact]
     public async Task Committed_row_should_be_read_without_the_engine()
