@@ -5,13 +5,17 @@ namespace AkkaKv.Protocol;
 /// <summary>A single-key request, sent to <c>/user/kv</c> on any node. The response is a <see cref="ClientReply"/>.</summary>
 public abstract record ClientRequest : IClientRequest
 {
+    // Nodes allocate a request for every operation. Flags apart from their values need less padding than nullable fields.
+    private readonly TimeSpan _timeout;
+    private readonly bool _hasTimeout;
+
     /// <summary>The key; 1 to 1,024 bytes.</summary>
     public required ReadOnlyMemory<byte> Key { get; init; }
 
     /// <summary>
     /// How long the node waits before it returns <see cref="RequestTimeout"/>, at most 60 s; null for the node's default.
     /// </summary>
-    public TimeSpan? Timeout { get; init; }
+    public TimeSpan? Timeout { get => _hasTimeout ? _timeout : null; init => (_hasTimeout, _timeout) = (value.HasValue, value ?? default); }
 
     /// <summary>
     /// The opaque token from an earlier response for this key; empty for none. A write with a context supersedes exactly the versions in
@@ -64,11 +68,14 @@ public enum WriteConditionKind
 /// <summary>A request that changes the key.</summary>
 public abstract record WriteRequest : ClientRequest
 {
+    private readonly WriteId _writeId;
+    private readonly bool _hasWriteId;
+
     /// <summary>W: the number of replicas that must sync the write to disk before the node responds.</summary>
     public Consistency W { get; init; }
 
     /// <summary>Makes retries idempotent. If null, the node assigns an ID, and a resent request counts as a new write.</summary>
-    public WriteId? WriteId { get; init; }
+    public WriteId? WriteId { get => _hasWriteId ? _writeId : null; init => (_hasWriteId, _writeId) = (value.HasValue, value ?? default); }
 
     /// <summary>
     /// Checked against a quorum read (R) before the write, and again when the coordinator applies the write. The write supersedes exactly
@@ -86,6 +93,11 @@ public abstract record WriteRequest : ClientRequest
 /// <summary>Stores a value. The response is <see cref="Written"/> or a <see cref="RequestFailure"/>.</summary>
 public sealed record Put : WriteRequest
 {
+    private readonly TimeSpan _ttl;
+    private readonly long _expiresAt;
+    private readonly bool _hasTtl;
+    private readonly bool _hasExpiresAt;
+
     /// <summary>Creates a put with a binary key and value.</summary>
     [System.Diagnostics.CodeAnalysis.SetsRequiredMembers]
     public Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
@@ -111,13 +123,17 @@ public sealed record Put : WriteRequest
     /// The TTL, from 1 ms to 36,500 days, measured from when the coordinator applies the write; null for no expiry. Every put replaces the
     /// TTL, so a put without one makes the key permanent.
     /// </summary>
-    public TimeSpan? TimeToLive { get; init; }
+    public TimeSpan? TimeToLive { get => _hasTtl ? _ttl : null; init => (_hasTtl, _ttl) = (value.HasValue, value ?? default); }
 
     /// <summary>
     /// The exact expiry time from an earlier response, in Unix milliseconds, which lets an update preserve it. Requires
     /// <see cref="TimeToLive"/>, which nodes of earlier releases use instead.
     /// </summary>
-    public long? ExpiresAtUnixMilliseconds { get; init; }
+    public long? ExpiresAtUnixMilliseconds
+    {
+        get => _hasExpiresAt ? _expiresAt : null;
+        init => (_hasExpiresAt, _expiresAt) = (value.HasValue, value ?? default);
+    }
 }
 
 /// <summary>
