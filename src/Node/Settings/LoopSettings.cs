@@ -15,7 +15,7 @@ internal static class LoopSettings
     /// <summary>A loop's requests also keep its store's log, flush and compaction threads busy, and the kernel's network stack.</summary>
     private const int CpusPerLoop = 4;
 
-    /// <summary>The default: a power of two, so that the stores divide evenly among the loops.</summary>
+    /// <summary>The number for <c>auto</c>: a power of two, so that the stores divide evenly among the loops.</summary>
     /// <param name="cpus">The CPUs that the process may use.</param>
     /// <param name="storeLimit">The number of stores that the memory budget allows. Each loop needs one.</param>
     public static int Automatic(int cpus, int storeLimit) =>

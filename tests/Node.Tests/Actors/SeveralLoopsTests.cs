@@ -12,7 +12,7 @@ public sealed class SeveralLoopsTests
     [InlineData(12, 8, 2)]
     [InlineData(32, 8, 4)]
     [InlineData(32, 2, 2)]
-    public void Default_should_follow_the_cpus_and_the_memory(int cpus, int storeLimit, int loops) =>
+    public void Automatic_count_should_follow_the_cpus_and_the_memory(int cpus, int storeLimit, int loops) =>
         Assert.Equal(loops, LoopSettings.Automatic(cpus, storeLimit));
 
     [Fact]
