@@ -13,6 +13,7 @@ namespace AkkaKv.Node;
 internal static class AkkaEndpoints
 {
     private const int EventLimit = 1_000;
+    private static readonly TimeSpan WriteGracePeriod = TimeSpan.FromSeconds(2);
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -94,14 +95,17 @@ internal static class AkkaEndpoints
         var tail = cluster.System.ActorOf(TailActor.Props(cluster, events.Writer));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted, http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+        // Canceling a write resets the connection, so a write in progress gets time to finish.
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        using var grace = end.Token.Register(() => abort.CancelAfter(WriteGracePeriod));
         try
         {
-            await http.Response.StartAsync(end.Token).ConfigureAwait(false);
+            await http.Response.StartAsync(abort.Token).ConfigureAwait(false);
             await foreach (var line in events.Reader.ReadAllAsync(end.Token).ConfigureAwait(false))
             {
-                await http.Response.Body.WriteAsync(line, end.Token).ConfigureAwait(false);
-                await http.Response.Body.WriteAsync("\n"u8.ToArray(), end.Token).ConfigureAwait(false);
-                await http.Response.Body.FlushAsync(end.Token).ConfigureAwait(false);
+                await http.Response.Body.WriteAsync(line, abort.Token).ConfigureAwait(false);
+                await http.Response.Body.WriteAsync("\n"u8.ToArray(), abort.Token).ConfigureAwait(false);
+                await http.Response.Body.FlushAsync(abort.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
