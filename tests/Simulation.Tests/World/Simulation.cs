@@ -241,6 +241,7 @@ internal sealed class Simulation
         if (!node.IsUp) return;
         if (Trace.IsOn) Trace.Add($"client -> {node} {Trace.Short(call.Request)} {call.Write}");
         node.Router.Accept(call.Request, new SimCaller(call, Tell), call.Request.Timeout);
+        node.Sweep();
 
         void Tell(ClientReply answer)
         {
