@@ -32,6 +32,9 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     /// <summary>The initial number of nodes.</summary>
     public int Count { get; }
 
+    /// <summary>The contact points of the initial nodes, for the .NET client.</summary>
+    public string[] Contacts => [.. Enumerable.Range(0, Count).Select(node => $"{Network.AddressOf(node)}:{Text(AkkaPort)}")];
+
     /// <summary>The process of a node.</summary>
     public AkkaKvProcess this[int node] => _nodes[node]!;
 

@@ -59,6 +59,10 @@ internal sealed class NetworkNamespaces : IDisposable
     public void Cut(int from, int to) =>
         Run("-n", NameOf(from), "neigh", "replace", AddressOf(to), "lladdr", Nobody, "dev", "eth0", "nud", "permanent");
 
+    /// <summary>Drops all packets from a host to this process.</summary>
+    public void CutFromTests(int host) =>
+        Run("-n", NameOf(host), "neigh", "replace", Address(254), "lladdr", Nobody, "dev", "eth0", "nud", "permanent");
+
     /// <summary>Partitions the network into two sides.</summary>
     public void Separate(int[] left, int[] right)
     {
