@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor.Setup;
 using Akka.Event;
+using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
 
 namespace AkkaKv.Protocol;
@@ -20,14 +21,16 @@ namespace AkkaKv.Protocol;
 /// <para>A certificate file may include intermediate CA certificates, which are sent with it. Akka cannot be given intermediates directly
 /// and sends only those in the platform's store (<see cref="ShareIntermediates"/>). Because adding them there can fail, the local
 /// intermediates are also used to verify peers, which usually share them.</para>
+/// <para>A node replaces its certificate and CAs when their files change. Each handshake uses the ones that are current when it starts,
+/// and established connections are not affected.</para>
 /// </remarks>
 public sealed class PeerTls
 {
     /// <summary>The intermediate CA certificates that were loaded from the same file as each certificate.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, X509Certificate2Collection> Intermediates = [];
 
-    private readonly X509Certificate2Collection _authorities;
     private readonly ImmutableHashSet<string> _pinned;
+    private volatile Credentials _current;
 
     /// <summary>Creates a TLS configuration.</summary>
     /// <param name="certificate">The local certificate, with its private key.</param>
@@ -37,19 +40,22 @@ public sealed class PeerTls
     public PeerTls(X509Certificate2 certificate, X509Certificate2Collection authorities, IEnumerable<string> pinned)
     {
         if (!certificate.HasPrivateKey) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
-        Certificate = certificate;
-        _authorities = authorities;
         _pinned = [.. pinned.Select(Digits)];
-        if (_authorities.Count == 0 && _pinned.IsEmpty)
+        if (authorities.Count == 0 && _pinned.IsEmpty)
             throw new ArgumentException("Specify at least one CA certificate or pinned certificate.", nameof(authorities));
-        CertificateContext = SslStreamCertificateContext.Create(certificate, IntermediatesOf(certificate), offline: true);
+        var context = SslStreamCertificateContext.Create(certificate, IntermediatesOf(certificate), offline: true);
+        _current = new Credentials(certificate, context, authorities);
     }
 
+    /// <summary>The parts of the configuration that are replaced together.</summary>
+    private sealed record Credentials(
+        X509Certificate2 Certificate, SslStreamCertificateContext Context, X509Certificate2Collection Authorities);
+
     /// <summary>The local certificate.</summary>
-    public X509Certificate2 Certificate { get; }
+    public X509Certificate2 Certificate => _current.Certificate;
 
     /// <summary>The certificate chain presented to peers.</summary>
-    private SslStreamCertificateContext CertificateContext { get; }
+    private SslStreamCertificateContext CertificateContext => _current.Context;
 
     /// <summary>Reads a certificate with its private key.</summary>
     /// <param name="certificateFile">A PEM file, or PKCS#12 if its name ends in .pfx or .p12.</param>
@@ -112,9 +118,30 @@ public sealed class PeerTls
         if (now < peer.NotBefore || now > peer.NotAfter)
             reason = $"its certificate is only valid from {peer.NotBefore:u} to {peer.NotAfter:u}";
         else if (_pinned.Contains(FingerprintOf(peer))) return true;
-        else if (_authorities.Count == 0) reason = "its certificate is not pinned";
+        else if (_current.Authorities.Count == 0) reason = "its certificate is not pinned";
         else if (IsSigned(peer, sent, out reason)) return true;
         return false;
+    }
+
+    /// <summary>Creates a configuration with the same pinned certificates, which can be checked before <see cref="Replace"/>.</summary>
+    /// <exception cref="ArgumentException">The private key is missing, or there is neither a CA nor a pinned certificate.</exception>
+    internal PeerTls With(X509Certificate2 certificate, X509Certificate2Collection authorities) => new(certificate, authorities, _pinned);
+
+    /// <summary>Uses the certificate and the CAs of another configuration for all later handshakes.</summary>
+    internal void Replace(PeerTls next)
+    {
+        next.ShareIntermediates();
+        // The old certificate is not disposed, because handshakes in progress may still use it.
+        _current = next._current;
+    }
+
+    /// <summary>The local certificate, followed by the CA certificates that it depends on.</summary>
+    internal IReadOnlyList<X509Certificate2> OwnChain()
+    {
+        var certificate = Certificate;
+        using var chain = NewChain();
+        chain.Build(certificate);
+        return [certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)];
     }
 
     /// <summary>The options for outgoing lane connections, which do not use Akka.</summary>
@@ -140,16 +167,19 @@ public sealed class PeerTls
     {
         ShareIntermediates();
         return new DotNettySslSetup(
-            Certificate,
-            suppressValidation: false,
-            requireMutualAuthentication: true,
-            validateCertificateHostname: false,
-            customValidator: (certificate, sent, remote, _, log) =>
-            {
-                if (Accepts(certificate, sent, out var reason)) return true;
-                log.Warning("Rejected the TLS connection with {0}: {1}", remote, reason);
-                return false;
-            });
+            Certificate, suppressValidation: false, requireMutualAuthentication: true, validateCertificateHostname: false, ValidateForAkka);
+    }
+
+    /// <summary>
+    /// Like <see cref="ToSetup"/>, but Akka also presents the certificates from <see cref="Replace"/>. It then requires each certificate to
+    /// be currently valid and to allow both server and client authentication.
+    /// </summary>
+    internal Setup ToRenewableSetup()
+    {
+        ShareIntermediates();
+        return DotNettySslSetup.FromSource(
+            TlsCertificateSource.FromCallback(() => Certificate),
+            suppressValidation: false, requireMutualAuthentication: true, validateCertificateHostname: false, ValidateForAkka);
     }
 
     /// <summary>The configuration that <see cref="ToSetup"/> needs.</summary>
@@ -181,16 +211,30 @@ public sealed class PeerTls
         }
     }
 
-    private bool IsSigned(X509Certificate2 peer, X509Chain? sent, out string reason)
+    private bool ValidateForAkka(X509Certificate2? peer, X509Chain? sent, string remote, SslPolicyErrors errors, ILoggingAdapter log)
     {
-        using var chain = new X509Chain();
+        if (Accepts(peer, sent, out var reason)) return true;
+        log.Warning("Rejected the TLS connection with {0}: {1}", remote, reason);
+        return false;
+    }
+
+    private X509Chain NewChain()
+    {
+        var (certificate, _, authorities) = _current;
+        var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(_authorities);
-        chain.ChainPolicy.ExtraStore.AddRange(_authorities);
-        chain.ChainPolicy.ExtraStore.AddRange(IntermediatesOf(Certificate));
-        if (sent is not null) chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
+        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
+        chain.ChainPolicy.ExtraStore.AddRange(authorities);
+        chain.ChainPolicy.ExtraStore.AddRange(IntermediatesOf(certificate));
         // Private CAs publish no revocation list. Use pinned or short-lived certificates instead.
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        return chain;
+    }
+
+    private bool IsSigned(X509Certificate2 peer, X509Chain? sent, out string reason)
+    {
+        using var chain = NewChain();
+        if (sent is not null) chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
         if (chain.Build(peer))
         {
             reason = "";
