@@ -1,8 +1,8 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The keys in which nodes persist their internal actors: repair jobs and the cluster sharding state that places them. Clients cannot read
-/// or write these keys, and export and import skip them.
+/// The keys in which nodes keep their own state: backups and restores, repair jobs, and the cluster sharding state that places those jobs.
+/// Clients cannot read or write these keys, and export and import skip them.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class ReservedKeys
@@ -10,6 +10,7 @@ public static class ReservedKeys
     /// <summary>True if a key is reserved.</summary>
     public static bool Contains(ReadOnlySpan<byte> key)
     {
+        if (key.StartsWith("\0akkakv/"u8)) return true;
         if (!TrySkip(ref key, "akka-persistence/"u8) || !(TrySkip(ref key, "journal/"u8) || TrySkip(ref key, "snapshot/"u8))) return false;
         // The persistence IDs of the "akkakv-repair" sharding coordinator, its shards, and its entities (one per partition).
         return key.StartsWith("/system/sharding/akkakv-repairCoordinator/"u8)
