@@ -51,4 +51,7 @@ public enum NodeFeature
 
     /// <summary>Automatic purges and forced compaction (<c>CompactionQuery</c>). No ring requires this feature.</summary>
     Reclaim = 12,
+
+    /// <summary>The ring contains users and an access mode, which every node must apply.</summary>
+    AccessControl = 13,
 }

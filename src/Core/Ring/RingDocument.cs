@@ -162,6 +162,9 @@ public sealed record RingDocument
     /// </summary>
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
 
+    /// <summary>The users and the access mode. Contains password hashes, and is never sent to clients.</summary>
+    internal AccessPolicy Access { get; init; } = AccessPolicy.Empty;
+
     /// <summary>
     /// Fields written by a later release, kept unchanged. Unknown partition fields are dropped, so any new one must require a feature.
     /// </summary>

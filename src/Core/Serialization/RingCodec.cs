@@ -21,6 +21,7 @@ public static class RingCodec
             Generation = (uint)ring.Generation,
             RevisionFloor = (ulong)ring.RevisionFloor,
             PartitionsWanted = (uint)ring.PartitionsWanted,
+            Access = ring.Access.IsEmpty ? null : AccessPolicyCodec.ToWire(ring.Access),
         };
         wire.Members.AddRange(ring.Members.Select(ToWire));
         wire.DataCenters.AddRange(ring.DataCenters.Select(dataCenter => new Wire.DataCenterReplicas
@@ -70,6 +71,7 @@ public static class RingCodec
                 RevisionFloor = (long)wire.RevisionFloor,
                 PartitionsWanted = (int)wire.PartitionsWanted,
                 Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
+                Access = wire.Access is null ? AccessPolicy.Empty : AccessPolicyCodec.FromWire(wire.Access),
                 UnknownFields = Unknown(wire),
             };
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
+using Akka.Hosting.Logging;
 using Akka.Remote.Hosting;
 using AkkaKv.Hosting;
 using AkkaKv.Protocol;
@@ -69,6 +70,8 @@ public static class AkkaKvHosting
         builder.AddStartup((system, _) =>
         {
             system.RegisterOnTermination(node.Dispose);
+            if (system.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup)
+                node.Context.Access.Audit.Logger = setup.Value.LoggerFactory.CreateLogger(AuditLog.Category);
             if (system.Name != SystemName)
             {
                 throw new InvalidOperationException(
@@ -101,6 +104,8 @@ public static class AkkaKvHosting
                 settings, provider.GetRequiredService<IFileSystem>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<NodeMeters>());
             node.Administration.OtherExchange = provider.GetService<IPartitionExchange>();
+            if (provider.GetService<ILoggerFactory>() is { } loggers)
+                node.Context.Access.Audit.Logger = loggers.CreateLogger(AuditLog.Category);
             return node;
         });
     }

@@ -123,6 +123,19 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> DroppedPartitions => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.dropped", "{partition}", "Partitions that this node handed off to their owners and dropped");
 
+    public Counter<long> AccessDenials => field ??= _meter.CreateCounter<long>(
+        "akkakv.access.denied", "{request}", "Requests rejected because the caller had no login or lacked a right");
+
+    public Counter<long> AnonymousRequests => field ??= _meter.CreateCounter<long>(
+        "akkakv.access.anonymous", "{request}", "Requests that permissive mode allowed without a login");
+
+    /// <summary>Tagged with the reason: <c>rejected</c> or <c>rate-limited</c>.</summary>
+    public Counter<long> FailedLogins => field ??= _meter.CreateCounter<long>(
+        "akkakv.access.failed_logins", "{login}", "Logins that had wrong credentials or were rate-limited");
+
+    public Counter<long> AuditSuppressed => field ??= _meter.CreateCounter<long>(
+        "akkakv.access.audit_suppressed", "{event}", "Audit events that were not logged because of the rate limit");
+
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 }

@@ -136,7 +136,7 @@ internal sealed class ScanOperation : Operation
         }
 
         var next = taken < copies.Count ? RowKey.After(copies.Keys.ElementAt(taken - 1))
-            : _completeTo is { } last ? RowKey.After(last.Span)
+            : _completeTo is { } last ? ScanCursor.After(last.Span, _request.Prefix.Span, taken > 0 ? copies.Keys.Last() : _from.Span)
             : IsLastPartition ? []
             : RowKey.First(Ring.StartOf(_partition + 1));
         return new ScanPage(rows.ToImmutable(), next);

@@ -32,6 +32,9 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     /// <summary>Recent cluster events, for operators.</summary>
     public NodeEvents Events { get; } = new(settings.Name, time);
 
+    /// <summary>Authenticates clients and checks their requests.</summary>
+    public AccessControl Access { get; } = new(meters, time);
+
     /// <summary>The current ring; null until this node has one. Only <see cref="NodeLife.Use"/> changes it.</summary>
     public Ring? Ring
     {

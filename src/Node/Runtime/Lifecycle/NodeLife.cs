@@ -104,6 +104,7 @@ internal sealed class NodeLife
         // contexts. A new dot epoch prevents reusing them for other writes.
         if (before is not null && ring.Document.Generation > before.Document.Generation) _disk.Directory.Epochs.RaiseAll();
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
+        _context.Access.Use(ring.Document.Access);
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
         _disk.Identity.Use(others);

@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>How strictly a cluster checks its clients. The numeric values are part of the disk format.</summary>
+internal enum AccessMode
+{
+    /// <summary>Credentials are ignored.</summary>
+    Off = 0,
+
+    /// <summary>A client that logs in has its user's rights. Anonymous requests are allowed and counted.</summary>
+    Permissive = 1,
+
+    /// <summary>Anonymous requests are rejected.</summary>
+    Enforced = 2,
+}
+
+/// <summary>What a grant allows. Each right includes the lower ones. The numeric values are part of the disk format.</summary>
+internal enum AccessRight
+{
+    None = 0,
+    Read = 1,
+
+    /// <summary>Includes <see cref="Read"/>, because conditional writes, counters and locks reveal the key's state.</summary>
+    Write = 2,
+
+    /// <summary>Also allows viewing the cluster. On the empty prefix, it allows everything.</summary>
+    Admin = 3,
+}
+
+/// <summary>A right to the keys that begin with a prefix. The empty prefix matches all keys.</summary>
+internal sealed record AccessGrant(ImmutableArray<byte> Prefix, AccessRight Right);
+
+/// <summary>A password hashed with PBKDF2-HMAC-SHA256 (RFC 8018).</summary>
+internal sealed record PasswordHash(int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> Hash)
+{
+    public const int SaltBytes = 16;
+    public const int HashBytes = 32;
+
+    /// <summary>Bounds the time that one login can take, whatever a restored policy contains.</summary>
+    public const int MaximumIterations = 10_000_000;
+
+    public bool Equals(PasswordHash? other) =>
+        other is not null && Iterations == other.Iterations && Salt.SequenceEqual(other.Salt) && Hash.SequenceEqual(other.Hash);
+
+    public override int GetHashCode() => Iterations;
+
+    public override string ToString() => nameof(PasswordHash);
+}
+
+/// <summary>A user and its grants, which are sorted by prefix and have distinct prefixes.</summary>
+internal sealed record AccessUser(string Name, PasswordHash Password, ImmutableArray<AccessGrant> Grants)
+{
+    public const int MaximumNameLength = 64;
+
+    public bool IsClusterAdmin => Grants.Any(grant => grant.Prefix.IsEmpty && grant.Right == AccessRight.Admin);
+
+    /// <summary>Names cannot contain a colon, which ends the name in Basic authentication, or anything that a log must escape.</summary>
+    public static bool IsValidName(string name) =>
+        name.Length is > 0 and <= MaximumNameLength
+        && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-' or '@');
+}
+
+/// <summary>
+/// A cluster's access mode and its users, sorted by name. The policy is part of the ring, so every node has it on disk and authenticates
+/// clients without contacting other nodes.
+/// </summary>
+internal sealed record AccessPolicy(AccessMode Mode, ImmutableArray<AccessUser> Users)
+{
+    public const int MaximumUsers = 1_000;
+
+    /// <summary>The limit for one user. Each request searches the user's grants linearly.</summary>
+    public const int MaximumGrants = 64;
+
+    /// <summary>The limit for the encoded policy, which every ring change copies to all members.</summary>
+    public const int MaximumBytes = 512 * 1024;
+
+    public static AccessPolicy Empty { get; } = new(AccessMode.Off, []);
+
+    public bool IsEmpty => Mode == AccessMode.Off && Users.IsEmpty;
+
+    public AccessUser? Find(string name) => Users.FirstOrDefault(user => user.Name == name);
+}

@@ -1,0 +1,141 @@
+using System.Net;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Applies the ring's <see cref="AccessPolicy"/> to client requests (docs/operate/access-control.md). Every listener calls
+/// <see cref="Check"/> before it passes a request to the router. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Only the node that receives a request from a client checks it, using its own copy of the ring. Nodes trust each other. A node without a
+/// ring does not know the policy, so it allows nothing: its ring could arrive between the check and the router.
+/// </remarks>
+internal sealed class AccessControl
+{
+    public static readonly Unauthorized LoginRequired = new(
+        "This cluster requires a login. Send a user name and password, or set AKKAKV_USER and AKKAKV_PASSWORD for the CLI.");
+
+    private static readonly Unauthorized LoginRevoked = new("The user has been removed or has a new password. Log in again.");
+    private static readonly Forbidden ViewerHasNoKeys = new("The viewer token does not give access to keys. Log in as a user.");
+    private static readonly NotReady NoRing = new("it has no ring yet");
+
+    private readonly NodeMeters _meters;
+    private readonly TimeProvider _time;
+    private readonly Authenticator _authenticator;
+    private volatile AccessPolicy? _policy;
+    private volatile AnonymousRequest? _lastAnonymous;
+    private long _anonymousRequests;
+
+    public AccessControl(NodeMeters meters, TimeProvider time)
+    {
+        (_meters, _time) = (meters, time);
+        Audit = new AuditLog(meters, time);
+        _authenticator = new Authenticator(Audit, time);
+    }
+
+    public AuditLog Audit { get; }
+
+    /// <summary>The current policy; null until the node has a ring.</summary>
+    public AccessPolicy? Policy => _policy;
+
+    /// <summary>The current mode; off until the node has a ring.</summary>
+    public AccessMode Mode => _policy?.Mode ?? AccessMode.Off;
+
+    /// <summary>True if every request is allowed, so that a listener can skip the check. False until the node has a ring.</summary>
+    public bool IsOff => _policy is { Mode: AccessMode.Off };
+
+    /// <summary>The requests that permissive mode has allowed without a login since this node started.</summary>
+    public long AnonymousRequests => Interlocked.Read(ref _anonymousRequests);
+
+    /// <summary>The latest such request, sampled at most once a second.</summary>
+    public AnonymousRequest? LastAnonymous => _lastAnonymous;
+
+    public void Use(AccessPolicy policy)
+    {
+        // Update the users first, so that a stricter mode never sees older grants.
+        _authenticator.Use(policy);
+        _policy = policy;
+    }
+
+    /// <summary>
+    /// Verifies a user's password. While the mode is off, credentials may be meant for a proxy, so they are ignored and the caller is
+    /// anonymous.
+    /// </summary>
+    public ValueTask<Login> LogInAsync(string name, string password, IPAddress? source) =>
+        Mode == AccessMode.Off ? new(Login.Of(Caller.Anonymous)) : _authenticator.LogInAsync(name, password, source);
+
+    /// <inheritdoc cref="Authenticator.HashAsync"/>
+    public Task<PasswordHash> HashAsync(string password) => _authenticator.HashAsync(password);
+
+    /// <summary>Returns null if the request is allowed. Otherwise, audits the denial and returns the response.</summary>
+    public RequestFailure? Check(Caller caller, IProtocolMessage request, IPAddress? source)
+    {
+        if (_policy is not { Mode: var mode }) return NoRing;
+        if (mode == AccessMode.Off || AccessRules.Allows(caller, request)) return null;
+        if (AdmitsAnonymous(mode, caller, source)) return null;
+        Audit.Denied(caller, source, AccessRules.Describe(caller, request));
+        return MissingLogin(caller) ?? AccessRules.Denial(caller, request);
+    }
+
+    /// <summary>Like <see cref="Check"/>, for an operation on one key that is not a client message.</summary>
+    public RequestFailure? CheckKey(Caller caller, ReadOnlySpan<byte> key, AccessRight right, IPAddress? source)
+    {
+        if (_policy is not { Mode: var mode }) return NoRing;
+        if (mode == AccessMode.Off || caller.Has(right, key)) return null;
+        if (AdmitsAnonymous(mode, caller, source)) return null;
+        Audit.Denied(caller, source, $"{AccessNames.Of(right)} {AuditText.Quote(key)}");
+        return MissingLogin(caller) ?? AccessRules.Denial(caller, right, key);
+    }
+
+    /// <summary>True if a response may mention a key. Nothing is audited or counted.</summary>
+    public bool MayRead(Caller caller, ReadOnlySpan<byte> key) =>
+        Mode == AccessMode.Off || (Mode == AccessMode.Permissive && caller.IsAnonymousForKeys) || caller.Has(AccessRight.Read, key);
+
+    /// <summary>Sends the allowed entries of a multi-key request, and returns a failure in place of each denied one.</summary>
+    public async Task<ClientReply> SendAsync(
+        Caller caller, MultiRequest multi, IPAddress? source, Func<MultiRequest, Task<ClientReply>> send)
+    {
+        if (caller.IsAnonymousForKeys || caller.IsRevoked)
+            return Check(caller, multi, source) ?? await send(multi).ConfigureAwait(false);
+        if (multi.Fault() is { } invalid) return invalid;
+        var replies = multi.Requests.Select(ClientReply? (entry) => Check(caller, entry, source)).ToArray();
+        if (replies.All(reply => reply is null)) return await send(multi).ConfigureAwait(false);
+
+        var allowed = multi.Requests.Where((_, index) => replies[index] is null).ToList();
+        if (allowed.Count == 0) return new MultiReply([.. replies.Select(denial => denial!)]);
+        var response = await send(multi is MultiGet
+            ? new MultiGet([.. allowed.Cast<Get>()]) { Timeout = multi.Timeout }
+            : new MultiPut([.. allowed.Cast<WriteRequest>()]) { Timeout = multi.Timeout }).ConfigureAwait(false);
+        if (response is not MultiReply executed) return response;
+        var next = 0;
+        return new MultiReply([.. replies.Select(denial => denial ?? executed.Replies[next++])]);
+    }
+
+    /// <summary>Counts a request that enforced mode would reject for lack of a login.</summary>
+    public void CountAnonymous(IPAddress? source)
+    {
+        Interlocked.Increment(ref _anonymousRequests);
+        _meters.AnonymousRequests.Add(1);
+        var now = _time.GetUtcNow();
+        if (_lastAnonymous is not { } last || (now - last.At).Duration() >= TimeSpan.FromSeconds(1))
+            _lastAnonymous = new AnonymousRequest(now, source is { IsIPv4MappedToIPv6: true } ? source.MapToIPv4() : source);
+    }
+
+    /// <summary>Why a caller has no access to any key in enforced mode, or null if that depends on its grants.</summary>
+    public static RequestFailure? MissingLogin(Caller caller) =>
+        caller.Kind == CallerKind.Anonymous ? LoginRequired
+        : caller.Kind == CallerKind.ViewerToken ? ViewerHasNoKeys
+        : caller.IsRevoked ? LoginRevoked
+        : null;
+
+    private bool AdmitsAnonymous(AccessMode mode, Caller caller, IPAddress? source)
+    {
+        if (mode != AccessMode.Permissive || !caller.IsAnonymousForKeys) return false;
+        CountAnonymous(source);
+        return true;
+    }
+}
+
+/// <summary>When and from where a request arrived without a login.</summary>
+internal sealed record AnonymousRequest(DateTimeOffset At, IPAddress? Source);

@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Edits an <see cref="AccessPolicy"/>, and puts it into the next ring. Pure.</summary>
+/// <remarks>
+/// An invalid edit throws <see cref="RingChangeException"/>. Edits are idempotent, because a proposal is applied again if another ring is
+/// decided first, and that ring may already contain it.
+/// </remarks>
+internal static class AccessEdits
+{
+    private static readonly Comparer<ImmutableArray<byte>> ByteOrder =
+        Comparer<ImmutableArray<byte>>.Create((left, right) => left.AsSpan().SequenceCompareTo(right.AsSpan()));
+
+    public static AccessPolicy WithMode(this AccessPolicy policy, AccessMode mode) => policy with { Mode = mode };
+
+    public static AccessPolicy WithUser(this AccessPolicy policy, string name, PasswordHash password)
+    {
+        Invariant.Assert(AccessUser.IsValidName(name));
+        if (policy.Find(name) is { } existing)
+        {
+            return existing.Password == password ? policy
+                : throw new RingChangeException($"The user '{name}' already exists. To change its password, run 'akkakv user password'.");
+        }
+
+        var users = policy.Users.Add(new AccessUser(name, password, []));
+        return policy with { Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)] };
+    }
+
+    public static AccessPolicy WithoutUser(this AccessPolicy policy, string name) =>
+        policy with { Users = policy.Users.RemoveAll(user => user.Name == name) };
+
+    public static AccessPolicy WithPassword(this AccessPolicy policy, string name, PasswordHash password) =>
+        policy.Edit(name, user => user with { Password = password });
+
+    /// <summary>Replaces the user's right to exactly this prefix. <see cref="AccessRight.None"/> removes the grant.</summary>
+    public static AccessPolicy WithGrant(this AccessPolicy policy, string name, ImmutableArray<byte> prefix, AccessRight right) =>
+        policy.Edit(name, user =>
+        {
+            var grants = user.Grants.RemoveAll(grant => grant.Prefix.SequenceEqual(prefix));
+            if (right != AccessRight.None) grants = grants.Add(new AccessGrant(prefix, right));
+            return user with { Grants = [.. grants.OrderBy(grant => grant.Prefix, ByteOrder)] };
+        });
+
+    public static AccessUser Require(this AccessPolicy policy, string name) =>
+        policy.Find(name) ?? throw new RingChangeException($"There is no user '{name}'. Run 'akkakv user list' to list the users.");
+
+    /// <summary>The next ring, with a new policy; null if the ring already has that policy. No partition is affected.</summary>
+    public static RingDocument? Apply(RingDocument ring, AccessPolicy policy)
+    {
+        var encoded = AccessPolicyCodec.Encode(policy);
+        if (encoded.AsSpan().SequenceEqual(AccessPolicyCodec.Encode(ring.Access))) return null;
+        if (Validate(policy, encoded.Length) is { } error) throw new RingChangeException(error);
+        return RingSize.Marked(ring.Needing(NodeFeature.AccessControl) with { Epoch = ring.Epoch + 1, Access = policy });
+    }
+
+    private static string? Validate(AccessPolicy policy, int bytes)
+    {
+        if (policy.Users.Length > AccessPolicy.MaximumUsers)
+            return $"A cluster can have at most {AccessPolicy.MaximumUsers} users. Remove one first.";
+        if (policy.Users.FirstOrDefault(user => user.Grants.Length > AccessPolicy.MaximumGrants) is { } full)
+            return $"A user can have at most {AccessPolicy.MaximumGrants} grants. Grant '{full.Name}' a shorter prefix instead.";
+        if (bytes > AccessPolicy.MaximumBytes)
+            return $"The users and their grants would exceed {AccessPolicy.MaximumBytes / 1024} KiB. Remove some, or use shorter prefixes.";
+        // An admin token does not count, because it is a setting of individual nodes.
+        return policy.Mode == AccessMode.Enforced && !policy.Users.Any(user => user.IsClusterAdmin)
+            ? "Enforced access control needs at least one user with the admin right to all keys. Run 'akkakv user grant NAME admin' first."
+            : null;
+    }
+
+    private static AccessPolicy Edit(this AccessPolicy policy, string name, Func<AccessUser, AccessUser> edit)
+    {
+        var user = policy.Require(name);
+        return policy with { Users = policy.Users.Replace(user, edit(user)) };
+    }
+}

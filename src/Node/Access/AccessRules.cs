@@ -1,0 +1,71 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The rights that each client message needs. A message without a rule is denied. Pure.</summary>
+/// <remarks>
+/// A listing must lie within one granted prefix, and is otherwise denied instead of filtered. A filtered listing would look complete to an
+/// export, and its cursors and timing would reveal other keys.
+/// </remarks>
+internal static class AccessRules
+{
+    /// <summary>True if messages of a type have a rule. A new kind of single-key request needs one unless it is a write.</summary>
+    public static bool Covers(Type message) =>
+        message == typeof(Get) || message == typeof(ListKeys) || message == typeof(Scan) || message == typeof(ClientRingQuery)
+        || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest));
+
+    /// <summary>Does not allocate for single-key requests.</summary>
+    public static bool Allows(Caller caller, IProtocolMessage message) => message switch
+    {
+        Get get => caller.Has(AccessRight.Read, get.Key.Span),
+        WriteRequest write => caller.Has(AccessRight.Write, write.Key.Span),
+        Scan scan => caller.Has(AccessRight.Read, scan.Prefix.Span),
+        ListKeys list => caller.Has(AccessRight.Read, list.Prefix.Span) || IsReadable(caller, KeyBounds.Of(list)),
+        MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
+        ClientRingQuery => HasLogin(caller),
+        _ => false,
+    };
+
+    /// <summary>Describes a request for the audit log, without its value.</summary>
+    public static string Describe(Caller caller, IProtocolMessage message) => message switch
+    {
+        ClientRequest request => $"{request.GetType().Name} {AuditText.Quote(request.Key.Span)}",
+        Scan scan => $"Scan {AuditText.Quote(scan.Prefix.Span)}",
+        ListKeys list => $"ListKeys {AuditText.Quote(list.Prefix.Span)}",
+        MultiRequest multi when FirstDenied(caller, multi) is { } entry => Describe(caller, entry),
+        _ => message.GetType().Name,
+    };
+
+    /// <summary>Explains to a user why a request was denied.</summary>
+    public static Forbidden Denial(Caller caller, IProtocolMessage message) => message switch
+    {
+        Get get => Denial(caller, AccessRight.Read, get.Key.Span),
+        WriteRequest write => Denial(caller, AccessRight.Write, write.Key.Span),
+        Scan or ListKeys => new Forbidden(
+            $"The listing includes keys that the user '{caller.Name}' may not read. "
+            + "Limit it to one of the prefixes that 'akkakv whoami' shows."),
+        MultiRequest multi when FirstDenied(caller, multi) is { } entry => Denial(caller, entry),
+        _ => new Forbidden($"Clients may not send {message.GetType().Name} messages."),
+    };
+
+    public static Forbidden Denial(Caller caller, AccessRight right, ReadOnlySpan<byte> key) => new(
+        $"The user '{caller.Name}' does not have the {AccessNames.Of(right)} right to the key {AuditText.Quote(key)}. "
+        + "An administrator can grant it with 'akkakv user grant'.");
+
+    private static bool HasLogin(Caller caller) => !caller.IsAnonymousForKeys && !caller.IsRevoked;
+
+    private static ClientRequest? FirstDenied(Caller caller, MultiRequest multi) =>
+        multi.Requests.FirstOrDefault(entry => !Allows(caller, entry));
+
+    private static bool IsReadable(Caller caller, KeyBounds range)
+    {
+        if (range.Until.IsEmpty) return false;
+        foreach (var grant in caller.Grants)
+        {
+            var granted = KeyBounds.OfPrefix(grant.Prefix.AsMemory());
+            if (granted.Contains(range.From) && (granted.Until.IsEmpty || KeyBounds.Compare(range.Until, granted.Until) <= 0)) return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Net;
+using AkkaKv.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace AkkaKv.Node;
+
+/// <summary>Logs admin actions, denials and failed logins, and counts them. Thread-safe.</summary>
+/// <remarks>
+/// Each kind of event has its own rate limit, so a flood of denials cannot hide an admin action. The next line of a kind reports how many
+/// were suppressed. Policy changes are never suppressed. Callers must pass client text through <see cref="AuditText"/>.
+/// </remarks>
+internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
+{
+    public const string Category = "AkkaKv.Audit";
+
+    private readonly Channel _actions = new("admin", LogLevel.Information, new RateLimit(200, 100));
+    private readonly Channel _denials = new("denied", LogLevel.Warning, new RateLimit(50, 1_000));
+    private readonly Channel _failedLogins = new("login-failed", LogLevel.Warning, new RateLimit(50, 1_000));
+    private readonly Channel _policyChanges = new("policy", LogLevel.Information, Limit: null);
+
+    /// <summary>The host's logger, which is available only after the node has been opened.</summary>
+    public ILogger Logger { get; set; } = NullLogger.Instance;
+
+    public void AdminAction(Caller caller, IPAddress? source, string action) => Write(_actions, caller, source, action);
+
+    public void PolicyChanged(Caller caller, IPAddress? source, string change) => Write(_policyChanges, caller, source, change);
+
+    public void Denied(Caller caller, IPAddress? source, string action)
+    {
+        meters.AccessDenials.Add(1);
+        Write(_denials, caller, source, action);
+    }
+
+    /// <param name="user">Null for an unknown user, whose name is not logged because it may be a misplaced password.</param>
+    /// <param name="source">The client's address.</param>
+    /// <param name="failure">The response to the client.</param>
+    public void LoginFailed(Caller? user, IPAddress? source, RequestFailure failure)
+    {
+        var reason = failure is TooManyLogins ? "rate-limited" : user is null ? "unknown-user" : "wrong-password";
+        meters.FailedLogins.Add(1, new KeyValuePair<string, object?>("reason", failure is TooManyLogins ? reason : "rejected"));
+        Write(_failedLogins, user ?? Caller.Anonymous, source, reason);
+    }
+
+    private void Write(Channel channel, Caller caller, IPAddress? source, string detail)
+    {
+        if (channel.Admit(Monotonic.Milliseconds(time)) is not { } suppressed)
+        {
+            meters.AuditSuppressed.Add(1);
+            return;
+        }
+
+        if (!Logger.IsEnabled(channel.Level)) return;
+        var address = source is { IsIPv4MappedToIPv6: true } ? source.MapToIPv4() : source;
+        Logger.Log(
+            channel.Level, "{Event} caller={Caller} source={Source} suppressed={Suppressed} {Detail}",
+            channel.Name, caller.ToString(), address?.ToString() ?? "unknown", suppressed, detail);
+    }
+
+    private sealed record Channel(string Name, LogLevel Level, RateLimit? Limit)
+    {
+        private readonly Lock _gate = new();
+        private long _fullAt;
+        private long _suppressed;
+
+        /// <summary>Returns the number of events suppressed since the last line, or null if this one is suppressed too.</summary>
+        public long? Admit(long now)
+        {
+            lock (_gate)
+            {
+                if (Limit?.TryTake(ref _fullAt, now) != false) return Interlocked.Exchange(ref _suppressed, 0);
+                _suppressed++;
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Verifies user names and passwords against the current policy. Thread-safe, and never blocks its caller.</summary>
+/// <remarks>
+/// <para>The slow hash runs on the thread pool, with bounded concurrency and a bounded queue. Concurrent logins with the same credentials
+/// share one computation. Each account then caches a keyed digest of its verified password, so the cache is bounded by the number of
+/// users, and failed logins cannot evict anything.</para>
+/// <para>Only a correct password takes the fast path. A wrong password and an unknown user cost the same hash and get the same response.
+/// Listeners keep the resulting <see cref="Caller"/> with the connection, so the <see cref="LoginThrottle"/> never affects a client that is
+/// already connected.</para>
+/// </remarks>
+internal sealed class Authenticator(AuditLog audit, TimeProvider time)
+{
+    /// <summary>The limit on distinct credentials that are being hashed or are waiting for it.</summary>
+    public const int QueueLimit = 64;
+
+    public static readonly Unauthorized Rejected = new("The user name or password is incorrect.");
+
+    private static readonly TooManyLogins Throttled = new(TimeSpan.FromMilliseconds(LoginThrottle.PerName.IntervalMilliseconds));
+
+    private readonly byte[] _digestKey = RandomNumberGenerator.GetBytes(32);
+    private readonly TaskScheduler _hashers =
+        new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, Math.Max(1, Environment.ProcessorCount / 4)).ConcurrentScheduler;
+
+    /// <summary>Guards the fields below, and the state of the accounts and attempts. Never held while hashing.</summary>
+    private readonly Lock _gate = new();
+    private readonly LoginThrottle _throttle = new();
+    private readonly Dictionary<UInt128, Task<Login>> _inFlight = [];
+    private Dictionary<string, Account> _accounts = [];
+
+    /// <summary>Counts password changes. It is part of a rejected digest, so that a rejection does not outlive the password.</summary>
+    private uint _generation;
+
+    /// <summary>Applies a policy to future logins and to every existing <see cref="Caller"/>.</summary>
+    public void Use(AccessPolicy policy)
+    {
+        lock (_gate)
+        {
+            var accounts = new Dictionary<string, Account>(policy.Users.Length);
+            foreach (var user in policy.Users)
+            {
+                if (_accounts.TryGetValue(user.Name, out var account) && account.Password == user.Password)
+                {
+                    account.Caller.Update(user.Grants);
+                    _accounts.Remove(user.Name);
+                }
+                else
+                {
+                    account = new Account(new Caller(user), user.Password);
+                    _generation++;
+                }
+
+                accounts.Add(user.Name, account);
+            }
+
+            foreach (var outdated in _accounts.Values) outdated.Caller.Revoke();
+            _accounts = accounts;
+        }
+    }
+
+    /// <summary>Completes synchronously unless the password must be hashed.</summary>
+    public ValueTask<Login> LogInAsync(string name, string password, IPAddress? source)
+    {
+        // HMAC pads its key with zeros, so without this check a password with a trailing NUL character would match too.
+        if (!AccessUser.IsValidName(name) || password.Length > Passwords.MaximumBytes || password.Contains('\0', StringComparison.Ordinal))
+            return new(Fail(null, source, Rejected));
+        var digest = DigestOf(name, password);
+        Account? account;
+        RequestFailure failure = Throttled;
+        lock (_gate)
+        {
+            account = _accounts.GetValueOrDefault(name);
+            var (attempts, attempt, now) = (_throttle.For(source, name), digest ^ _generation, Monotonic.Milliseconds(time));
+            if (_inFlight.TryGetValue(attempt, out var shared)) return new(shared);
+            if (attempts.LastRejected == attempt)
+            {
+                failure = Rejected;
+            }
+            else if (attempts.TryGuess(now))
+            {
+                if (account?.Verified == digest)
+                {
+                    attempts.RefundGuess();
+                    return new(Login.Of(account.Caller));
+                }
+
+                if (_inFlight.Count < QueueLimit && attempts.TryHash(now))
+                    return new(_inFlight[attempt] = VerifyAsync(account, password, digest, attempt, attempts, source));
+            }
+        }
+
+        return new(Fail(account, source, failure));
+    }
+
+    /// <summary>Hashes a new password within the same concurrency limit as logins.</summary>
+    public Task<PasswordHash> HashAsync(string password) => RunAsync(() => Passwords.Hash(password));
+
+    private async Task<Login> VerifyAsync(
+        Account? account, string password, UInt128 digest, UInt128 attempt, LoginThrottle.Attempts attempts, IPAddress? source)
+    {
+        // Always yield, because the caller holds the lock and has not yet recorded this task as in flight.
+        var isCorrect = await RunAsync(() => Passwords.Verify(password, account?.Password ?? Passwords.Decoy))
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_gate)
+        {
+            _inFlight.Remove(attempt);
+            if (isCorrect && account is { Caller.IsRevoked: false })
+            {
+                account.Verified = digest;
+                attempts.RefundGuess();
+                attempts.RefundHash();
+                return Login.Of(account.Caller);
+            }
+
+            attempts.LastRejected = attempt;
+        }
+
+        return Fail(account, source, Rejected);
+    }
+
+    private Task<T> RunAsync<T>(Func<T> hash) =>
+        Task.Factory.StartNew(hash, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _hashers);
+
+    private Login Fail(Account? account, IPAddress? source, RequestFailure failure)
+    {
+        audit.LoginFailed(account?.Caller, source, failure);
+        return Login.Failed(failure);
+    }
+
+    /// <summary>The key is random and never leaves the process, so comparing digests reveals nothing through timing.</summary>
+    private UInt128 DigestOf(string name, string password) =>
+        BinaryPrimitives.ReadUInt128LittleEndian(HMACSHA256.HashData(_digestKey, Encoding.UTF8.GetBytes($"{name}:{password}")));
+
+    private sealed record Account(Caller Caller, PasswordHash Password)
+    {
+        public UInt128? Verified { get; set; }
+    }
+}

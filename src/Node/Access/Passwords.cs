@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Hashes and verifies passwords. Both are deliberately slow, so never call them on an event loop.</summary>
+internal static class Passwords
+{
+    public const int MinimumBytes = 8;
+    public const int MaximumBytes = 256;
+
+    /// <summary>Each hash stores its own count, so a later release can raise this one.</summary>
+    public const int Iterations = 600_000;
+
+    /// <summary>Stands in for the hash of an unknown user, so that the login takes as long as one with a wrong password.</summary>
+    public static PasswordHash Decoy { get; } = new(
+        Iterations,
+        [.. RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes)],
+        [.. RandomNumberGenerator.GetBytes(PasswordHash.HashBytes)]);
+
+    /// <summary>Why a new password is not acceptable, or null if it is.</summary>
+    public static string? Validate(string password) =>
+        Encoding.UTF8.GetByteCount(password) is < MinimumBytes or > MaximumBytes
+            ? $"The password must be {MinimumBytes} to {MaximumBytes} bytes long."
+        : password.Any(char.IsControl) ? "The password must not contain control characters, such as a line break."
+        : null;
+
+    public static PasswordHash Hash(string password, int iterations = Iterations)
+    {
+        var salt = RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes);
+        return new PasswordHash(iterations, [.. salt], [.. Derive(password, salt, iterations)]);
+    }
+
+    public static bool Verify(string password, PasswordHash hash) =>
+        CryptographicOperations.FixedTimeEquals(Derive(password, hash.Salt.AsSpan(), hash.Iterations), hash.Hash.AsSpan());
+
+    private static byte[] Derive(string password, ReadOnlySpan<byte> salt, int iterations)
+    {
+        Invariant.Assert(EventLoop.Current is null);
+        return Rfc2898DeriveBytes.Pbkdf2(
+            Encoding.UTF8.GetBytes(password), salt, iterations, HashAlgorithmName.SHA256, PasswordHash.HashBytes);
+    }
+}
