@@ -1,0 +1,88 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using System.Text.Json.Serialization;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cli;
+
+/// <summary>A data or index file, which is named after its checksum.</summary>
+/// <param name="Sha256">The SHA-256 of the file, as 64 lowercase hexadecimal digits.</param>
+/// <param name="Bytes">The file's size.</param>
+internal sealed record StoredFile(string Sha256, int Bytes)
+{
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
+
+    public static StoredFile Of(ReadOnlySpan<byte> content) => new(Convert.ToHexStringLower(SHA256.HashData(content)), content.Length);
+
+    public static bool IsChecksum(ReadOnlySpan<char> text) => text.Length == 64 && !text.ContainsAnyExcept(HexDigits);
+}
+
+/// <summary>One token range of a backup. The totals describe all keys in the range, including those inherited from the parent.</summary>
+internal sealed record BackupSegment
+{
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public required ulong First { get; init; }
+
+    /// <summary>The last token, inclusive.</summary>
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public required ulong Last { get; init; }
+
+    public required long Keys { get; init; }
+
+    /// <summary>The uncompressed size of the keys and their records.</summary>
+    public required long KeyBytes { get; init; }
+
+    /// <summary>The sum of the entries' digests, modulo 2^64.</summary>
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public required ulong Digest { get; init; }
+
+    /// <summary>The entries that differ from the parent's; null if there are none.</summary>
+    public StoredFile? Data { get; init; }
+
+    /// <summary>The tokens and digests of <see cref="Data"/>; null if that is.</summary>
+    public StoredFile? Index { get; init; }
+
+    [JsonIgnore]
+    public IEnumerable<StoredFile> Files => Data is null ? [] : [Data, Index!];
+}
+
+/// <summary>Describes a backup. The checkpoint of an unfinished backup is a manifest without <see cref="CompletedAt"/>.</summary>
+internal sealed record BackupManifest
+{
+    public required string Id { get; init; }
+
+    /// <summary>The backup on which an incremental backup builds; null for a full backup.</summary>
+    public string? ParentId { get; init; }
+
+    public required Guid ClusterId { get; init; }
+
+    /// <summary>The backup contains every write that was acknowledged before this time.</summary>
+    public required DateTimeOffset StartedAt { get; init; }
+
+    public DateTimeOffset? CompletedAt { get; init; }
+
+    /// <summary>The highest revision or fencing token of any strong key, including deleted and purged keys.</summary>
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public required ulong HighestRevision { get; init; }
+
+    /// <summary>The encoded ring, with its context key zeroed. It holds the prefix rules and the users.</summary>
+    public required byte[] Ring { get; init; }
+
+    /// <summary>In token order. The segments of a completed backup cover all tokens.</summary>
+    public required IReadOnlyList<BackupSegment> Segments { get; init; }
+
+    [JsonIgnore]
+    public long Keys => Segments.Sum(segment => segment.Keys);
+
+    [JsonIgnore]
+    public long KeyBytes => Segments.Sum(segment => segment.KeyBytes);
+
+    [JsonIgnore]
+    public IEnumerable<StoredFile> Files => Segments.SelectMany(segment => segment.Files);
+
+    /// <summary>The size of this backup's own files, without those of its ancestors.</summary>
+    [JsonIgnore]
+    public long StoredBytes => Files.Sum(file => (long)file.Bytes);
+
+    public RingDocument DecodeRing() => RingCodec.Decode(Ring);
+}

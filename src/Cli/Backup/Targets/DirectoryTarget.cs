@@ -1,0 +1,138 @@
+using AkkaKv.Storage;
+
+namespace AkkaKv.Cli;
+
+/// <summary>A local or mounted directory. Files and folders are accessible only to their owner, because they contain all data.</summary>
+/// <param name="path">The directory, which the first write creates.</param>
+internal sealed class DirectoryTarget(string path) : IBackupTarget
+{
+    /// <summary>The suffix of a file that is being written.</summary>
+    public const string TemporarySuffix = ".new";
+
+    private static readonly EnumerationOptions WithoutLinks =
+        new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint, IgnoreInaccessible = false };
+
+    private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+
+    public string Location => path;
+
+    public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellation) => Task.FromResult(Run(() =>
+    {
+        try
+        {
+            return (IReadOnlyList<StoredObject>)[.. new DirectoryInfo(PathOf(folder)).EnumerateFiles("*", WithoutLinks).Select(file =>
+                new StoredObject(Path.GetRelativePath(_root, file.FullName).Replace(Path.DirectorySeparatorChar, '/'), file.Length, file.LastWriteTimeUtc))];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+    }));
+
+    public Task<byte[]?> ReadAsync(string name, int limitBytes, CancellationToken cancellation) => Task.Run(() => Run(() =>
+    {
+        var info = new FileInfo(PathOf(name));
+        if (!info.Exists) return null;
+        // Opening a named pipe would block. Like a device, it reports a length of 0.
+        if (info.Length == 0) return [];
+        using var file = info.OpenRead();
+        if (file.Length > limitBytes) throw new InvalidDataException($"it has {file.Length:N0} bytes; expected at most {limitBytes:N0}");
+        var content = GC.AllocateUninitializedArray<byte>((int)file.Length);
+        file.ReadExactly(content);
+        return content;
+    }), cancellation);
+
+    public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) => Task.Run(() => Run(() =>
+    {
+        var (final, temporary) = (PathOf(name), PathOf(name + TemporarySuffix));
+        var folder = Path.GetDirectoryName(final)!;
+        CreateFolder(folder);
+        // Never write through a link that is left in place of the temporary file.
+        File.Delete(temporary);
+        using (var file = new FileStream(temporary, Private(FileMode.CreateNew)))
+        {
+            file.Write(content.Span);
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(temporary, final, overwrite: true);
+        LocalFileSystem.Instance.SyncDirectory(folder);
+        return true;
+    }), cancellation);
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => Task.Run(() => Run(() =>
+    {
+        var file = new FileInfo(PathOf(name));
+        if (!file.Exists) return false;
+        file.Delete();
+        var folder = file.DirectoryName!;
+        LocalFileSystem.Instance.SyncDirectory(folder);
+        if (folder != _root && new DirectoryInfo(folder).LinkTarget is null && !Directory.EnumerateFileSystemEntries(folder).Any())
+            Directory.Delete(folder);
+        return true;
+    }), cancellation);
+
+    /// <summary>The operating system releases the lock when the process exits, so a killed backup can be resumed immediately.</summary>
+    public Task<IBackupLock> LockAsync(CancellationToken cancellation) => Task.FromResult(Run<IBackupLock>(() =>
+    {
+        CreateFolder(_root);
+        try
+        {
+            return new FileLock(new FileStream(PathOf("lock"), Private(FileMode.OpenOrCreate)));
+        }
+        catch (IOException e) when (IsSharingViolation(e))
+        {
+            throw new CliException(ExitCode.Unavailable, $"Another backup is writing to {path}.", "Wait for it to finish.", "TargetLocked");
+        }
+    }));
+
+    public void Dispose()
+    {
+    }
+
+    /// <summary>EWOULDBLOCK on Linux and macOS, or ERROR_SHARING_VIOLATION on Windows.</summary>
+    private static bool IsSharingViolation(IOException e) => e.HResult is 11 or 35 or unchecked((int)0x80070020);
+
+    private static FileStreamOptions Private(FileMode mode)
+    {
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return options;
+    }
+
+    /// <summary>Creates one level at a time, so that each is private and durable.</summary>
+    private static void CreateFolder(string folder)
+    {
+        if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent) return;
+        CreateFolder(parent);
+        PrivateFile.CreateFolder(folder);
+        LocalFileSystem.Instance.SyncDirectory(parent);
+    }
+
+    private string PathOf(string name) => name.Split('/').Any(part => part is "" or "." or ".." || part.AsSpan().ContainsAny('\\', ':'))
+        ? throw new ArgumentException($"{name} is not a name inside the target.", nameof(name))
+        : Path.Join(_root, name.Replace('/', Path.DirectorySeparatorChar));
+
+    private T Run<T>(Func<T> operation)
+    {
+        try
+        {
+            return operation();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"Cannot use the backup directory {path}: {e.Message}", "Check its permissions and free space.",
+                "TargetFailed");
+        }
+    }
+
+    private sealed class FileLock(FileStream file) : IBackupLock
+    {
+        public void EnsureHeld()
+        {
+        }
+
+        public ValueTask DisposeAsync() => file.DisposeAsync();
+    }
+}
