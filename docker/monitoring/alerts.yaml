@@ -79,3 +79,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has an SSTable that cannot be compacted"
           description: Check the node's log and its disk. Run `akkakv verify` to list the corrupt blocks.
+
+      - alert: AkkaKvCertificateExpiring
+        expr: akkakv_certificate_remaining_seconds < 30 * 86400 and akkakv_certificate_remaining_seconds < akkakv_certificate_lifetime_seconds / 4
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: Run `akkakv status` to see which certificate in the chain expires. Renew it and replace the files. The node reloads them without a restart.
+
+      - alert: AkkaKvCertificateNotReloaded
+        expr: akkakv_certificate_stale > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not using its current {{ $labels.listener }} certificate files"
+          description: The node still uses its previous certificate. Run `akkakv status` to see the cause.

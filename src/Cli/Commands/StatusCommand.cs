@@ -51,6 +51,8 @@ internal static class StatusCommand
                 console.MarkupLine(Survivable(status));
             foreach (var finding in status.AllFindings ?? [.. (status.Findings ?? []).Select(text => new FindingInfo { What = text })])
                 Print(finding, console);
+            foreach (var warning in status.Warnings ?? [])
+                Print(warning, console);
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
         }

@@ -28,6 +28,7 @@ namespace AkkaKv.Node;
 ///     {session} ...            ClientLaneActor      one per client
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
+///   certificates               CertificateActor     reloads the TLS files when they change
 ///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
 ///   reclaim                    ReclaimActor         purges accumulated tombstones, and runs forced compactions
@@ -115,6 +116,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");
         Context.ActorOf(FindingsActor.Props(parts), "findings");
+        if (!parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(node, parts.Certificates), "certificates");
     }
 
     public static Props Props(NodeParts parts, RequestPath path, IActorRef router) =>

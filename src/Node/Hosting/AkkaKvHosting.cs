@@ -118,9 +118,9 @@ public static class AkkaKvHosting
         var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Life.PublicPort;
         var remote = new RemoteOptions { HostName = settings.RemoteHost, Port = port, PublicHostName = settings.PublicHost };
         if (settings.PublicPort != 0) remote.PublicPort = settings.PublicPort;
-        if (settings.Security.Remote is { } tls)
+        if (node.Certificates.Remote is { } certificate)
         {
-            builder.AddSetup(tls.ToSetup())
+            builder.AddSetup(certificate.ToAkkaSetup(node.Context.Time.GetUtcNow()))
                 .AddHocon($"{PeerTls.Hocon}\n{TlsFailureGuard.Hocon}", HoconAddMode.Prepend)
                 .WithExtension<TlsFailureGuardProvider>();
         }

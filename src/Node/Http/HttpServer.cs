@@ -1,6 +1,7 @@
 using System.Net;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace AkkaKv.Node;
 
@@ -38,13 +39,18 @@ internal static class HttpServer
 
         void Prepare(ListenOptions listener)
         {
-            if (settings.Security.Http is { } certificate)
-            {
-                listener.UseHttps(
-                    https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate, PeerTls.IntermediatesOf(certificate)));
-            }
-
+            if (settings.Security.Https is { } certificate) listener.UseHttps(https => Present(https, certificate));
             listener.Use(Http10Reader.Install);
         }
+    }
+
+    private static void Present(HttpsConnectionAdapterOptions https, HttpsCertificate certificate)
+    {
+        https.ServerCertificate = certificate.Current;
+        https.ServerCertificateChain = PeerTls.IntermediatesOf(https.ServerCertificate);
+        https.OnAuthenticate = (_, handshake) =>
+        {
+            if (certificate.Renewed is { } renewed) (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, renewed);
+        };
     }
 }

@@ -15,7 +15,7 @@ public sealed record SecuritySettings
     /// <summary>Mutual TLS with other nodes and Akka clients; null for plaintext.</summary>
     public required PeerTls? Remote { get; init; }
 
-    /// <summary>The certificate of the HTTP server; null for plain HTTP.</summary>
+    /// <summary>The certificate that the HTTP server starts with; null for plain HTTP.</summary>
     public required X509Certificate2? Http { get; init; }
 
     /// <summary>The token that requests to <c>/cluster</c> must carry; empty if only clients on this machine may send them.</summary>
@@ -26,6 +26,18 @@ public sealed record SecuritySettings
 
     /// <summary>Log-ready descriptions of the listeners that accept plaintext connections from other machines.</summary>
     public required IReadOnlyList<string> OpenDoors { get; init; }
+
+    /// <summary>The current certificate of the HTTP server; null for plain HTTP.</summary>
+    internal HttpsCertificate? Https { get; init; }
+
+    /// <summary>The files that <see cref="Remote"/> is reloaded from.</summary>
+    internal TlsFiles? RemoteFiles { get; init; }
+
+    /// <summary>The files that <see cref="Https"/> is reloaded from.</summary>
+    internal TlsFiles? HttpFiles { get; init; }
+
+    /// <summary>How often the TLS files are checked for changes.</summary>
+    internal TimeSpan ReloadInterval { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"TLS between nodes {(Remote is null ? "off" : "on")}, HTTPS {(Http is null ? "off" : "on")}";
@@ -40,11 +52,19 @@ public sealed record SecuritySettings
             read.Fail(viewer.Key, "is the same as the admin token, which would give viewers full access; choose a different token");
         if (!hasRemote) CheckListener(read, "akkakv.remote", addresses.RemoteHost, allows, open);
         if (!hasHttp) CheckListener(read, "akkakv.http", addresses.HttpHost, allows, open);
+        var remoteFiles = hasRemote ? TlsFiles.Read(read, "akkakv.remote.tls") : null;
+        var remote = remoteFiles is null ? null : ReadPeerTls(read, remoteFiles);
+        var httpFiles = hasHttp ? TlsFiles.Read(read, "akkakv.http.tls") : null;
+        var http = httpFiles is null ? null : ReadCertificate(read, "akkakv.http.tls", httpFiles);
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
-            Remote = hasRemote ? ReadPeerTls(read) : null,
-            Http = hasHttp ? ReadCertificate(read, "akkakv.http.tls") : null,
+            Remote = remote,
+            Http = http,
+            Https = http is null ? null : new HttpsCertificate(http),
+            RemoteFiles = remoteFiles,
+            HttpFiles = httpFiles,
+            ReloadInterval = read.Duration("akkakv.security.reload-interval", TimeSpan.FromMilliseconds(50), TimeSpan.FromHours(1)),
             AdminToken = admin.Token,
             ViewerToken = viewer.Token,
             OpenDoors = open,
@@ -63,11 +83,11 @@ public sealed record SecuritySettings
             + "Enable TLS, or set akkakv.security.allow-plaintext = on if the network is private");
     }
 
-    private static PeerTls? ReadPeerTls(SettingsReader read)
+    private static PeerTls? ReadPeerTls(SettingsReader read, TlsFiles files)
     {
         const string Section = "akkakv.remote.tls";
-        var certificate = ReadCertificate(read, Section);
-        var authorities = read.Text($"{Section}.authorities-file") is { Length: > 0 } file
+        var certificate = ReadCertificate(read, Section, files);
+        var authorities = files.Authorities is { Length: > 0 } file
             ? Open(read, $"{Section}.authorities-file", file, () => PeerTls.ReadAuthorities(file))
             : [];
         var pinned = read.List($"{Section}.pinned");
@@ -83,13 +103,10 @@ public sealed record SecuritySettings
         }
     }
 
-    private static X509Certificate2? ReadCertificate(SettingsReader read, string section)
-    {
-        var file = read.Required($"{section}.certificate-file");
-        return file.Length == 0 ? null : Open(
-            read, $"{section}.certificate-file", file,
-            () => PeerTls.ReadCertificate(file, read.Text($"{section}.key-file"), read.Text($"{section}.password")));
-    }
+    private static X509Certificate2? ReadCertificate(SettingsReader read, string section, TlsFiles files) =>
+        files.Certificate.Length == 0 ? null : Open(
+            read, $"{section}.certificate-file", files.Certificate,
+            () => PeerTls.ReadCertificate(files.Certificate, files.Key, files.Password));
 
     // Opens the file named by a setting. On failure, records an error and returns null.
     private static T? Open<T>(SettingsReader read, string key, string file, Func<T> open)

@@ -39,7 +39,7 @@ internal sealed class TestAuthority : IDisposable
     public string File => _root?.File ?? _directory["authority.pem"];
 
     /// <summary>Issues a certificate for a name and writes it with its key.</summary>
-    public (string Certificate, string Key) Write(string name, TimeSpan? since = null, TimeSpan? until = null)
+    public (string Certificate, string Key) Write(string name, TimeSpan? since = null, TimeSpan? until = null, string? onlyFor = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -47,6 +47,7 @@ internal sealed class TestAuthority : IDisposable
         names.AddDnsName("localhost");
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
+        if (onlyFor is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(onlyFor)], false));
         var now = DateTimeOffset.UtcNow;
         var serial = RandomNumberGenerator.GetBytes(8);
         using var signed = request.Create(

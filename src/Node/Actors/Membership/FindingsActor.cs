@@ -11,6 +11,7 @@ internal sealed class FindingsActor : ReceiveActor, IWithTimers
     public FindingsActor(NodeParts parts) => Receive<Tick>(_ =>
     {
         parts.Administration.CurrentFindings(ClusterView.Of(parts));
+        parts.Cpu.Sample();
         var load = parts.Traffic.Load;
         parts.Traffic.History.Add(new LoadPoint(load.Statistics(ofWrites: false), load.Statistics(ofWrites: true)));
     });

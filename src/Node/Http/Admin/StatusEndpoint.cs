@@ -11,6 +11,9 @@ internal static class StatusEndpoint
     /// <summary>How long a request waits for a new space estimate before it uses the previous one.</summary>
     private static readonly TimeSpan EstimateTimeout = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a request without figures waits for the members' reports before its findings use the previous ones.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(500);
+
     public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/status", HandleAsync);
 
     private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, async () =>
@@ -20,9 +23,14 @@ internal static class StatusEndpoint
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         await node.Space.RefreshAsync().WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
-        var reports = figures.Length > 0 && ring is not null && node.Administration.Reports is { } members
-            ? await members.GatherAsync(ring, withHistory: figures == "history").ConfigureAwait(false)
-            : ImmutableDictionary<ReplicaId, JsonElement>.Empty;
+        var reports = ImmutableDictionary<ReplicaId, JsonElement>.Empty;
+        if (ring is not null && node.Administration.Reports is { } members)
+        {
+            var gathering = members.GatherAsync(ring, withHistory: figures == "history");
+            if (figures.Length > 0) reports = await gathering.ConfigureAwait(false);
+            else await ((Task)gathering).WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         var status = ring is null
             ? new ClusterStatus { WaitingFor = node.Life.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
             : Describe(node, ring, reports);
@@ -69,6 +77,7 @@ internal static class StatusEndpoint
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,
             Findings = [.. findings.Select(finding => $"{finding.What} {finding.NextStep}".TrimEnd())],
             AllFindings = [.. findings.Select(Describe)],
+            Warnings = [.. SecurityFindings.OpenListeners(view).Select(Describe)],
             Members = MemberDescriptions.InRing(node, ring, reports),
         };
     }

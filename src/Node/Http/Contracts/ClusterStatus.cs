@@ -77,6 +77,9 @@ internal sealed record ClusterStatus
     [Description("Conditions that need an operator's attention, most urgent first.")]
     public IReadOnlyList<FindingInfo>? AllFindings { get; set; }
 
+    [Description("Risks in the configuration that may be intentional, such as a listener that is open to everyone.")]
+    public IReadOnlyList<FindingInfo>? Warnings { get; set; }
+
     public IReadOnlyList<MemberInfo> Members { get; set; } = [];
 
     /// <exception cref="FormatException">The JSON is not a status response.</exception>

@@ -25,6 +25,10 @@ internal sealed record MemberStatistics
 
     public AntiEntropyInfo? Repair { get; set; }
 
+    public ProcessInfo? Process { get; set; }
+
+    public SecurityInfo? Security { get; set; }
+
     public LoadHistoryInfo? History { get; set; }
 }
 

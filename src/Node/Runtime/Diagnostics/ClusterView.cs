@@ -44,6 +44,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>Why the node cannot purge, as a clause; null if it can, or if it has few tombstones or purges are disabled.</summary>
     public string? PurgeBlockedBy { get; init; }
 
+    /// <summary>The certificates and open listeners of each member, as of its latest report.</summary>
+    public ImmutableArray<(string Name, SecurityInfo Info)> Security { get; init; } = [];
+
     /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
@@ -92,6 +95,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Space.Latest is { } space && PurgeSchedule.IsWorthPurging(space)
                 ? PurgeBlockers.Of(node, ring)
                 : null,
+            Security = [.. SecurityOf(node, ring)],
             Now = context.Time.GetUtcNow(),
             Moves = node.Administration.Moves?.Figures ?? default,
             IsPaused = node.Administration.Moves?.IsPaused ?? false,
@@ -99,6 +103,17 @@ internal sealed record ClusterView(string Name, Ring Ring)
             PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(context, peers),
             PartitionsWithoutMajority = RingHealth.PartitionsWithoutMajority(context, peers),
         };
+    }
+
+    private static IEnumerable<(string Name, SecurityInfo Info)> SecurityOf(NodeParts node, Ring ring)
+    {
+        foreach (var member in ring.Members)
+        {
+            var info = member.ReplicaId == node.Context.Self
+                ? SelfReport.Security(node)
+                : node.Administration.Reports?.LastSecurityOf(member.ReplicaId);
+            if (info is not null) yield return (member.Name, info);
+        }
     }
 
     private static AbsentMember Absence(NodeParts node, Ring ring, RingMember member)

@@ -25,7 +25,7 @@ internal static class Findings
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
         .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
-        .. Moves(view), .. Hints(view), .. Purges(view), .. Waiting(view), .. KeyIndexes(view),
+        .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>

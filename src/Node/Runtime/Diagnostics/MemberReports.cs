@@ -21,6 +21,13 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
 
     private readonly Lock _gate = new();
     private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
+    private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
+
+    /// <summary>
+    /// The certificates and listeners in a member's latest report; null if it has not reported any. They are kept while the member is
+    /// unreachable, because an expired certificate may be the cause.
+    /// </summary>
+    public SecurityInfo? LastSecurityOf(ReplicaId member) => Volatile.Read(ref _security).GetValueOrDefault(member);
 
     /// <summary>Returns the reports of the members that respond.</summary>
     /// <param name="ring">The current ring.</param>
@@ -44,9 +51,27 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
         var responses = await Task.WhenAll(
             members.Select(async member => (member.ReplicaId, Report: await ask(member, query).ConfigureAwait(false))))
             .ConfigureAwait(false);
-        return responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
+        var reports = responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
             .Where(response => response.Json is not null)
             .ToImmutableDictionary(response => response.ReplicaId, response => response.Json!.Value);
+        ImmutableInterlocked.Update(ref _security, known => ring.Members.Select(member => member.ReplicaId)
+            .Select(id => (Id: id, Info: reports.TryGetValue(id, out var report) ? SecurityIn(report) : known.GetValueOrDefault(id)))
+            .Where(member => member.Info is not null)
+            .ToImmutableDictionary(member => member.Id, member => member.Info!));
+        return reports;
+    }
+
+    /// <summary>Returns null if the member's release does not report the section, or if it is malformed.</summary>
+    private static SecurityInfo? SecurityIn(JsonElement report)
+    {
+        try
+        {
+            return report.TryGetProperty("security", out var section) ? section.Deserialize(ApiJson.TypeInfo<SecurityInfo>()) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Parses a report. Returns null if it is not a JSON object.</summary>

@@ -19,6 +19,7 @@ internal static class NodeGauges
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
         ShowMemory(meter, parts.Disk);
         ShowSpace(meter, parts);
+        ShowCertificates(meter, parts);
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)
@@ -126,6 +127,22 @@ internal static class NodeGauges
         }
 
         static Measurement<long> Keys(long count, string state) => new(count, new KeyValuePair<string, object?>("state", state));
+    }
+
+    private static void ShowCertificates(Meter meter, NodeParts parts)
+    {
+        meter.CreateObservableGauge(
+            "akkakv.certificate.remaining", () => Measure(state => (state.NotAfter - parts.Context.Time.GetUtcNow()).TotalSeconds),
+            "s", "Time until the first certificate in a listener's chain expires");
+        meter.CreateObservableGauge(
+            "akkakv.certificate.lifetime", () => Measure(state => (state.NotAfter - state.NotBefore).TotalSeconds),
+            "s", "Total validity period of the first certificate in a listener's chain to expire");
+        meter.CreateObservableGauge(
+            "akkakv.certificate.stale", () => Measure(state => state is { ReloadError: null, RestartReason: null } ? 0 : 1),
+            "{listener}", "1 while a listener does not use its current certificate files, otherwise 0");
+
+        IEnumerable<Measurement<double>> Measure(Func<CertificateState, double> value) => parts.Certificates.States.Select(
+            state => new Measurement<double>(value(state), new KeyValuePair<string, object?>("listener", state.Listener)));
     }
 
     private static KeyValuePair<string, object?> Of(NodeParts parts, string tag, ReplicaId replica) =>

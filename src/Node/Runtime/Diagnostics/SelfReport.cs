@@ -1,3 +1,4 @@
+using System.Reflection;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -8,11 +9,16 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class SelfReport
 {
+    private static readonly string Version =
+        typeof(SelfReport).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
+
     /// <summary>Serializes the report for another member, including this node's HTTP address and optionally its load history.</summary>
     public static byte[] Of(NodeParts node, bool withHistory)
     {
         var report = node.Context.Ring is { } ring ? Collect(node, ring) : new MemberStatistics();
         report.Http = node.Administration.HttpAddress?.ToString();
+        report.Process = Process(node);
+        report.Security = Security(node);
         if (withHistory) report.History = History(node.Traffic.History);
         return ApiJson.Serialize(report);
     }
@@ -79,6 +85,36 @@ internal static class SelfReport
             Error = progress.Error,
         };
     }
+
+    public static SecurityInfo Security(NodeParts node) => new()
+    {
+        Certificates =
+        [
+            .. node.Certificates.States.Select(state => new CertificateInfo
+            {
+                Listener = state.Listener,
+                Subject = state.Subject,
+                NotBefore = state.NotBefore,
+                NotAfter = state.NotAfter,
+                ReloadError = state.ReloadError,
+                RestartReason = state.RestartReason,
+            }),
+        ],
+        OpenListeners =
+        [
+            .. ListenerExposure.Open(node.Context.Settings, requiresLogin: false, servesHttp: node.Administration.HttpAddress is not null),
+        ],
+    };
+
+    private static ProcessInfo Process(NodeParts node) => new()
+    {
+        Version = Version,
+        UptimeSeconds = (long)node.Context.Uptime.TotalSeconds,
+        CpuCores = node.Cpu.Cores is { } cores ? Math.Round(cores, 3) : null,
+        CpuCount = Environment.ProcessorCount,
+        MemoryBytes = Environment.WorkingSet,
+        MemoryLimitBytes = node.Disk.Memory.TotalBytes,
+    };
 
     private static LoadInfo Load(Traffic traffic) => new()
     {

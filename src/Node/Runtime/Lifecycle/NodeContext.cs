@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWatch clocks, NodeMeters meters, TimeProvider time)
 {
     private volatile Ring? _ring;
+    private readonly long _startedAt = time.GetTimestamp();
 
     public NodeSettings Settings => settings;
 
@@ -28,6 +29,9 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
 
     /// <summary>Counters and histograms.</summary>
     public NodeMeters Meters => meters;
+
+    /// <summary>The time since the node began to open its stores.</summary>
+    public TimeSpan Uptime => time.GetElapsedTime(_startedAt);
 
     /// <summary>Recent cluster events, for operators.</summary>
     public NodeEvents Events { get; } = new(settings.Name, time);

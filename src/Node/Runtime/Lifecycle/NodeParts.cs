@@ -18,6 +18,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Life = new NodeLife(context, disk, Peers);
         Administration = new Administration(context.Time);
         Space = new SpaceMonitor(disk.Stores, context.Time);
+        Certificates = new NodeCertificates(context.Settings.Security, context.Time);
+        Cpu = new CpuMeter(context.Time, () => Environment.CpuUsage.TotalTime);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
         disk.Gate.Ring = () => context.Ring;
         NodeGauges.Show(this);
@@ -43,6 +45,12 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>Estimates of the keys and reclaimable space in the stores.</summary>
     public SpaceMonitor Space { get; }
+
+    /// <summary>The certificates of the listeners.</summary>
+    public NodeCertificates Certificates { get; }
+
+    /// <summary>The recent CPU use of the process.</summary>
+    public CpuMeter Cpu { get; }
 
     /// <summary>Opens the data directory and its stores.</summary>
     /// <exception cref="NodeStartException">The directory cannot be used.</exception>

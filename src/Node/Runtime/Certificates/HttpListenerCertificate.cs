@@ -1,0 +1,24 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The certificate of the HTTP and metrics listeners.</summary>
+internal sealed class HttpListenerCertificate(HttpsCertificate https) : IListenerCertificate
+{
+    public string Listener => "http";
+
+    public IReadOnlyList<X509Certificate2> Chain => ChainOf(https.Current);
+
+    public string? RestartReason => null;
+
+    public string? TryReplace(X509Certificate2 certificate, X509Certificate2Collection authorities, DateTimeOffset now)
+    {
+        if (CertificateRules.ForHttps(ChainOf(certificate), now) is { } obstacle) return obstacle;
+        https.Renewed = SslStreamCertificateContext.Create(certificate, PeerTls.IntermediatesOf(certificate), offline: true);
+        return null;
+    }
+
+    private static X509Certificate2[] ChainOf(X509Certificate2 certificate) => [certificate, .. PeerTls.IntermediatesOf(certificate)];
+}

@@ -1,0 +1,22 @@
+namespace AkkaKv.Node;
+
+/// <summary>Decides which of a node's listeners give access to the keys to anyone on the network.</summary>
+internal static class ListenerExposure
+{
+    public const string Akka = "akka";
+    public const string Lanes = "lanes";
+    public const string Http = "http";
+
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="requiresLogin">True if access control is enforced.</param>
+    /// <param name="servesHttp">False for an embedded node, whose host owns the HTTP listener.</param>
+    public static IEnumerable<string> Open(NodeSettings settings, bool requiresLogin, bool servesHttp)
+    {
+        var acceptsAnyPeer = settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost);
+        if (acceptsAnyPeer) yield return Akka;
+        if (requiresLogin) yield break;
+        if (acceptsAnyPeer && settings.HasLaneDoor) yield return Lanes;
+        // HTTPS encrypts, but does not authenticate clients.
+        if (servesHttp && !HostText.IsLoopback(settings.HttpHost)) yield return Http;
+    }
+}
