@@ -27,6 +27,14 @@ public sealed class AkkaKvPreconditionException(RequestFailure failure, string? 
     };
 }
 
+/// <summary>
+/// The login is missing or wrong (<see cref="Unauthorized"/>), or the user lacks a right (<see cref="Forbidden"/>). Nothing was written,
+/// and retrying does not help.
+/// </summary>
+/// <param name="failure">The failure.</param>
+/// <param name="key">The key; null if the request had none.</param>
+public sealed class AkkaKvAccessException(RequestFailure failure, string? key = null) : AkkaKvException(failure, key);
+
 /// <summary>The request timed out. A write may have taken effect, or may do so later.</summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>

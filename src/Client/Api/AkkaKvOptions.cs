@@ -1,4 +1,5 @@
 using System.Net.Security;
+using AkkaKv.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace AkkaKv;
@@ -10,9 +11,15 @@ public sealed class AkkaKvOptions
 
     /// <summary>
     /// HTTP addresses of nodes, proxies or load balancers, such as <c>http://10.0.0.1:8080</c> or <c>https://user:password@host/prefix</c>.
-    /// One reachable address is enough.
+    /// One reachable address is enough. Credentials in a URL are for a proxy; set <see cref="User"/> to log in to the cluster.
     /// </summary>
     public IList<string> Endpoints { get; set => Set(out field, value); } = new List<string>();
+
+    /// <summary>The user that the client logs in as; null for an anonymous client.</summary>
+    public string? User { get; set => Set(out field, value); }
+
+    /// <summary>The password of <see cref="User"/>. It is encrypted in transit only if the cluster uses TLS.</summary>
+    public string? Password { get; set => Set(out field, value); }
 
     /// <summary>The default request timeout, including retries.</summary>
     public TimeSpan Timeout { get; set => Set(out field, value); } = TimeSpan.FromSeconds(5);
@@ -52,13 +59,14 @@ public sealed class AkkaKvOptions
         return copy;
     }
 
-    /// <summary>Throws <see cref="ArgumentException"/> if a value is out of range.</summary>
+    /// <summary>Throws <see cref="ArgumentException"/> if a value is invalid.</summary>
     internal void Check()
     {
         if (Timeout <= TimeSpan.Zero || Timeout.TotalMilliseconds > int.MaxValue)
             throw OutOfRange(nameof(Timeout), Timeout, "longer than 0 and shorter than 24 days");
         if (RequestsInFlight < 1) throw OutOfRange(nameof(RequestsInFlight), RequestsInFlight, "at least 1");
         if (RequestsWaiting < 0) throw OutOfRange(nameof(RequestsWaiting), RequestsWaiting, "at least 0");
+        _ = ClientCredentials.Of(User, Password);
     }
 
     private static ArgumentException OutOfRange(string name, object value, string range) =>

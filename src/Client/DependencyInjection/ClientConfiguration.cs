@@ -12,6 +12,10 @@ internal sealed class ClientConfiguration
 
     public string[]? Endpoints { get; set; }
 
+    public string? User { get; set; }
+
+    public string? Password { get; set; }
+
     public TimeSpan? Timeout { get; set; }
 
     public int? RequestsInFlight { get; set; }
@@ -48,6 +52,8 @@ internal sealed class ClientConfiguration
     private void ApplyTo(AkkaKvOptions options)
     {
         if (Endpoints is not null) options.Endpoints = Endpoints;
+        options.User = User;
+        options.Password = Password;
         options.Timeout = Timeout ?? options.Timeout;
         options.RequestsInFlight = RequestsInFlight ?? options.RequestsInFlight;
         options.RequestsWaiting = RequestsWaiting ?? options.RequestsWaiting;

@@ -9,6 +9,9 @@ internal abstract record BatchResult
     /// <summary>A proxy rejected the size of the body. Nothing was executed.</summary>
     public sealed record TooLarge : BatchResult;
 
+    /// <summary>A node rejected the client's credentials, or requires some. Nothing was executed.</summary>
+    public sealed record Denied(RequestFailure Failure) : BatchResult;
+
     /// <summary>Some requests have no response.</summary>
     /// <param name="Reason">A clause for error messages.</param>
     /// <param name="MayHaveExecuted">False only if it is certain that no node executed them.</param>

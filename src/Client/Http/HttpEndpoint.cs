@@ -6,6 +6,9 @@ namespace AkkaKv.Protocol;
 /// <summary>An HTTP address from <see cref="AkkaKvOptions.Endpoints"/>: a node, or a proxy or load balancer in front of nodes.</summary>
 internal sealed class HttpEndpoint
 {
+    /// <summary>Carries the login when <c>Authorization</c> carries the credentials for a proxy.</summary>
+    public const string LoginHeader = "X-AkkaKv-Authorization";
+
     private volatile Uri _batchUri;
 
     private HttpEndpoint(Uri uri)
@@ -15,7 +18,7 @@ internal sealed class HttpEndpoint
         _batchUri = new Uri(Address + BatchFormat.Path);
         if (uri.UserInfo.Length == 0) return;
         var pair = Uri.UnescapeDataString(uri.UserInfo) + (uri.UserInfo.Contains(':', StringComparison.Ordinal) ? "" : ":");
-        Credentials = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
+        ProxyCredentials = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
     }
 
     /// <summary>The URL without credentials, safe for logs and exceptions.</summary>
@@ -26,7 +29,7 @@ internal sealed class HttpEndpoint
     /// <summary>Follows a redirect of <see cref="DiscoveryUri"/>, because a redirected POST would lose its body.</summary>
     public Uri BatchUri { get => _batchUri; set => _batchUri = value; }
 
-    private AuthenticationHeaderValue? Credentials { get; }
+    private AuthenticationHeaderValue? ProxyCredentials { get; }
 
     /// <summary>Parses addresses; each string may be a comma-separated list.</summary>
     /// <exception cref="ArgumentException">There is no address, or one is invalid.</exception>
@@ -42,8 +45,14 @@ internal sealed class HttpEndpoint
     }
 
     /// <summary>Creates a request. Credentials go only to the configured host, never to the target of a redirect.</summary>
-    public HttpRequestMessage CreateRequest(HttpMethod method, Uri uri) =>
-        new(method, uri) { Headers = { Authorization = DiscoveryUri.IsBaseOf(uri) ? Credentials : null } };
+    public HttpRequestMessage CreateRequest(HttpMethod method, Uri uri, ClientCredentials? login = null)
+    {
+        var request = new HttpRequestMessage(method, uri);
+        if (!DiscoveryUri.IsBaseOf(uri)) return request;
+        request.Headers.Authorization = ProxyCredentials;
+        if (login is not null) request.Headers.Add(ProxyCredentials is null ? "Authorization" : LoginHeader, $"Basic {login.Basic}");
+        return request;
+    }
 
     private static HttpEndpoint? TryParse(string text)
     {

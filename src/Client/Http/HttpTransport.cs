@@ -20,7 +20,9 @@ internal sealed class HttpTransport : IDisposable
 
     private readonly AkkaKvOptions _options;
     private readonly Dictionary<string, HttpEndpoint> _endpoints;
-    private readonly HttpClient _http;
+    private readonly ClientCredentials? _credentials;
+    private readonly HttpClient _probes;
+    private readonly HttpClient _batches;
     private volatile bool _lanesUseTls;
 
     /// <exception cref="ArgumentException">The options have no endpoint, or an invalid one.</exception>
@@ -28,16 +30,10 @@ internal sealed class HttpTransport : IDisposable
     {
         _options = options;
         _endpoints = HttpEndpoint.Parse(options.Endpoints).ToDictionary(endpoint => endpoint.Address);
-        var handler = new SocketsHttpHandler
-        {
-            PooledConnectionLifetime = TimeSpan.FromMinutes(1),
-            ConnectTimeout = ProbeTimeout,
-            SslOptions = ClientTls.Copy(options.Tls, host: null),
-            UseProxy = !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback),
-            // A batch belongs to many callers, so it must not become part of any one trace.
-            ActivityHeadersPropagator = null,
-        };
-        _http = new HttpClient(handler) { MaxResponseContentBufferSize = JsonLimitBytes, Timeout = Timeout.InfiniteTimeSpan };
+        _credentials = ClientCredentials.Of(options.User, options.Password);
+        _probes = CreateClient(followsRedirects: true);
+        // HttpClient removes Authorization from a redirected request, but would send the login header to any host.
+        _batches = _credentials is null ? _probes : CreateClient(followsRedirects: false);
     }
 
     public IReadOnlyList<string> Addresses => [.. _endpoints.Keys];
@@ -57,7 +53,7 @@ internal sealed class HttpTransport : IDisposable
             using var request = endpoint.CreateRequest(HttpMethod.Get, endpoint.DiscoveryUri);
             // Lets a TCP load balancer choose another node for the next attempt.
             request.Headers.ConnectionClose = true;
-            using var response = await _http.SendAsync(request, timeout.Token).ConfigureAwait(false);
+            using var response = await _probes.SendAsync(request, timeout.Token).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
                 var info = EndpointInfo.Parse(await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false));
@@ -83,17 +79,22 @@ internal sealed class HttpTransport : IDisposable
         using var timeout = new CancellationTokenSource(batch.Max(item => item.Remaining) + ResponseGrace);
         try
         {
-            using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri);
+            using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri, _credentials);
             request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
             request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
-            using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
+            using var response = await _batches.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
                 .ConfigureAwait(false);
             if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
-            // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
             var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
+            if (error?.Code is nameof(Unauthorized)) return new BatchResult.Denied(new Unauthorized(error.Message));
+            if (error?.Code is nameof(Forbidden)) return new BatchResult.Denied(new Forbidden(error.Message));
+            if (error?.Code is nameof(TooManyLogins))
+                return new BatchResult.Denied(new TooManyLogins(response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(1)));
+
+            // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
             var wasRejected = (int)response.StatusCode < 500
                 || (response.StatusCode == HttpStatusCode.ServiceUnavailable && error is not null);
             return new BatchResult.Failed(Describe(address, response, error), MayHaveExecuted: !wasRejected);
@@ -106,7 +107,26 @@ internal sealed class HttpTransport : IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _probes.Dispose();
+        _batches.Dispose();
+    }
+
+    private HttpClient CreateClient(bool followsRedirects)
+    {
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = followsRedirects,
+            PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+            ConnectTimeout = ProbeTimeout,
+            SslOptions = ClientTls.Copy(_options.Tls, host: null),
+            UseProxy = !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback),
+            // A batch belongs to many callers, so it must not become part of any one trace.
+            ActivityHeadersPropagator = null,
+        };
+        return new HttpClient(handler) { MaxResponseContentBufferSize = JsonLimitBytes, Timeout = Timeout.InfiniteTimeSpan };
+    }
 
     private static async Task<BatchResult> ReceiveAsync(
         HttpResponseMessage response, int expected, Action<LaneItem> received, CancellationToken cancellationToken)
@@ -124,12 +144,14 @@ internal sealed class HttpTransport : IDisposable
         string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.First() : null;
     }
 
-    /// <summary>An HTTPS endpoint is never bypassed in plaintext, and encrypted lanes require a client certificate.</summary>
+    /// <summary>An HTTPS endpoint is never bypassed in plaintext, and encrypted lanes require a certificate or a password.</summary>
     private bool AllowsDirectConnections(HttpEndpoint endpoint, EndpointInfo info) => !_options.DisableDirectConnections
-        && (info.LanesUseTls ? ClientTls.HasCertificate(_options.Tls) : endpoint.BatchUri.Scheme == Uri.UriSchemeHttp);
+        && (info.LanesUseTls
+            ? _credentials is not null || ClientTls.HasCertificate(_options.Tls)
+            : endpoint.BatchUri.Scheme == Uri.UriSchemeHttp);
 
-    /// <summary>The message of a node's error response; null if the response is from something else, such as a proxy.</summary>
-    private static async Task<string?> ReadNodeErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    /// <summary>A node's error response; null if the response is from something else, such as a proxy.</summary>
+    private static async Task<NodeError?> ReadNodeErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         if (response.Content.Headers.ContentType?.MediaType != "application/json") return null;
         try
@@ -140,9 +162,10 @@ internal sealed class HttpTransport : IDisposable
             await response.Content.LoadIntoBufferAsync(JsonLimitBytes).WaitAsync(cancellationToken).ConfigureAwait(false);
 #endif
             using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
-            return json.RootElement.GetProperty("error").GetString()
-                is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"
-                ? json.RootElement.GetProperty("message").GetString()
+            var code = json.RootElement.GetProperty("error").GetString();
+            return code is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"
+                or nameof(Unauthorized) or nameof(Forbidden) or nameof(TooManyLogins)
+                ? new NodeError(code, json.RootElement.GetProperty("message").GetString() ?? "")
                 : null;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
@@ -161,9 +184,9 @@ internal sealed class HttpTransport : IDisposable
         _ => $"no connection to {address}: {(e.InnerException ?? e).Message.TrimEnd('.')}",
     };
 
-    private static string Describe(string address, HttpResponseMessage response, string? nodeError)
+    private static string Describe(string address, HttpResponseMessage response, NodeError? nodeError)
     {
-        var detail = nodeError?.TrimEnd('.') ?? response.StatusCode switch
+        var detail = nodeError?.Message.TrimEnd('.') ?? response.StatusCode switch
         {
             HttpStatusCode.Unauthorized => "the user name or password in the URL is missing or wrong",
             HttpStatusCode.NotFound => "the path prefix is wrong, or this is not an AkkaKv node that supports this client",
@@ -171,4 +194,6 @@ internal sealed class HttpTransport : IDisposable
         };
         return $"{address} returned status {(int)response.StatusCode} ({detail})";
     }
+
+    private sealed record NodeError(string Code, string Message);
 }

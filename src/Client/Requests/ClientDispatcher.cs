@@ -142,6 +142,9 @@ internal sealed class ClientDispatcher
                     if (failed.MayHaveExecuted) Abandon(request);
                     RetryAt(request, now + BackOffOf(request));
                     break;
+                case BatchResult.Denied denied:
+                    HandleReply(link, request, denied.Failure);
+                    break;
                 case BatchResult.TooLarge when batch.Count > 1:
                     SendAgain(request, isCertain: true);
                     break;

@@ -33,6 +33,9 @@ internal sealed record ClientSettings
     /// <summary>False to send all requests to the HTTP endpoints.</summary>
     public bool AllowsDirectConnections { get; init; } = true;
 
+    /// <summary>Null for an anonymous client.</summary>
+    public ClientCredentials? Credentials { get; init; }
+
     public ILogger Log { get; init; } = NullLogger.Instance;
 
     /// <summary>The settings of a client with these options.</summary>
@@ -46,6 +49,7 @@ internal sealed record ClientSettings
         Lane = new LaneSettings(),
         Time = options.TimeProvider,
         AllowsDirectConnections = !options.DisableDirectConnections,
+        Credentials = ClientCredentials.Of(options.User, options.Password),
         Log = options.LoggerFactory?.CreateLogger("AkkaKv.Client") ?? NullLogger.Instance,
     };
 }

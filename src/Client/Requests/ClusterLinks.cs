@@ -6,6 +6,8 @@ namespace AkkaKv.Protocol;
 /// optimization. They connect in the background, and carry requests only after the node has named the same cluster ID: behind a port
 /// forward, an advertised address such as 127.0.0.1 may belong to another cluster.</para>
 /// <para>A client that connects through Akka has no endpoints; its contacts are lanes.</para>
+/// <para>For the same reason, the first hello of a lane contains no password. The client logs in with a second hello, once the node has
+/// named the cluster ID of an endpoint or a contact.</para>
 /// <para>Single-threaded, without I/O. All times are monotonic milliseconds.</para>
 /// </remarks>
 internal sealed class ClusterLinks
@@ -28,6 +30,9 @@ internal sealed class ClusterLinks
     private ClientOwners? _owners;
     private HashSet<LaneLink> _ownerLinks = [];
     private Guid? _clusterId;
+
+    /// <summary>The cluster that a contact named most recently.</summary>
+    private Guid? _contactClusterId;
     private bool _allowsDirectConnections = true;
     private long _ringQueriedAt = long.MinValue / 2;
     private bool _isRingQueryPending;
@@ -182,14 +187,22 @@ internal sealed class ClusterLinks
     {
         if (LaneOf(welcome.Session) is { IsOpen: false } lane)
         {
-            if (_clusterId is null || _clusterId == welcome.Self.ClusterId)
+            var node = welcome.Self;
+            if (node.ClusterId != Guid.Empty && _contacts.Contains(lane.Address, StringComparer.OrdinalIgnoreCase))
+                _contactClusterId = node.ClusterId;
+            // Older releases have no users.
+            var credentials = node.Features.Contains(NodeFeature.AccessControl) ? _settings.Credentials : null;
+            lane.Error = _clusterId is { } id && id != node.ClusterId ? $"{lane.Address} belongs to another cluster"
+                : credentials is not null && (_clusterId ?? _contactClusterId) != node.ClusterId
+                    ? $"{lane.Address} is not known to belong to this cluster, so it was not sent the password"
+                : null;
+            if (lane.Error is null)
             {
                 lane.Open(now, connection);
-                if (_owners is null || welcome.Self.RingEpoch > RingEpoch) QueryRing(lane, now);
+                if (credentials is not null) _port.Send(lane, HelloOf(lane) with { Credentials = credentials.Pair });
+                if (_owners is null || node.RingEpoch > RingEpoch) QueryRing(lane, now);
                 return;
             }
-
-            lane.Error = $"{lane.Address} belongs to another cluster";
         }
 
         connection?.Dispose();
@@ -289,9 +302,11 @@ internal sealed class ClusterLinks
     private void Connect(LaneLink lane, long now)
     {
         lane.BeginConnect((ulong)_random.NextInt64(1, long.MaxValue), now);
-        _port.Hello(
-            lane.Address, new LaneHello(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] });
+        _port.Hello(lane.Address, HelloOf(lane));
     }
+
+    private static LaneHello HelloOf(LaneLink lane) =>
+        new(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords, NodeFeature.AccessControl] };
 
     private void Close(LaneLink lane, long now)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
@@ -36,6 +37,12 @@ internal abstract class LaneConnection : IDisposable
 
     /// <summary>The first bytes that each end sends.</summary>
     public static ReadOnlySpan<byte> Preface => "AKL1"u8;
+
+    /// <summary>The address of the other end; null if it is unknown.</summary>
+    public IPAddress? RemoteAddress { get; protected init; }
+
+    /// <summary>True if this end accepted a TLS connection on which the other end presented no certificate.</summary>
+    public bool LacksCertificate { get; protected init; }
 
     /// <summary>Connects to a node and sends a hello.</summary>
     /// <param name="host">The node's host.</param>

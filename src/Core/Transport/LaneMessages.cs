@@ -52,13 +52,17 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
 
     /// <summary>
-    /// Identifies a client's user; empty for an anonymous client. Reserved: nodes do not authenticate users yet, and they reject
-    /// credentials that they cannot verify.
+    /// A client's <c>USER:PASSWORD</c>; empty for an anonymous client or a node. A client may send it in its first hello, or in a second
+    /// hello on the open lane.
     /// </summary>
     public string Credentials { get; init; } = "";
 
     /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of lane frames.</summary>
     internal bool OpensStream { get; init; }
+
+    /// <summary>Describes the sender. Omits the credentials and the session number, which are secrets.</summary>
+    public override string ToString() => FormattableString.Invariant(
+        $"{nameof(LaneHello)} {{ ClusterId = {ClusterId}, Replica = {Replica}, Name = {Name}, RingEpoch = {RingEpoch} }}");
 }
 
 /// <summary>Why a node rejects a peer's data directory when a lane opens. The numeric values are part of the wire format.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
@@ -34,7 +35,8 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private Action<string>? _onEnded;
     private volatile bool _isClosed;
 
-    private LoopConnection(Socket socket, LoopTls? tls, EventLoop loop) => (Socket, _tls, _loop) = (socket, tls, loop);
+    private LoopConnection(Socket socket, LoopTls? tls, EventLoop loop) =>
+        (Socket, _tls, _loop, RemoteAddress) = (socket, tls, loop, (socket.RemoteEndPoint as IPEndPoint)?.Address);
 
     /// <inheritdoc/>
     public Socket Socket { get; }
@@ -75,7 +77,11 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         {
             var session = new LoopTls(socket);
             session.Stream.AuthenticateAsServer(tls);
-            var connection = new LoopConnection(socket, session, loop) { _needsPreface = false };
+            var connection = new LoopConnection(socket, session, loop)
+            {
+                _needsPreface = false,
+                LacksCertificate = session.Stream.RemoteCertificate is null,
+            };
             connection._waiting.Write(Preface);
             return (connection, ReadHello(session.Stream, connection._received));
         }

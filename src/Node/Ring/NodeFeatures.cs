@@ -11,22 +11,36 @@ namespace AkkaKv.Node;
 /// checks of their own. Where an older format exists, <see cref="AllKnow"/> tells whether the new one may be used.</para>
 /// <para>Each member's features are persisted (<see cref="PeerMemories"/>), so a member that is down keeps its last reported features. A
 /// member that has never reported any, or runs an older release, has none.</para>
+/// <para>A ring that enforces access control also requires <see cref="NodeFeature.ProtectedAkkaPort"/>, without listing it. Anyone who
+/// reaches the Akka port of one member can act as a node, and would bypass every check.</para>
 /// </remarks>
-internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
+internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, SecuritySettings security)
 {
     /// <summary>The maximum number of non-members to track. Each of them reports its features twice a second.</summary>
     private const int OutsideLimit = 1_024;
+
+    private const string PortRemedy =
+        "Enable akkakv.remote.tls, or set akkakv.remote.firewalled = on if a firewall admits only trusted hosts to that port";
 
     private readonly ConcurrentDictionary<ReplicaId, ImmutableArray<NodeFeature>> _outside = new();
     private volatile RingDocument? _ring;
 
     /// <summary>The features of this release.</summary>
-    public static ImmutableArray<NodeFeature> Own { get; } = [.. Enum.GetValues<NodeFeature>()];
+    public static ImmutableArray<NodeFeature> Own { get; } = [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort])];
+
+    /// <summary>The features that this node reports: those of its release, and those that depend on its settings.</summary>
+    public ImmutableArray<NodeFeature> Reported { get; } = security.IsAkkaPortProtected ? Own.Add(NodeFeature.ProtectedAkkaPort) : Own;
 
     /// <summary>Why this release cannot use a ring, or null if it can.</summary>
     public static string? Obstacle(RingDocument ring) => Shortfall(ring, Own) is { Length: > 0 } lacking
         ? $"The ring (epoch {ring.Epoch}) requires the feature {lacking}, which this release does not support. Upgrade this node."
         : null;
+
+    /// <summary>Why a node of this release cannot use a ring with these settings, or null if it can.</summary>
+    public static string? Obstacle(RingDocument ring, SecuritySettings security) => Obstacle(ring)
+        ?? (IsEnforced(ring) && !security.IsAkkaPortProtected
+            ? $"The cluster enforces access control, but this node's Akka port is not protected. {PortRemedy}."
+            : null);
 
     /// <summary>Sets the current ring.</summary>
     public void Use(RingDocument ring) => _ring = ring;
@@ -44,12 +58,15 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
 
     /// <summary>True if a replica is known to support a feature.</summary>
     public bool Knows(ReplicaId replica, NodeFeature feature) => replica == self
-        ? Own.Contains(feature)
+        ? Reported.Contains(feature)
         : (memories.Of(replica)?.Features ?? _outside.GetValueOrDefault(replica, [])).Contains(feature);
 
     /// <summary>Why this node rejects a member's lane, or null if the member supports all of the ring's features.</summary>
-    public string? RefusalOf(LaneHello hello) => _ring is { } ring && Shortfall(ring, hello.Features) is { Length: > 0 } lacking
-        ? $"the ring requires the feature {lacking}, which {hello.Name} does not support; upgrade it"
+    public string? RefusalOf(LaneHello hello) => _ring is not { } ring ? null
+        : Shortfall(ring, hello.Features) is { Length: > 0 } lacking
+            ? $"the ring requires the feature {lacking}, which {hello.Name} does not support; upgrade it"
+        : IsEnforced(ring) && !hello.Features.Contains(NodeFeature.ProtectedAkkaPort)
+            ? $"the cluster enforces access control, but the Akka port of {hello.Name} is not protected"
         : null;
 
     /// <summary>Throws <see cref="RingChangeException"/> if a member lacks a feature that the next ring needs.</summary>
@@ -70,7 +87,12 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
             if (Validate(after.Members.Where((_, index) => isNew || index >= before.Members.Length), feature) is { } error) return error;
         }
 
-        return null;
+        if (!IsEnforced(after)) return null;
+        var exposed = Lacking(after.Members.Skip(IsEnforced(before) ? before.Members.Length : 0), NodeFeature.ProtectedAkkaPort);
+        return exposed.Count == 0
+            ? null
+            : "Enforced access control requires a protected Akka port on every node. These nodes have not reported one: "
+                + $"{string.Join(", ", exposed)}. {PortRemedy}. Then restart them and retry.";
     }
 
     /// <summary>Why the members of a first ring cannot use it, or null if they can.</summary>
@@ -79,12 +101,17 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories)
 
     private string? Validate(IEnumerable<RingMember> members, NodeFeature feature)
     {
-        var lacking = members.Where(member => member.IsPresent && !Knows(member.ReplicaId, feature)).Select(member => member.Name).ToList();
+        var lacking = Lacking(members, feature);
         return lacking.Count == 0
             ? null
             : $"This change requires the feature {feature} on every node. These nodes have not reported support for it: "
                 + $"{string.Join(", ", lacking)}. Upgrade them and retry.";
     }
+
+    private List<string> Lacking(IEnumerable<RingMember> members, NodeFeature feature) =>
+        [.. members.Where(member => member.IsPresent && !Knows(member.ReplicaId, feature)).Select(member => member.Name)];
+
+    private static bool IsEnforced(RingDocument ring) => ring.Access.Mode == AccessMode.Enforced;
 
     private static string Shortfall(RingDocument ring, ImmutableArray<NodeFeature> known) => string.Join(", ", ring.Features.Except(known));
 }

@@ -15,6 +15,9 @@ public sealed record SecuritySettings
     /// <summary>Mutual TLS with other nodes and Akka clients; null for plaintext.</summary>
     public required PeerTls? Remote { get; init; }
 
+    /// <summary>True if only trusted peers can reach the Akka port: it uses TLS, is on loopback, or is declared firewalled.</summary>
+    public bool IsAkkaPortProtected { get; init; }
+
     /// <summary>The certificate that the HTTP server starts with; null for plain HTTP.</summary>
     public required X509Certificate2? Http { get; init; }
 
@@ -59,6 +62,9 @@ public sealed record SecuritySettings
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
+            // A loopback listener with another public host is reachable through a proxy or a tunnel.
+            IsAkkaPortProtected = read.Switch("akkakv.remote.firewalled") || hasRemote
+                || (HostText.IsLoopback(addresses.RemoteHost) && HostText.IsLoopback(addresses.PublicHost)),
             Remote = remote,
             Http = http,
             Https = http is null ? null : new HttpsCertificate(http),

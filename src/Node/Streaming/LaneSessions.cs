@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -18,6 +19,12 @@ internal sealed class LaneSessions
 
     /// <summary>The numbers of the sessions that this node accepted.</summary>
     public ConcurrentDictionary<ReplicaId, ulong> Inbound { get; } = new();
+
+    /// <summary>
+    /// Generates a session number, never 0. It must be unpredictable: without TLS, it is all that distinguishes a node from a client on the
+    /// lane port.
+    /// </summary>
+    public static ulong NewSession() => Math.Max(1, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
 
     /// <summary>True if a hello belongs to a session that this node accepted and that is still open.</summary>
     public bool IsAccepted(LaneHello hello) => Inbound.TryGetValue(hello.Replica, out var session) && session == hello.Session;

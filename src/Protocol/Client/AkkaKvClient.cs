@@ -39,9 +39,10 @@ public sealed class AkkaKvClient : IAkkaKvClient
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsInFlight, 1, nameof(options));
         ArgumentOutOfRangeException.ThrowIfNegative(options.RequestsWaiting, nameof(options));
         _options = options.ToOptions(contacts);
+        var settings = options.ToSettings();
         ProtocolSerializer.AddTo(system);
         _dialer = new AkkaDialer(system, options.Tls);
-        _loop = new ClientLoop(contacts, options.ToSettings(), _dialer);
+        _loop = new ClientLoop(contacts, settings, _dialer);
         _requests = new RequestSender(_loop);
         system.RegisterOnTermination(_loop.Close);
     }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Timeouts, limits and TLS settings for an <see cref="AkkaKvClient"/>.</summary>
+/// <summary>Timeouts, limits, credentials and TLS settings for an <see cref="AkkaKvClient"/>.</summary>
 public sealed record AkkaKvClientOptions
 {
     /// <summary>The timeout, including retries, for requests that do not specify their own. The default is 5 seconds.</summary>
@@ -35,16 +35,28 @@ public sealed record AkkaKvClientOptions
     /// <summary>The mutual TLS configuration, or null for plaintext. Applies only to clients that create their own actor system.</summary>
     public PeerTls? Tls { get; init; }
 
+    /// <summary>The user that the client logs in as; null for an anonymous client.</summary>
+    public string? User { get; init; }
+
+    /// <summary>The password of <see cref="User"/>. It is encrypted in transit only if the cluster uses TLS.</summary>
+    public string? Password { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The serializer that the <see cref="AkkaKvClientExtensions"/> methods use for typed values.</summary>
     public AkkaKvSerializer Serializer { get; init; } = AkkaKvSerializer.Default;
 
+    /// <summary>Describes the timeouts, limits and user name, without the password.</summary>
+    public override string ToString() => FormattableString.Invariant(
+        $"{nameof(AkkaKvClientOptions)} {{ Timeout = {Timeout}, RequestsInFlight = {RequestsInFlight}, ") + FormattableString.Invariant(
+        $"RequestsWaiting = {RequestsWaiting}, AnswerLimit = {AnswerLimit}, SilenceLimit = {SilenceLimit}, User = {User} }}");
+
     /// <summary>Converts these options to the form that <see cref="IAkkaKvClient"/> exposes.</summary>
     internal AkkaKvOptions ToOptions(IReadOnlyList<string> contacts) => new AkkaKvOptions
     {
         Endpoints = [.. contacts],
+        User = User,
         Timeout = Timeout,
         RequestsInFlight = RequestsInFlight,
         RequestsWaiting = RequestsWaiting,
@@ -61,5 +73,6 @@ public sealed record AkkaKvClientOptions
         SilenceLimit = SilenceLimit,
         Lane = Lane,
         Time = Time,
+        Credentials = ClientCredentials.Of(User, Password),
     };
 }

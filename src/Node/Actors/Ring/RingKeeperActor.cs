@@ -197,7 +197,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         if (_node.Ring is not null) return;
         var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts);
-        keeper.Tell(hello with { Features = NodeFeatures.Own }, Self);
+        keeper.Tell(hello with { Features = _peers.Features.Reported }, Self);
     }
 
     private void OnResponse(RingAnswer response)
@@ -257,7 +257,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (NodeFeatures.Obstacle(document) is { } obstacle)
+        if (NodeFeatures.Obstacle(document, _node.Settings.Security) is { } obstacle)
         {
             _log.Error("{0} (ring received from {1})", obstacle, source);
             _life.Refuse(obstacle);

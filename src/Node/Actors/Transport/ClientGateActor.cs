@@ -55,7 +55,6 @@ internal sealed class ClientGateActor : ReceiveActor
     /// <summary>Why a client is rejected; null if it is accepted.</summary>
     private string? RefusalOf(LaneHello hello) =>
         hello.Version != LaneHello.ProtocolVersion ? $"this node requires version {LaneHello.ProtocolVersion} of the lane protocol"
-        : hello.Credentials.Length > 0 ? "this node has no users and cannot check credentials; connect without credentials"
         : Context.GetChildren().Count() >= ClientLimit ? $"this node has reached its limit of {ClientLimit} clients"
         : !_traffic.Descriptors.AllowClient
             ? $"this node is near its limit of {_traffic.Descriptors.Limit} open files and connections (ulimit -n), " +

@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
@@ -5,8 +6,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One client's lane. It passes the client's requests to the coordinators or the router, returns the responses, and serves the ring. It
-/// stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
+/// One client's lane. It checks the client's requests, passes them to the coordinators or the router, returns the responses, and serves the
+/// ring. It stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
 /// </summary>
 /// <remarks>
 /// <para>A request that this node coordinates goes directly to the coordinator. The router would add two messages, and its job is to retry
@@ -16,10 +17,12 @@ namespace AkkaKv.Node;
 /// WorkResponse         a response                -> the client
 /// Batch                of WorkResponse
 /// LaneAck              the client has capacity for more responses
-/// ConnectionAccepted   the client's TCP connection, which is used from now on
+/// LaneHello            the client's login, at most once
+/// ConnectionAccepted   the client's TCP connection, if the lane is still unused
 /// ConnectionEnded      stops the lane
 /// LanePump             sends the responses queued in this event loop iteration
 /// LaneTick             checks whether the client is silent
+/// any other message from the client stops the lane
 /// </code>
 /// </remarks>
 internal sealed class ClientLaneActor : ActorBase, IWithTimers
@@ -44,7 +47,12 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <summary>False for a released client, which would retry a failure that it cannot decode.</summary>
+    private readonly bool _knowsAccessFailures;
+    private LaneLogin _login;
     private LaneConnection? _connection;
+    private bool _hasReceivedFrame;
     private long _lastReceivedAt;
 
     /// <summary>When the client last acknowledged response frames.</summary>
@@ -98,6 +106,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _inbox.Open(_session);
+        _knowsAccessFailures = hello.Features.Contains(NodeFeature.AccessControl);
+        var source = IPAddress.TryParse(client.Path.Address.Host, out var address) ? address : null;
+        _login = new LaneLogin(node.Access, node.Time, source, isRequired: false);
+        if (!client.IsNobody()) _login.Begin(hello);
         _lastReceivedAt = _lastAckAt = Now;
     }
 
@@ -110,6 +122,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
+            Features = [NodeFeature.AccessControl],
         });
 
     private long Now => Monotonic.Milliseconds(_node.Time);
@@ -152,6 +165,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             case ConnectionEnded ended:
                 if (ended.Connection == _connection) Context.Stop(Self);
                 return true;
+            case LaneHello hello when !_login.HasCredentials:
+                _login.Begin(hello);
+                return true;
+            case IProtocolMessage other:
+                _login.AuditDenied($"send {ProtocolCodec.KindOf(other)} on a client connection");
+                Context.Stop(Self);
+                return true;
             default:
                 return false;
         }
@@ -175,10 +195,20 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnAccepted(ConnectionAccepted accepted)
     {
-        _connection?.Dispose();
-        _connection = accepted.Connection;
-        ConnectionEnded.Listen(accepted.Connection, Self);
-        if (_client.IsNobody()) _connection.Send(Welcome);
+        var (connection, hello) = accepted;
+        // A login belongs to one connection, so a connection that takes over a session opened through Akka inherits none.
+        var login = new LaneLogin(_node.Access, _node.Time, connection.RemoteAddress, isRequired: connection.LacksCertificate);
+        if (_connection is not null || _hasReceivedFrame || (connection.LacksCertificate && !_client.IsNobody()))
+        {
+            login.AuditDenied("take over the session of another client");
+            connection.EndWith(new LaneRefused(hello.Session, "the session belongs to another connection"));
+            return;
+        }
+
+        (_connection, _login) = (connection, login);
+        login.Begin(hello);
+        ConnectionEnded.Listen(connection, Self);
+        if (_client.IsNobody()) connection.Send(Welcome);
     }
 
     private void Tell(IProtocolMessage message)
@@ -189,10 +219,17 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnFrame(LaneFrame frame)
     {
-        _lastReceivedAt = Now;
+        (_lastReceivedAt, _hasReceivedFrame) = (Now, true);
         if (_inbox.TryAccept(frame, out var messages) && frame.NeedsAck) _heldAck = new LaneAck(frame.Session, frame.Sequence);
         foreach (var item in messages)
         {
+            if (MessageRules.Of(item.Kind) != MessageRule.ClientRequest)
+            {
+                _login.AuditDenied($"send {item.Kind} on a client lane");
+                SendResponse(item.Number, new BadRequest($"A message of kind {item.Kind} is not a request."));
+                continue;
+            }
+
             // Reject before decoding: an overloaded node may receive many requests, so a rejection must be cheap.
             var isCounted = IsAdmittedHere(item.Kind);
             if (isCounted && !_traffic.Admission.TryEnter())
@@ -217,31 +254,32 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
             try
             {
-                switch (ProtocolCodec.Decode(item.Kind, item.Body))
-                {
-                    case var request and (ClientRequest or ListKeys or Scan or MultiRequest):
-                        Take(item, request);
-                        break;
-                    case ClientRingQuery:
-                        SendResponse(item.Number, _node.Ring is { } ring
-                            ? ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf)
-                            : new NotReady($"it is waiting for {_life.WaitingFor}"));
-                        break;
-                    default:
-                        SendResponse(item.Number, new BadRequest($"A message of kind {item.Kind} is not a request."));
-                        break;
-                }
+                OnRequest(item, ProtocolCodec.Decode(item.Kind, item.Body));
             }
             catch (InvalidDataException e)
             {
-                if (isCounted) _traffic.Admission.Leave();
-                SendResponse(item.Number, new BadRequest(e.Message));
+                Reject(item, new BadRequest(e.Message));
             }
         }
 
         _toCoordinators.Flush(Self);
         _toRouter.Flush(Self);
         Acknowledge();
+    }
+
+    private void OnRequest(in LaneItem item, IProtocolMessage request)
+    {
+        if (_node.Ring is not { } ring) Reject(item, new NotReady($"it is waiting for {_life.WaitingFor}"));
+        else if (_login.Check(request) is { } denial) Reject(item, denial);
+        else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
+        else Take(item, request);
+    }
+
+    private void Reject(in LaneItem item, RequestFailure failure)
+    {
+        if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
+        var isUnknownToClient = failure is Unauthorized or Forbidden && !_knowsAccessFailures;
+        SendResponse(item.Number, isUnknownToClient ? new BadRequest(failure.Message) : failure);
     }
 
     /// <summary>True for requests that this lane counts as in flight until a coordinator responds or the router takes them over.</summary>
@@ -384,6 +422,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
-        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
+        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _login.IsUnverifiable) Context.Stop(Self);
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
@@ -11,8 +12,11 @@ namespace AkkaKv.Node;
 /// or to the <see cref="StreamServer"/>.
 /// </summary>
 /// <remarks>
-/// Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
-/// With TLS, each of them occupies a thread.
+/// <para>A connection acts for a node only if it names a session that the node opened over Akka.Remote and, with TLS, presents a trusted
+/// certificate. While access control is on, a TLS connection without a certificate is accepted too, but only as a client that logs in.
+/// </para>
+/// <para>Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
+/// With TLS, each of them occupies a thread.</para>
 /// </remarks>
 internal sealed class LaneListener : IDisposable
 {
@@ -22,6 +26,7 @@ internal sealed class LaneListener : IDisposable
 
     private readonly Socket _listener;
     private readonly PeerTls? _tls;
+    private readonly AccessControl _access;
     private readonly RequestPath _path;
     private readonly IActorRef _clients;
     private readonly StreamServer _streams;
@@ -36,6 +41,7 @@ internal sealed class LaneListener : IDisposable
     /// <param name="port">The port; 0 for a free one.</param>
     /// <param name="self">This node, which determines the free port that is tried first.</param>
     /// <param name="tls">The mutual TLS settings; null for plaintext.</param>
+    /// <param name="access">Tells whether clients can log in.</param>
     /// <param name="path">The lanes to other members.</param>
     /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
     /// <param name="streams">Serves the connections that carry row streams.</param>
@@ -44,10 +50,11 @@ internal sealed class LaneListener : IDisposable
     /// <param name="loop">Reads and writes the connections.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
     public LaneListener(
-        string host, int port, ReplicaId self, PeerTls? tls, RequestPath path, IActorRef clients, StreamServer streams,
-        ILoggingAdapter log, Descriptors descriptors, EventLoop loop)
+        string host, int port, ReplicaId self, PeerTls? tls, AccessControl access, RequestPath path, IActorRef clients,
+        StreamServer streams, ILoggingAdapter log, Descriptors descriptors, EventLoop loop)
     {
         (_tls, _path, _clients, _streams, _log, _descriptors, _loop) = (tls, path, clients, streams, log, descriptors, loop);
+        _access = access;
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
         try
         {
@@ -134,6 +141,16 @@ internal sealed class LaneListener : IDisposable
         }
     }
 
+    /// <summary>Allows a missing certificate while passwords are verified. An untrusted certificate is always rejected.</summary>
+    private SslServerAuthenticationOptions? TlsOptions()
+    {
+        var options = _tls?.ToAccept();
+        if (options is null || _access.Mode == AccessMode.Off) return options;
+        var isTrusted = options.RemoteCertificateValidationCallback!;
+        options.RemoteCertificateValidationCallback = (sender, peer, chain, errors) => peer is null || isTrusted(sender, peer, chain, errors);
+        return options;
+    }
+
     private async Task OpenAsync(Socket socket)
     {
         var from = socket.RemoteEndPoint;
@@ -141,7 +158,14 @@ internal sealed class LaneListener : IDisposable
         limit.CancelAfter(HelloTimeout);
         try
         {
-            var (connection, hello) = await LaneConnection.AcceptAsync(socket, _tls?.ToAccept(), _loop, limit.Token).ConfigureAwait(false);
+            var (connection, hello) = await LaneConnection.AcceptAsync(socket, TlsOptions(), _loop, limit.Token).ConfigureAwait(false);
+            if (connection.LacksCertificate && (hello.OpensStream || hello.Replica != default))
+            {
+                _access.Audit.Denied(Caller.Anonymous, connection.RemoteAddress, "connect as a node without a certificate");
+                connection.EndWith(new LaneRefused(hello.Session, "a node must present a certificate"));
+                return;
+            }
+
             if (hello.OpensStream)
             {
                 _ = ServeStreamAsync(connection.Detach(), hello);

@@ -464,7 +464,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void SendHello()
     {
         // Keep the same session until the peer responds, so that a late response still counts.
-        if (_outboundSession == 0) _outboundSession = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+        if (_outboundSession == 0) _outboundSession = LaneSessions.NewSession();
         _helloSentAt = Now;
         var hello = Hello(_outboundSession);
         (_reported, _isReportConfirmed) = (hello.Stores, false);
@@ -484,7 +484,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         Stores = _disk.Progress,
         Process = _disk.Process,
         LanePort = _peers.Addresses.LanePortOf(_node.Self),
-        Features = NodeFeatures.Own,
+        Features = _peers.Features.Reported,
     };
 
     /// <summary>Records the sync progress, lane port, process and clock reading from an accepted hello.</summary>

@@ -65,7 +65,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             var clocks = new ClockWatch(time) { ExpiryDelayMilliseconds = (long)settings.Reclaim.ExpiryDelay.TotalMilliseconds };
             var context = new NodeContext(settings, directory.ReplicaId, clocks, meters, time);
             var ring = directory.ReadRing();
-            if (ring is not null && NodeFeatures.Obstacle(ring) is { } obstacle) throw new NodeStartException(obstacle);
+            if (ring is not null && NodeFeatures.Obstacle(ring, settings.Security) is { } obstacle)
+                throw new NodeStartException(obstacle);
             disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(clocks, meters), new RecordClassifier(clocks), files, time);
             var node = new NodeParts(context, disk, new PeerMemories(files, settings.DataDirectory, time));
             RequireDescriptors(node.Traffic.Descriptors);

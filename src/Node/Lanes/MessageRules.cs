@@ -1,0 +1,51 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Who may send a kind of message to a node.</summary>
+internal enum MessageRule
+{
+    /// <summary>Any client, inside a frame. <see cref="AccessControl"/> then checks the client's rights.</summary>
+    ClientRequest,
+
+    /// <summary>Any client, outside frames, to open and maintain its own lane.</summary>
+    ClientSession,
+
+    /// <summary>Only other nodes. A client is rejected whatever its rights, and even while access control is off.</summary>
+    NodesOnly,
+}
+
+/// <summary>The rule for each <see cref="MessageKind"/>. Control messages have no kind, so no lane can carry them.</summary>
+internal static class MessageRules
+{
+    /// <summary>Returns null for a kind without a rule, which clients may not send.</summary>
+    public static MessageRule? Of(MessageKind kind) => kind switch
+    {
+        MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
+            or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
+            or MessageKind.ClientRingQuery => MessageRule.ClientRequest,
+
+        MessageKind.LaneHello or MessageKind.LaneFrame or MessageKind.LaneAck => MessageRule.ClientSession,
+
+        // Responses to clients
+        MessageKind.Written or MessageKind.Deleted or MessageKind.Found or MessageKind.NotFound or MessageKind.ScanPage
+            or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
+            or MessageKind.Acquired or MessageKind.LaneWelcome or MessageKind.LaneRefused => MessageRule.NodesOnly,
+
+        // Replication and heartbeats
+        MessageKind.ReplicaRead or MessageKind.ReplicaStore or MessageKind.ReplicaScan or MessageKind.ReplicaKeyScan
+            or MessageKind.ReplicaRecord or MessageKind.ReplicaStored or MessageKind.ReplicaRows or MessageKind.ReplicaKeys
+            or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
+            or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote
+            or MessageKind.SignOfLife => MessageRule.NodesOnly,
+
+        // Anti-entropy, transfers and purges
+        MessageKind.TreeQuery or MessageKind.LeafQuery or MessageKind.RecordQuery or MessageKind.RecordPush or MessageKind.EntryOffer
+            or MessageKind.TreeHashes or MessageKind.LeafEntries or MessageKind.EntriesWanted or MessageKind.TransferQuery
+            or MessageKind.PurgeRaise or MessageKind.PurgeList or MessageKind.PurgeRemove or MessageKind.PurgeClose
+            or MessageKind.PurgePrune or MessageKind.PurgeNumbersQuery or MessageKind.PurgeRaised or MessageKind.PurgeRemoved
+            or MessageKind.PurgeNumbers => MessageRule.NodesOnly,
+
+        _ => null,
+    };
+}
