@@ -16,12 +16,13 @@ namespace AkkaKv.Node;
 /// <param name="isRequired">True for a TLS connection without a client certificate, which may never be anonymous.</param>
 internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddress? source, bool isRequired)
 {
+    public const string UnverifiableReason = "a connection without a client certificate must log in, and access control must be on";
+
     /// <summary>The time between attempts after a transient failure, such as a rate limit.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private static readonly NotReady Verifying = new("it is verifying the password");
-    private static readonly NotReady TurnedOff = new("access control is off, so this connection needs a client certificate");
-    private static readonly Unauthorized Missing = new("A connection without a client certificate must log in. Set a user and a password.");
+    private static readonly NotReady Unverifiable = new(UnverifiableReason);
 
     private (string User, string Password)? _credentials;
 
@@ -49,8 +50,8 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
     /// <summary>Returns why a request is rejected, or null if it is allowed.</summary>
     public RequestFailure? Check(IProtocolMessage request)
     {
-        if (access.IsOff) return isRequired ? TurnedOff : null;
-        if (!IsLoggedIn && (HasCredentials ? LogIn() : isRequired ? Missing : null) is { } failure) return failure;
+        if (access.IsOff) return isRequired ? Unverifiable : null;
+        if (!IsLoggedIn && (HasCredentials ? LogIn() : isRequired ? Unverifiable : null) is { } failure) return failure;
         return access.Check(_caller, request, source);
     }
 

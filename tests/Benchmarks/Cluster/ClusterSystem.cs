@@ -18,6 +18,8 @@ internal sealed record ClusterSystem(
         Variant("AkkaKv release", ServerKind.Release, ConnectAkkaKvAsync, "AkkaKvClient of this build; nodes of the release"),
         Variant("AkkaKv release HTTP", ServerKind.Release, ConnectHttpAsync, $"{HttpDescription} of the release"),
         Variant("AkkaKv TLS", ServerKind.AkkaKvWithTls, ConnectAkkaKvAsync, "AkkaKvClient; mutual TLS between nodes and with the client"),
+        Variant("AkkaKv users", ServerKind.AkkaKvWithUsers, ConnectAkkaKvAsync,
+            "AkkaKvClient; access control is enforced, and the client logs in as a user with ten grants"),
         Variant("AkkaKv no repair", ServerKind.AkkaKvWithoutRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.enabled = off"),
         Variant("AkkaKv fast repair", ServerKind.AkkaKvWithFastRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.interval = 5s"),
         Variant("AkkaKv two loops", ServerKind.AkkaKvWithTwoLoops, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.loops = 2"),

@@ -24,6 +24,8 @@ internal sealed record ServerKind(
 
     public static ServerKind AkkaKvWithTls { get; } = Nodes("AkkaKv with TLS", "", usesTls: true);
 
+    public static ServerKind AkkaKvWithUsers { get; } = Nodes("AkkaKv with users", "", hasUsers: true);
+
     public static ServerKind AkkaKvStrong { get; } = Nodes("AkkaKv strong", StrongKeys);
 
     public static ServerKind Release { get; } = Nodes("AkkaKv release", "", isRelease: true);
@@ -48,12 +50,13 @@ internal sealed record ServerKind(
 
     public IEnumerable<string> MissingPrograms => Programs.Where(program => ExternalPrograms.Find(program) is null);
 
-    private static ServerKind Nodes(string name, string settings, bool isRelease = false, bool usesTls = false)
+    private static ServerKind Nodes(string name, string settings, bool isRelease = false, bool usesTls = false, bool hasUsers = false)
     {
         return new ServerKind(name, [], StartAsync) { IsRelease = isRelease };
 
         async Task<ServerGroup> StartAsync(string folder, ClusterOptions options, CancellationToken stop) => await AkkaKvServers.StartAsync(
-            new NodeLaunch(isRelease ? options.ReleaseProgram : options.Program, settings) { UsesTls = usesTls }, folder, stop);
+            new NodeLaunch(isRelease ? options.ReleaseProgram : options.Program, settings) { UsesTls = usesTls, HasUsers = hasUsers },
+            folder, stop);
     }
 
     private static ServerKind Peer(

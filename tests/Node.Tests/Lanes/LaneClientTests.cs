@@ -25,21 +25,6 @@ public sealed class LaneClientTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Client_with_credentials_should_be_rejected_with_the_remedy()
-    {
-        var lane = (await LanesAsync())[0]!;
-        using var loop = new EventLoop("test");
-        var (connection, _) = await new LaneDialer()
-            .DialAsync(lane, new LaneHello(Guid.Empty, default, "client", 7, 0, 0) { Credentials = "john" }, loop, CancellationToken.None);
-        var response = new TaskCompletionSource<IProtocolMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.Listen(message => response.TrySetResult(message), reason => ended.TrySetResult(reason));
-        Assert.Contains("connect without credentials", Assert.IsType<LaneRefused>(await response.Task.WaitAsync(Eventually.Limit)).Reason,
-            StringComparison.Ordinal);
-        await ended.Task.WaitAsync(Eventually.Limit);
-    }
-
-    [Fact]
     public async Task Closed_client_should_fail_pending_and_new_requests()
     {
         var client = new ClientLoop([$"127.0.0.1:{LoopbackPorts.Reserve()}"], Settings, new LaneDialer());

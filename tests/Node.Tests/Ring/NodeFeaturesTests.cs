@@ -68,6 +68,51 @@ public sealed class NodeFeaturesTests : IDisposable
         Assert.Null(NodeFeatures.Obstacle(Wished));
     }
 
+    [Fact]
+    public void Enforcing_access_control_should_require_a_protected_akka_port_on_every_node()
+    {
+        var enforced = _node.Document with { Access = TestUsers.Policy(AccessMode.Enforced) };
+        Said(LoneNode.Second, 1, NodeFeature.ProtectedAkkaPort);
+        Said(LoneNode.Third, 1);
+        Assert.Contains("have not reported one: n3.", Features.ObstacleTo(_node.Document, enforced), StringComparison.Ordinal);
+        Assert.Null(Features.ObstacleTo(_node.Document, enforced with { Access = TestUsers.Policy(AccessMode.Permissive) }));
+        Said(LoneNode.Third, 2, NodeFeature.ProtectedAkkaPort);
+        Assert.Null(Features.ObstacleTo(_node.Document, enforced));
+
+        var joined = RingChange.Apply(enforced, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))]);
+        Assert.Contains("have not reported one: n4.", Features.ObstacleTo(enforced, joined), StringComparison.Ordinal);
+
+        Features.Use(enforced);
+        Assert.Contains("is not protected", Features.RefusalOf(Hello(LoneNode.Third, 3)), StringComparison.Ordinal);
+        Assert.Null(Features.RefusalOf(Hello(LoneNode.Third, 3, NodeFeature.ProtectedAkkaPort)));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("akkakv.remote.host = \"10.0.0.1\"", false)]
+    [InlineData("akkakv.remote.public-host = \"10.0.0.1\"", false)]
+    [InlineData("akkakv.remote { host = \"10.0.0.1\", firewalled = on }", true)]
+    public void Akka_port_should_be_protected_on_loopback_or_behind_a_declared_firewall(string hocon, bool isProtected)
+    {
+        // The node opens no socket.
+        using var node = new LoneNode($"akkakv.security.allow-plaintext = on\n{hocon}");
+        Assert.Equal(isProtected, node.Parts.Peers.Features.Reported.Contains(NodeFeature.ProtectedAkkaPort));
+    }
+
+    [Fact]
+    public async Task Member_with_an_unprotected_akka_port_should_not_start_while_access_control_is_enforced()
+    {
+        await using var cluster = await OneNode.StartAsync();
+        await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        await cluster[0].StopAsync();
+
+        var exposed = NodeSettings.FromHocon(cluster[0].Hocon);
+        exposed = exposed with { Security = exposed.Security with { IsAkkaPortProtected = false } };
+        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => AkkaKvNode.StartAsync(exposed));
+        Assert.Contains("akkakv.remote.firewalled", refusal.Message, StringComparison.Ordinal);
+        await cluster[0].StartAndServeAsync();
+    }
+
     public void Dispose() => _node.Dispose();
 
     private void Said(ReplicaId member, ulong starts, params NodeFeature[] features) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Microsoft.Extensions.Time.Testing;
 
@@ -37,6 +38,12 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>Hellos that have no response yet.</summary>
     public Dictionary<string, LaneHello> Hellos { get; } = [];
 
+    /// <summary>The credentials that each node has received.</summary>
+    public Dictionary<string, string> Logins { get; } = [];
+
+    /// <summary>The features that nodes report from now on.</summary>
+    public ImmutableArray<NodeFeature> Features { get; set; } = [NodeFeature.AccessControl];
+
     /// <summary>The cluster that nodes and endpoints report from now on.</summary>
     public Guid ClusterId { get; set; } = Guid.NewGuid();
 
@@ -71,7 +78,7 @@ internal sealed class FakeNodes : IClientPort
             outbox.Open(hello!.Session);
             inbox.Open(hello.Session);
             _lanes[node] = (hello.Session, inbox, outbox);
-            var self = new LaneHello(ClusterId, default, node, hello.Session, Epoch, 1);
+            var self = new LaneHello(ClusterId, default, node, hello.Session, Epoch, 1) { Features = Features };
             Do(() => Dispatcher.Links.Welcomed(new LaneWelcome(hello.Session, self), null, Dispatcher.Now));
         }
     }
@@ -202,6 +209,7 @@ internal sealed class FakeNodes : IClientPort
 
     public void Send(LaneLink link, IProtocolMessage message)
     {
+        if (message is LaneHello hello) Logins[link.Address] = hello.Credentials;
         if (message is not LaneFrame frame) return;
         _lanes[link.Address].Inbox.Accept(frame.ToOwned(), out var items);
         foreach (var item in items) _sent.Add(new SentRequest(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));

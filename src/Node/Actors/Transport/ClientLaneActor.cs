@@ -219,6 +219,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnFrame(LaneFrame frame)
     {
+        if (StopIfUnverifiable()) return;
         (_lastReceivedAt, _hasReceivedFrame) = (Now, true);
         if (_inbox.TryAccept(frame, out var messages) && frame.NeedsAck) _heldAck = new LaneAck(frame.Session, frame.Sequence);
         foreach (var item in messages)
@@ -422,6 +423,18 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
-        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _login.IsUnverifiable) Context.Stop(Self);
+        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
+        else StopIfUnverifiable();
+    }
+
+    /// <summary>Closes a connection that neither a certificate nor a password vouches for. The client falls back to HTTP.</summary>
+    private bool StopIfUnverifiable()
+    {
+        if (!_login.IsUnverifiable) return false;
+        _connection?.EndWith(new LaneRefused(_session, LaneLogin.UnverifiableReason));
+        // Disposing the connection in PostStop would discard the rejection.
+        _connection = null;
+        Context.Stop(Self);
+        return true;
     }
 }

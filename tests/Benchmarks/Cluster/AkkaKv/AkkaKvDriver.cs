@@ -9,7 +9,13 @@ internal sealed class AkkaKvDriver : IClusterDriver
 
     public AkkaKvDriver(AkkaKvServers servers, int clients)
     {
-        var options = new AkkaKvClientOptions { Timeout = IClusterDriver.Timeout, Tls = servers.Certificate?.ClientTls };
+        var options = new AkkaKvClientOptions
+        {
+            Timeout = IClusterDriver.Timeout,
+            Tls = servers.Certificate?.ClientTls,
+            User = servers.Users is null ? null : ClusterUsers.Client,
+            Password = servers.Users?.Password,
+        };
         _clients = [.. Enumerable.Range(0, clients).Select(client => AkkaKvClient.Connect(Rotated(servers.Contacts, client), options))];
     }
 

@@ -15,6 +15,9 @@ internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPo
 
     /// <summary>Enables mutual TLS for Akka and lanes. The HTTP listener stays plaintext.</summary>
     public bool UsesTls { get; init; }
+
+    /// <summary>Enforces access control.</summary>
+    public bool HasUsers { get; init; }
 }
 
 /// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
@@ -39,10 +42,14 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     {
         (_launch, _folder) = (launch, folder);
         Certificate = launch.UsesTls ? new ClusterCertificate(folder) : null;
+        Users = launch.HasUsers ? new ClusterUsers() : null;
     }
 
     /// <summary>The certificate for mutual TLS, or null for plaintext.</summary>
     public ClusterCertificate? Certificate { get; }
+
+    /// <summary>The users, or null if access control is off.</summary>
+    public ClusterUsers? Users { get; }
 
     /// <inheritdoc cref="NodeLaunch.Replicas"/>
     public int Replicas => _launch.Replicas;
@@ -66,7 +73,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     /// <summary>Reports how late the nodes' heartbeats were under load.</summary>
     public override async Task<string> DescribeAsync(CancellationToken stop)
     {
-        using var http = new HttpClient();
+        using var http = new HttpClient { DefaultRequestHeaders = { Authorization = Users?.AdminLogin } };
         var (count, p99, longest) = (0L, 0L, 0L);
         foreach (var node in HttpAddresses)
         {
@@ -184,5 +191,8 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
             Start(node);
         foreach (var node in _nodes)
             await ProcessOf(node).WaitForLineAsync($"{node.Name} serves", StartLimit, stop);
+        if (Users is null) return;
+        await WaitUntilHealthyAsync(stop);
+        await Users.EnforceAsync(_nodes[0], stop);
     }
 }

@@ -1,0 +1,47 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>The .NET clients with a user and a password.</summary>
+public sealed class ClientLoginTests
+{
+    [Theory]
+    [InlineData("lanes and HTTP")]
+    [InlineData("HTTP")]
+    [InlineData("HTTP with proxy credentials")]
+    [InlineData("Akka")]
+    [InlineData("Akka without a lane port")]
+    public async Task Client_should_log_in_and_report_denials(string route)
+    {
+        await using var cluster = await OneNode.StartAsync(route == "Akka without a lane port" ? "akkakv.lanes.connections = off" : "");
+        var node = cluster[0];
+        await using var ann = Connect("ann", TestUsers.Password);
+        await ann.PutAsync("other/key", 1);
+
+        await node.UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        await ann.PutAsync("app/key", 2);
+        Assert.Equal(2, await ann.GetAsync<int>("app/key"));
+        var forbidden = await Assert.ThrowsAsync<AkkaKvAccessException>(() => ann.GetAsync<int>("other/key"));
+        Assert.Equal((nameof(Forbidden), "other/key", false), (forbidden.Failure.Error, forbidden.Key, forbidden.IsTransient));
+
+        foreach (var (user, password) in new[] { (null, null), ("ann", "wrong password") })
+        {
+            await using var client = Connect(user, password);
+            var denied = await Assert.ThrowsAsync<AkkaKvAccessException>(() => client.PutAsync("app/key", 3));
+            Assert.IsType<Unauthorized>(denied.Failure);
+            Assert.DoesNotContain("wrong password", denied.ToString(), StringComparison.Ordinal);
+        }
+
+        IAkkaKvClient Connect(string? user, string? password) => route.StartsWith("Akka", StringComparison.Ordinal)
+            ? AkkaKvClient.Connect(
+                [$"127.0.0.1:{node.Port}"], new AkkaKvClientOptions { User = user, Password = password, Timeout = Eventually.Limit })
+            : AkkaKvCluster.Connect(new AkkaKvOptions
+            {
+                Endpoints = [(route.EndsWith("credentials", StringComparison.Ordinal) ? "proxy:secret@" : "") + node.Running.HttpAddress.Authority],
+                User = user,
+                Password = password,
+                Timeout = Eventually.Limit,
+                DisableDirectConnections = route.StartsWith("HTTP", StringComparison.Ordinal),
+            });
+    }
+}
