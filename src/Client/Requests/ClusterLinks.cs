@@ -306,7 +306,7 @@ internal sealed class ClusterLinks
     }
 
     private static LaneHello HelloOf(LaneLink lane) =>
-        new(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords, NodeFeature.AccessControl] };
+        new(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] };
 
     private void Close(LaneLink lane, long now)
     {

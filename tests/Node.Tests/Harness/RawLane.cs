@@ -14,12 +14,9 @@ internal sealed class RawLane : IDisposable
     private LaneConnection _connection = null!;
     private ulong _number;
 
-    /// <summary>The hello of a current client, with a new session.</summary>
-    public static LaneHello Hello(string credentials = "") => new(Guid.Empty, default, "client", LaneSessions.NewSession(), 0, 0)
-    {
-        Credentials = credentials,
-        Features = [NodeFeature.AccessControl],
-    };
+    /// <summary>The hello of a client, with a new session.</summary>
+    public static LaneHello Hello(string credentials = "") =>
+        new(Guid.Empty, default, "client", LaneSessions.NewSession(), 0, 0) { Credentials = credentials };
 
     /// <summary>Connects and sends a hello, without waiting for the response.</summary>
     public static async Task<RawLane> ConnectAsync(TestNode node, LaneHello hello, SslClientAuthenticationOptions? tls = null)

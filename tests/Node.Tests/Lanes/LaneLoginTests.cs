@@ -19,7 +19,6 @@ public sealed class LaneLoginTests
         using var ann = await RawLane.OpenAsync(cluster[0], RawLane.Hello(TestUsers.Ann));
         using var anonymous = await RawLane.OpenAsync(cluster[0], RawLane.Hello());
         using var mistaken = await RawLane.OpenAsync(cluster[0], RawLane.Hello("ann:wrong password"));
-        using var released = await RawLane.OpenAsync(cluster[0], RawLane.Hello() with { Features = [] });
 
         IProtocolMessage[] requests = [.. RequestsFor("other/"), new ClientRingQuery()];
         Assert.Equal(
@@ -27,8 +26,7 @@ public sealed class LaneLoginTests
             requests.Select(ProtocolCodec.KindOf).Order());
         foreach (var request in requests)
         {
-            var denial = Assert.IsType<Unauthorized>(await anonymous.AskAsync(request));
-            Assert.Equal(new BadRequest(denial.Message), await released.AskAsync(request));
+            Assert.IsType<Unauthorized>(await anonymous.AskAsync(request));
             Assert.IsType<Unauthorized>(await mistaken.AskAsync(request));
         }
 
@@ -37,7 +35,7 @@ public sealed class LaneLoginTests
         Assert.IsType<NotFound>(await ann.AskAsync(new Get("shared/key")));
         Assert.IsType<Forbidden>(await ann.AskAsync(new Put("shared/key", "value")));
         Assert.IsType<Forbidden>(await ann.AskAsync(new MultiGet([new Get("app/key"), new Get("other/key")])));
-        await Eventually.HoldsAsync(() => cluster[0].Running.Parts.Traffic.Admission.InFlight == 0, "no denied request is still counted");
+        await Eventually.HoldsAsync(() => cluster[0].Running.Parts.Traffic.Admission.Count == 0, "no denied request is still counted");
     }
 
     [Fact]
@@ -157,7 +155,7 @@ public sealed class LaneLoginTests
             new Scan { Prefix = key.AsMemory(0, prefix.Length) },
             new MultiGet([new Get(key)]), new MultiPut([new Put(key, "1"u8.ToArray())]),
             new Add(key, 1), new Add(key, 1) { TimeToLive = TimeSpan.FromMinutes(1) },
-            ACQUIRE,
+            new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()),
         ];
     }
 }

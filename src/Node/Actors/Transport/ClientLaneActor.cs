@@ -47,9 +47,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
-
-    /// <summary>False for a released client, which would retry a failure that it cannot decode.</summary>
-    private readonly bool _knowsAccessFailures;
     private LaneLogin _login;
     private LaneConnection? _connection;
     private bool _hasReceivedFrame;
@@ -106,7 +103,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _inbox.Open(_session);
-        _knowsAccessFailures = hello.Features.Contains(NodeFeature.AccessControl);
         var source = IPAddress.TryParse(client.Path.Address.Host, out var address) ? address : null;
         _login = new LaneLogin(node.Access, node.Time, source, isRequired: false);
         if (!client.IsNobody()) _login.Begin(hello);
@@ -279,8 +275,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private void Reject(in LaneItem item, RequestFailure failure)
     {
         if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
-        var isUnknownToClient = failure is Unauthorized or Forbidden && !_knowsAccessFailures;
-        SendResponse(item.Number, isUnknownToClient ? new BadRequest(failure.Message) : failure);
+        SendResponse(item.Number, failure);
     }
 
     /// <summary>True for requests that this lane counts as in flight until a coordinator responds or the router takes them over.</summary>
