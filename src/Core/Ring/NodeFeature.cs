@@ -54,4 +54,10 @@ public enum NodeFeature
 
     /// <summary>The ring contains users and an access mode, which every node must apply.</summary>
     AccessControl = 13,
+
+    /// <summary>
+    /// The node's settings admit only trusted peers to its Akka port. No ring lists this feature, but every member needs it while access
+    /// control is enforced.
+    /// </summary>
+    ProtectedAkkaPort = 16,
 }

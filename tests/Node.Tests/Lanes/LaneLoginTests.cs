@@ -26,6 +26,7 @@ public sealed class LaneLoginTests
             requests.Select(ProtocolCodec.KindOf).Order());
         foreach (var request in requests)
         {
+            Assert.True(AccessRules.Covers(request.GetType()));
             Assert.IsType<Unauthorized>(await anonymous.AskAsync(request));
             Assert.IsType<Unauthorized>(await mistaken.AskAsync(request));
         }

@@ -106,8 +106,7 @@ public sealed class NodeFeaturesTests : IDisposable
         await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
         await cluster[0].StopAsync();
 
-        var exposed = NodeSettings.FromHocon(cluster[0].Hocon);
-        exposed = exposed with { Security = exposed.Security with { IsAkkaPortProtected = false } };
+        var exposed = NodeSettings.FromHocon($"{cluster[0].Hocon}\nakkakv.remote.public-host = n1.invalid");
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => AkkaKvNode.StartAsync(exposed));
         Assert.Contains("akkakv.remote.firewalled", refusal.Message, StringComparison.Ordinal);
         await cluster[0].StartAndServeAsync();
