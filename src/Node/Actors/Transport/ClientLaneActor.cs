@@ -330,7 +330,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnResponses(ReadOnlySpan<WorkResponse> responses)
     {
-        var isFromCoordinator = !Sender.Equals(_router);
+        var isFromCoordinator = _path.Coordinators.Contains(Sender);
         foreach (var response in responses)
         {
             if (isFromCoordinator) OnCoordinated(response.Number);
