@@ -66,6 +66,7 @@ internal static class CliApplication
         ClusterCommand.Create(terminal),
         ImportCommand.Create(terminal),
         ExportCommand.Create(terminal),
+        BackupCommand.Create(terminal),
         NodeCommand.Create(terminal),
         DevCommand.Create(terminal),
         VerifyCommand.Create(terminal),

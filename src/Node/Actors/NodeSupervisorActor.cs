@@ -101,6 +101,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         administration.Changes = new RingChanges(changes);
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicaClient, settler, administration.Changes), "disks");
         administration.Explainer = new KeyExplainer(node.Self, replicaClient.AskAsync);
+        administration.Export = new RangeExport(new NodeExportSource(parts, path, streams, replicaClient));
+        administration.LastBackup = new LastBackup(node, replicaClient.AskAsync);
         var system = Context.System;
         administration.Reports = new MemberReports(
             node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));

@@ -162,6 +162,14 @@ internal sealed class Coordinator : IRegisterPort
         else Registers.Settle(key, then);
     }
 
+    /// <summary>Reads the chosen register of a strong key, under the given ring or a later one.</summary>
+    public void ReadRegister(ReadOnlyMemory<byte> key, long ringEpoch, Action<Register?, RequestFailure?> then)
+    {
+        if (Ring is null || Ring.Epoch < ringEpoch) then(null, new NotReady($"it has not applied ring epoch {ringEpoch} yet"));
+        else if (!Ring.Conflicts.IsStrong(key.Span)) then(null, new StaleRing(Ring.Epoch));
+        else Registers.ReadRegister(key, then);
+    }
+
     /// <summary>Handles a replica's response to the request with that number, or a local failure to deliver the request.</summary>
     public void OnResponse(ulong number, ReplicaReply reply)
     {

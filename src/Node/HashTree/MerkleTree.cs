@@ -71,6 +71,12 @@ internal sealed class MerkleTree(ImmutableArray<LeafTable> stores)
         hashes = hashes[..(1 << (2 * level))];
         hashes.Clear();
         foreach (var store in stores) store.AddTo(node * hashes.Length, hashes);
+        return Fold(hashes);
+    }
+
+    /// <summary>Computes a tree node's hash from its leaves, which are overwritten. Their number must be a power of four.</summary>
+    public static ulong Fold(Span<ulong> hashes)
+    {
         for (; hashes.Length > 1; hashes = hashes[..(hashes.Length / LeafShape.FanOut)])
         {
             for (var parent = 0; parent < hashes.Length / LeafShape.FanOut; parent++)

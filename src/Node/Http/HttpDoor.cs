@@ -40,6 +40,7 @@ public static class HttpDoor
         LanesEndpoint.Map(own);
         RepairEndpoints.Map(own);
         CompactionEndpoints.Map(own);
+        BackupEndpoints.Map(own);
         ConfigEndpoint.Map(own);
         ExplainEndpoint.Map(own);
         RingEndpoint.Map(own);

@@ -48,6 +48,26 @@ internal sealed class StreamServer(
         }
     }
 
+    /// <summary>Reads a stream for this node itself, with the same checks. Uses the disk on the enumerating thread.</summary>
+    /// <exception cref="RepairException">The request was rejected, or the rows cannot be read.</exception>
+    public IEnumerable<ReplicaRows> ReadLocally(RowStreamRequest request)
+    {
+        using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
+        while (true)
+        {
+            try
+            {
+                if (!frames.MoveNext()) yield break;
+            }
+            catch (Exception e) when (e is StorageException or IOException or InvalidDataException or ObjectDisposedException)
+            {
+                throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+            }
+
+            yield return check(request) is { } refusal ? throw new RepairException(refusal) : frames.Current;
+        }
+    }
+
     /// <summary>Serves requests until one fails, and returns its rejection.</summary>
     private async Task<ReplicaRefusal> ServeRequestsAsync(StreamChannel channel, LaneHello hello, CancellationToken cancellation)
     {

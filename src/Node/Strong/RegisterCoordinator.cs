@@ -147,6 +147,20 @@ internal sealed class RegisterCoordinator
         }, _ => Propose(call));
     }
 
+    /// <summary>Performs a linearizable read that returns the whole register, including its lease.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="then">Called with the register, or with the failure.</param>
+    public void ReadRegister(ReadOnlyMemory<byte> key, Action<Register?, RequestFailure?> then)
+    {
+        // Each round builds a response from its register, so the last one belongs to the round that succeeded.
+        Register? shown = null;
+        Start(new RegisterCall(new Get(key), reply => then(reply is RequestFailure ? null : shown, reply as RequestFailure), register =>
+        {
+            shown = register;
+            return default;
+        }));
+    }
+
     /// <summary>
     /// Checks whether a retried write to an ordinary key already took effect while the key was strong. Writes nothing. The replicas keep
     /// the register until the key's next ordinary write.

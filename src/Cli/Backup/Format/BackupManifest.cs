@@ -61,6 +61,9 @@ internal sealed record BackupManifest
 
     public DateTimeOffset? CompletedAt { get; init; }
 
+    /// <summary>When a checkpoint was written, according to the writer's clock; null for a completed backup.</summary>
+    public DateTimeOffset? CheckpointedAt { get; init; }
+
     /// <summary>The highest revision or fencing token of any strong key, including deleted and purged keys.</summary>
     [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
     public required ulong HighestRevision { get; init; }

@@ -14,6 +14,9 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
 
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
+    /// <summary>Serializes deletions, because the last one in a folder also removes the folder.</summary>
+    private readonly Lock _deletion = new();
+
     public string Location => path;
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellation) => Task.FromResult(Run(() =>
@@ -63,13 +66,16 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
     public Task DeleteAsync(string name, CancellationToken cancellation) => Task.Run(() => Run(() =>
     {
         var file = new FileInfo(PathOf(name));
-        if (!file.Exists) return false;
-        file.Delete();
         var folder = file.DirectoryName!;
-        LocalFileSystem.Instance.SyncDirectory(folder);
-        if (folder != _root && new DirectoryInfo(folder).LinkTarget is null && !Directory.EnumerateFileSystemEntries(folder).Any())
-            Directory.Delete(folder);
-        return true;
+        lock (_deletion)
+        {
+            if (!file.Exists) return false;
+            file.Delete();
+            LocalFileSystem.Instance.SyncDirectory(folder);
+            if (folder != _root && new DirectoryInfo(folder).LinkTarget is null && !Directory.EnumerateFileSystemEntries(folder).Any())
+                Directory.Delete(folder);
+            return true;
+        }
     }), cancellation);
 
     /// <summary>The operating system releases the lock when the process exits, so a killed backup can be resumed immediately.</summary>

@@ -16,6 +16,7 @@ namespace AkkaKv.Node;
 /// WorkResponse      a replica response       -> the operation that sent the request
 /// Batch             of either
 /// SettleRegister    from partition moves and strong key rebuilds
+/// ReadRegister      from backups
 /// RingChanged       applies to new requests, and to those whose owners have changed
 /// PeerLost          fails the requests in flight to that peer
 /// Sweep             checks deadlines and slow replicas, every 10 ms while there are requests
@@ -139,6 +140,9 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 break;
             case SettleRegister settle:
                 _coordinator.Settle(settle.Key, settle.RingEpoch, settle.Settled.SetResult);
+                break;
+            case ReadRegister read:
+                _coordinator.ReadRegister(read.Key, read.RingEpoch, read.Then);
                 break;
             case Sweep:
                 _sweeper.End();

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/status</c>: this node's view of the cluster's health.</summary>
 internal static class StatusEndpoint
 {
-    /// <summary>How long a request waits for a new space estimate before it uses the previous one.</summary>
+    /// <summary>How long a request waits for a new space estimate and the last backup before it uses cached values.</summary>
     private static readonly TimeSpan EstimateTimeout = TimeSpan.FromMilliseconds(200);
 
     /// <summary>How long a request without figures waits for the members' reports before its findings use the previous ones.</summary>
@@ -21,7 +21,8 @@ internal static class StatusEndpoint
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        await node.Space.RefreshAsync().WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var refresh = Task.WhenAll(node.Space.RefreshAsync(), node.Administration.LastBackup?.RefreshAsync() ?? Task.CompletedTask);
+        await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
         var reports = ImmutableDictionary<ReplicaId, JsonElement>.Empty;
         if (ring is not null && node.Administration.Reports is { } members)
@@ -72,6 +73,7 @@ internal static class StatusEndpoint
                 ? local.Space?.LiveKeys * document.Partitions.Length / owned
                 : null,
             Repair = local.Repair,
+            LastBackup = node.Administration.LastBackup?.Latest,
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,

@@ -63,6 +63,9 @@ internal sealed record ClusterStatus
 
     public AntiEntropyInfo? Repair { get; set; }
 
+    [Description("The latest successful backup. Absent if there has been none.")]
+    public LastBackupInfo? LastBackup { get; set; }
+
     [Description("How many more nodes in this data center can fail before a key becomes unavailable.")]
     public int? FailuresSurvivable { get; set; }
 

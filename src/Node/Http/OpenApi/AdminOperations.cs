@@ -5,6 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>Documents the routes for monitoring and administration.</summary>
 internal static class AdminOperations
 {
+    private const string Binary = "application/octet-stream";
+
+    private static readonly ApiParameter ClusterId = new("cluster", "The expected cluster ID. A node of another cluster responds with 409.");
     private static readonly ApiParameter MemberName = Required("node", "The member's name.");
     private static readonly ApiResult Rejected = ApiResult.Error(409, "The change is not possible, or no majority accepted it in time.");
 
@@ -62,6 +65,21 @@ internal static class AdminOperations
         Get<CompactionResponse>("/cluster/compact", "compaction", "Get the progress of the latest forced compaction"),
         Post<CompactionResponse>("/cluster/compact", "compact", "Purge tombstones and then compact, on all members")
             with { Details = "Returns immediately. If a run is in progress, no new one starts." },
+    ];
+
+    public static IEnumerable<ApiOperation> Backups =>
+    [
+        Post<BackupMetadataResponse>("/cluster/backup:metadata", "backupMetadata", "Get the ring and the time for a backup", ClusterId),
+        new("POST /cluster/backup:export", "exportRange", "Export the keys of a token range for a backup",
+            [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId],
+            new(200, "A header and the changed entries. The response may end before the last token.", new ApiContent(Binary)),
+            ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
+        {
+            Details = "The body lists the digests of the previous backup, and is empty for a full backup.",
+            Body = new ApiContent(Binary),
+        },
+        Post<LastBackupInfo>("/cluster/backup:record", "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
+            with { Body = ApiContent.Json<LastBackupInfo>() },
     ];
 
     public static IEnumerable<ApiOperation> RingChanges =>

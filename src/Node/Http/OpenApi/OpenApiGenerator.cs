@@ -24,6 +24,7 @@ internal static class OpenApiGenerator
         ("Monitoring", AdminOperations.Monitoring),
         ("Diagnostics", AdminOperations.Diagnostics),
         ("Repair", AdminOperations.Repairs),
+        ("Backup", AdminOperations.Backups),
         ("Ring changes", AdminOperations.RingChanges),
         ("Akka cluster", AdminOperations.AkkaCluster),
     ];

@@ -14,6 +14,7 @@ internal static class NodeGauges
         ShowRing(meter, parts);
         ShowHints(meter, parts);
         ShowRepair(meter, parts);
+        ShowBackup(meter, parts.Administration);
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
@@ -93,6 +94,16 @@ internal static class NodeGauges
     private static void ShowRepair(Meter meter, NodeParts parts) => meter.CreateObservableGauge(
         "akkakv.repair.oldest_exchange", () => parts.Administration.Repairs.OldestSeconds,
         "s", "Time since the least recently repaired partition completed an exchange");
+
+    private static void ShowBackup(Meter meter, Administration administration) => meter.CreateObservableGauge(
+        "akkakv.backup.age",
+        () =>
+        {
+            // A scrape does not wait for other nodes. It reads the cached value and starts the next read.
+            _ = administration.LastBackup?.RefreshAsync();
+            return administration.LastBackup?.Latest is { } latest ? [new(latest.AgeSeconds)] : Array.Empty<Measurement<long>>();
+        },
+        "s", "Time since the latest successful backup began; absent if there has been none");
 
     private static void ShowMemory(Meter meter, NodeDisk disk)
     {

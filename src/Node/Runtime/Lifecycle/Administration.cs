@@ -43,6 +43,12 @@ internal sealed class Administration(TimeProvider time)
     /// <summary>Reads a key from every replica.</summary>
     public KeyExplainer? Explainer { get; set; }
 
+    /// <summary>Exports token ranges for backups.</summary>
+    public RangeExport? Export { get; set; }
+
+    /// <summary>The latest successful backup.</summary>
+    public LastBackup? LastBackup { get; set; }
+
     /// <summary>Collects status reports from the members.</summary>
     public MemberReports? Reports { get; set; }
 

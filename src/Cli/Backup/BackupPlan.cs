@@ -1,0 +1,97 @@
+namespace AkkaKv.Cli;
+
+/// <summary>The starting point of a run: a new backup or an interrupted one, and the chain on which it builds.</summary>
+/// <param name="Checkpoint">The backup, with the segments that are already stored.</param>
+/// <param name="Parent">The previous backup; null for a full backup.</param>
+/// <param name="IsResumed">True if the backup began in an earlier run.</param>
+internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent, bool IsResumed)
+{
+    /// <summary>A backup that was interrupted longer ago is abandoned, so that a daily job does not finish yesterday's backup.</summary>
+    public static readonly TimeSpan ResumeWindow = TimeSpan.FromHours(6);
+
+    /// <summary>Chooses the plan. The caller must hold the target's lock.</summary>
+    /// <param name="repository">The target.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="isFull">True if the backup must not build on another one.</param>
+    /// <param name="now">The local time.</param>
+    /// <param name="warn">Receives a message if the previous backup is damaged.</param>
+    /// <param name="cancellation">Cancels the reads.</param>
+    public static async Task<BackupPlan> ChooseAsync(
+        BackupRepository repository, ClusterMetadata cluster, bool isFull, DateTimeOffset now, Action<string> warn,
+        CancellationToken cancellation)
+    {
+        var ids = await repository.ListIdsAsync(cancellation);
+        var checkpoint = await repository.ReadCheckpointAsync(cancellation) is { } found
+            && found.ClusterId == cluster.Ring.ClusterId
+            && found.DecodeRing().Generation == cluster.Ring.Generation
+            && now - found.CheckpointedAt <= ResumeWindow
+            && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
+                ? found
+                : null;
+        var parent = isFull || checkpoint is { ParentId: null } ? null : await FindParentAsync(repository, ids, cluster, warn, cancellation);
+        if (checkpoint is not null && checkpoint.ParentId == parent?.Manifest.Id)
+        {
+            var incomplete = await repository.FindIncompleteAsync(checkpoint, cancellation);
+            return new BackupPlan(checkpoint with { Segments = [.. checkpoint.Segments.Except(incomplete)] }, parent, IsResumed: true);
+        }
+
+        var backup = new BackupManifest
+        {
+            Id = BackupId.After(ids, cluster.Time),
+            ParentId = parent?.Manifest.Id,
+            ClusterId = cluster.Ring.ClusterId,
+            StartedAt = cluster.Time,
+            HighestRevision = cluster.MinimumFencingToken,
+            Ring = cluster.EncodedRing,
+            Segments = [],
+        };
+        return new BackupPlan(backup, parent, IsResumed: false);
+    }
+
+    /// <summary>The inclusive token ranges that remain, split at the boundaries of equal slices so that they can be read in parallel.</summary>
+    public IEnumerable<(ulong First, ulong Last)> Remaining(int slices)
+    {
+        var (end, next) = (UInt128.One << 64, UInt128.Zero);
+        var width = end / (uint)slices;
+        foreach (var (first, after) in Checkpoint.Segments.Select(done => ((UInt128)done.First, (UInt128)done.Last + 1)).Append((end, end)))
+        {
+            while (next < first)
+            {
+                var until = UInt128.Min(first, ((next / width) + 1) * width);
+                yield return ((ulong)next, (ulong)(until - 1));
+                next = until;
+            }
+
+            next = after;
+        }
+    }
+
+    /// <summary>Returns the cluster's latest backup, unless its chain is damaged, too long, or larger than a new full backup.</summary>
+    private static async Task<BackupChain?> FindParentAsync(
+        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, Action<string> warn, CancellationToken cancellation)
+    {
+        try
+        {
+            foreach (var id in ids.Reverse())
+            {
+                if ((await repository.ReadManifestAsync(id, cancellation))?.ClusterId != cluster.Ring.ClusterId) continue;
+                var chain = await repository.OpenAsync(id, cancellation);
+                if (chain.Manifests.Count == BackupChain.MaximumLength || chain.StoredBytes > 2 * chain.Manifests[^1].StoredBytes) return null;
+                foreach (var manifest in chain.Manifests)
+                {
+                    if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
+                        throw BackupRepository.Damaged(manifest.Id, "a file is missing or has the wrong size");
+                }
+
+                await chain.VerifyDigestsAsync(cancellation);
+                return chain;
+            }
+        }
+        catch (CliException e) when (e.Error == BackupRepository.DamagedError)
+        {
+            warn($"{e.Message} The new backup is therefore a full backup.");
+        }
+
+        return null;
+    }
+}

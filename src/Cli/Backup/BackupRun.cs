@@ -1,0 +1,93 @@
+namespace AkkaKv.Cli;
+
+/// <summary>Executes a <see cref="BackupPlan"/>: downloads the remaining ranges, checkpoints the progress and commits the manifest.</summary>
+/// <remarks>
+/// Files are durable before a checkpoint or manifest lists them, and are named after their content, so rewriting one is harmless. A backup
+/// exists only once its manifest does, so a run can be killed at any point.
+/// </remarks>
+/// <param name="source">The cluster.</param>
+/// <param name="repository">The target.</param>
+/// <param name="held">The target's lock.</param>
+/// <param name="plan">The backup.</param>
+/// <param name="time">The clock.</param>
+internal sealed class BackupRun(IBackupSource source, BackupRepository repository, IBackupLock held, BackupPlan plan, TimeProvider time)
+{
+    private const int ParallelDownloads = 4;
+
+    private static readonly TimeSpan FinalCheckpointTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly List<BackupSegment> _segments = [.. plan.Checkpoint.Segments];
+    private ulong _highestRevision = plan.Checkpoint.HighestRevision;
+    private long _checkpointedAt = time.GetTimestamp();
+    private bool _isCheckpointing;
+
+    public BackupProgress Progress { get; } = new();
+
+    /// <summary>Returns the committed manifest. After a failure, the next run resumes from the stored segments.</summary>
+    public async Task<BackupManifest> RunAsync(CancellationToken cancellation)
+    {
+        foreach (var segment in _segments) Progress.Add(segment.First, segment.Last, segment.Keys, segment.KeyBytes);
+        await CheckpointAsync(cancellation);
+        try
+        {
+            await Parallel.ForEachAsync(
+                plan.Remaining(ParallelDownloads),
+                new ParallelOptions { MaxDegreeOfParallelism = ParallelDownloads, CancellationToken = cancellation },
+                async (range, token) => await new RangeDownload(source, repository, plan, Progress, time)
+                    .RunAsync(range.First, range.Last, (segment, revision) => OnStoredAsync(segment, revision, token), token));
+            return await CommitAsync(cancellation);
+        }
+        catch
+        {
+            // If this fails too, the previous checkpoint remains valid.
+            using var timeout = new CancellationTokenSource(FinalCheckpointTimeout, time);
+            await CheckpointAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private async Task OnStoredAsync(BackupSegment segment, ulong revision, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            _segments.Add(segment);
+            _highestRevision = Math.Max(_highestRevision, revision);
+            // A checkpoint lists all segments, so large backups write them less often.
+            if (_isCheckpointing || time.GetElapsedTime(_checkpointedAt).TotalSeconds < 1 + (_segments.Count / 1000.0)) return;
+            _isCheckpointing = true;
+        }
+
+        await CheckpointAsync(cancellation);
+        lock (_gate) (_isCheckpointing, _checkpointedAt) = (false, time.GetTimestamp());
+    }
+
+    private async Task CheckpointAsync(CancellationToken cancellation)
+    {
+        held.EnsureHeld();
+        await repository.WriteCheckpointAsync(Current() with { CheckpointedAt = time.GetUtcNow() }, cancellation);
+    }
+
+    private async Task<BackupManifest> CommitAsync(CancellationToken cancellation)
+    {
+        // Store the newer ring. The first one may have come from a node that had not yet received the latest change.
+        var cluster = await source.DescribeAsync(plan.Checkpoint.ClusterId, cancellation);
+        var manifest = Current() with { CompletedAt = cluster.Time, CheckpointedAt = null };
+        if (cluster.Ring.Epoch > manifest.DecodeRing().Epoch) manifest = manifest with { Ring = cluster.EncodedRing };
+        if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
+        {
+            throw new CliException(
+                ExitCode.Failed, $"Files of the new backup have disappeared from {repository.Target.Location}.",
+                "Check that nothing else deletes them, and run the backup again to resume it.", "TargetFailed");
+        }
+
+        held.EnsureHeld();
+        await repository.WriteManifestAsync(manifest, cancellation);
+        return manifest;
+    }
+
+    private BackupManifest Current()
+    {
+        lock (_gate) return plan.Checkpoint with { Segments = [.. _segments.OrderBy(segment => segment.First)], HighestRevision = _highestRevision };
+    }
+}

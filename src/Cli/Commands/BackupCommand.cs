@@ -1,0 +1,41 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace AkkaKv.Cli;
+
+/// <summary><c>akkakv backup</c>, and what its subcommands share.</summary>
+internal static class BackupCommand
+{
+    public static Command Create(Terminal terminal) => new("backup", "Back up and restore a running cluster.")
+    {
+        BackupCreateCommand.Create(terminal),
+        BackupListCommand.Create(terminal),
+        BackupVerifyCommand.Create(terminal),
+    };
+
+    public static Argument<string> TargetArgument() => new("TARGET")
+    {
+        Description = "A directory, or s3://BUCKET/PREFIX with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL",
+    };
+
+    /// <summary>Writes a backup's properties into a JSON object.</summary>
+    public static void WriteProperties(Utf8JsonWriter writer, BackupSummary backup)
+    {
+        writer.WriteString("id", backup.Id);
+        if (backup.Problem is not null) writer.WriteString("problem", backup.Problem);
+        if (backup.ClusterId is not { } cluster) return;
+        writer.WriteString("clusterId", cluster);
+        if (backup.ParentId is not null) writer.WriteString("parentId", backup.ParentId);
+        writer.WriteString("startedAt", backup.StartedAt.UtcDateTime);
+        writer.WriteString("completedAt", backup.CompletedAt.UtcDateTime);
+        writer.WriteNumber("keys", backup.Keys);
+        writer.WriteNumber("bytes", backup.StoredBytes);
+    }
+
+    public static void WriteArray<T>(Utf8JsonWriter writer, string name, IEnumerable<T> items, Action<T> write)
+    {
+        writer.WriteStartArray(name);
+        foreach (var item in items) write(item);
+        writer.WriteEndArray();
+    }
+}

@@ -1,0 +1,100 @@
+using System.CommandLine;
+
+namespace AkkaKv.Cli;
+
+internal static class BackupCreateCommand
+{
+    private const string Description =
+        "Create a backup. It contains every write that was acknowledged before it began, or else it fails. If the target has an earlier "
+        + "backup of the cluster, only the changes are stored. An interrupted backup resumes when you run the command again.";
+
+    public static Command Create(Terminal terminal)
+    {
+        var location = BackupCommand.TargetArgument();
+        var keep = IntegerOption.Create("--keep", "Delete all but this many backups and those they build on [default: keep all]", 1, 100_000, 0);
+        keep.DefaultValueFactory = null;
+        var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
+        var command = new Command("create", Description) { location, keep, full };
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
+
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            using var target = BackupTarget.Open(parsed.GetRequiredValue(location), terminal.Environment, terminal.Time);
+            using var connection = client.Connect(parsed, terminal);
+            var (repository, source) = (new BackupRepository(target), new BackupClient(connection, client.TimeoutOf(parsed)));
+            var report = new Report(terminal, client.IsJson(parsed));
+
+            var cluster = await source.DescribeAsync(cluster: null, cancellation);
+            await using var held = await target.LockAsync(cancellation);
+            var plan = await BackupPlan.ChooseAsync(repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
+            report.Starting(plan);
+            var run = new BackupRun(source, repository, held, plan, terminal.Time);
+            var running = run.RunAsync(cancellation);
+            await BackupDisplay.FollowAsync(terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
+            var manifest = await running;
+
+            // The backup exists now, so later failures must not hide that.
+            IReadOnlyList<string> deleted = [];
+            var isRecorded = await report.TryAsync("the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
+            var isClean = await report.TryAsync("old files were not deleted", async () => deleted = await BackupCleanup.RunAsync(
+                repository, held, manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
+            report.Finished(manifest, plan.IsResumed, deleted, target.Location);
+            return (int)(isRecorded && isClean ? ExitCode.Success : ExitCode.Failed);
+        });
+        return command;
+    }
+
+    /// <summary>Prints notices as they occur or, with --json, as part of the result.</summary>
+    private sealed class Report(Terminal terminal, bool isJson)
+    {
+        private readonly List<string> _warnings = [];
+
+        public void Warn(string message)
+        {
+            if (isJson) _warnings.Add(message);
+            else terminal.Warn(message);
+        }
+
+        public void Starting(BackupPlan plan)
+        {
+            if (plan.IsResumed && !isJson)
+                terminal.Error.WriteLine($"Resuming backup {plan.Checkpoint.Id}, which began at {Units.Moment(plan.Checkpoint.StartedAt)}.");
+        }
+
+        public async Task<bool> TryAsync(string consequence, Func<Task> step)
+        {
+            try
+            {
+                await step();
+                return true;
+            }
+            catch (CliException e)
+            {
+                Warn($"The backup is complete, but {consequence}. {e.Message}");
+                return false;
+            }
+        }
+
+        public void Finished(BackupManifest manifest, bool isResumed, IReadOnlyList<string> deleted, string location)
+        {
+            if (isJson)
+            {
+                terminal.WriteJsonLine(writer =>
+                {
+                    writer.WriteStartObject();
+                    BackupCommand.WriteProperties(writer, BackupSummary.Of(manifest));
+                    writer.WriteBoolean("resumed", isResumed);
+                    BackupCommand.WriteArray(writer, "deleted", deleted, writer.WriteStringValue);
+                    BackupCommand.WriteArray(writer, "warnings", _warnings, writer.WriteStringValue);
+                    writer.WriteEndObject();
+                });
+                return;
+            }
+
+            terminal.WriteLine($"Created {(manifest.ParentId is null ? "full" : "incremental")} backup {manifest.Id} in {location}: "
+                + $"{manifest.Keys:N0} {(manifest.Keys == 1 ? "key" : "keys")}, {Units.Bytes(manifest.StoredBytes)} written.");
+            terminal.WriteLine($"It contains every write acknowledged before {Units.Moment(manifest.StartedAt)}.");
+            if (deleted.Count > 0) terminal.WriteLine($"Deleted {deleted.Count:N0} old {(deleted.Count == 1 ? "backup" : "backups")}.");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.CommandLine;
+using Spectre.Console;
+
+namespace AkkaKv.Cli;
+
+internal static class BackupListCommand
+{
+    public static Command Create(Terminal terminal)
+    {
+        var location = BackupCommand.TargetArgument();
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var command = new Command("list", "List the backups in a target. This needs no running cluster.") { location, json };
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            using var target = BackupTarget.Open(parsed.GetRequiredValue(location), terminal.Environment, terminal.Time);
+            var repository = new BackupRepository(target);
+            var backups = await BackupSummary.ListAsync(repository, cancellation);
+            var unfinished = (await repository.ReadCheckpointAsync(cancellation))?.Id;
+            if (backups.Any(backup => backup.Id == unfinished)) unfinished = null;
+            if (parsed.GetValue(json)) PrintJson(backups, unfinished, terminal);
+            else Print(backups, unfinished, target.Location, terminal);
+            return (int)ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static void Print(IReadOnlyList<BackupSummary> backups, string? unfinished, string location, Terminal terminal)
+    {
+        if (backups.Count == 0) terminal.WriteLine($"{location} contains no backups.");
+        else terminal.OutputConsole().Write(TableOf(backups));
+        if (unfinished is not null) terminal.WriteLine($"Backup {unfinished} is still running or was interrupted.");
+        foreach (var problem in backups.Select(backup => backup.Problem).OfType<string>()) terminal.Warn(problem);
+    }
+
+    private static Table TableOf(IReadOnlyList<BackupSummary> backups)
+    {
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("ID", "Type", "Cluster", "Duration", "Keys", "Size");
+        foreach (var column in table.Columns.Skip(3)) column.RightAligned();
+        foreach (var backup in backups)
+        {
+            var type = backup.Problem is not null ? "[red]damaged[/]" : backup.ParentId is null ? "full" : "incremental";
+            if (backup.ClusterId is not { } cluster) table.AddRow(backup.Id, type);
+            else
+            {
+                table.AddRow(
+                    backup.Id, type, cluster.ToString()[..8], Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds)),
+                    $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));
+            }
+        }
+
+        return table;
+    }
+
+    private static void PrintJson(IReadOnlyList<BackupSummary> backups, string? unfinished, Terminal terminal) => terminal.WriteJsonLine(writer =>
+    {
+        writer.WriteStartObject();
+        BackupCommand.WriteArray(writer, "backups", backups, backup =>
+        {
+            writer.WriteStartObject();
+            BackupCommand.WriteProperties(writer, backup);
+            writer.WriteEndObject();
+        });
+        if (unfinished is not null) writer.WriteString("unfinished", unfinished);
+        writer.WriteEndObject();
+    });
+}

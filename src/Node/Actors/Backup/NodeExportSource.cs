@@ -1,0 +1,67 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Asks a coordinator for the chosen register of a strong key.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="RingEpoch">The oldest ring under which it may be read.</param>
+/// <param name="Then">Called on the coordinator's thread with the register, or with the failure.</param>
+internal sealed record ReadRegister(ReadOnlyMemory<byte> Key, long RingEpoch, Action<Register?, RequestFailure?> Then)
+    : INoSerializationVerificationNeeded;
+
+/// <summary>Connects exports to this node's streams, lanes and coordinators. Thread-safe.</summary>
+internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeStreams streams, ReplicaClient replicaClient) : IExportSource
+{
+    /// <summary>Longer than a coordinator's own deadline. A stopped coordinator never responds.</summary>
+    private static readonly TimeSpan RegisterTimeout = TimeSpan.FromSeconds(20);
+
+    public ReplicaId Self => parts.Context.Self;
+
+    public Ring Ring => parts.Context.Ring!;
+
+    public LeafShape Shape => new(parts.Context.Settings.Repair.LeafBits);
+
+    public PurgeTable Purges => parts.Disk.Directory.Purges;
+
+    public bool IsReachable(ReplicaId replica) => parts.Peers.IsReachable(replica);
+
+    /// <summary>Like a partition move, an export yields to the clients of both the source and this node.</summary>
+    public async IAsyncEnumerable<ReplicaRows> ReadAsync(
+        ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var frames = source == Self ? streams.Server.ReadLocally(request).ToAsyncEnumerable() : streams.ReadAsync(source, request, cancellation);
+        await foreach (var frame in frames.ConfigureAwait(false))
+        {
+            yield return frame;
+            await ThrottleAsync(frame, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation)
+    {
+        var reply = await replicaClient.AskAsync(replica, request, ringEpoch, cancellation).ConfigureAwait(false);
+        if (reply is ReplicaRows page) await ThrottleAsync(page, cancellation).ConfigureAwait(false);
+        return reply;
+    }
+
+    public async Task<Register> ReadRegisterAsync(ReadOnlyMemory<byte> key, long ringEpoch, CancellationToken cancellation)
+    {
+        var read = new TaskCompletionSource<(Register? Register, RequestFailure? Failure)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var request = new ReadRegister(key, ringEpoch, (register, failure) => read.SetResult((register, failure)));
+        path.CoordinatorOf(Token.Of(key.Span)).Tell(request, ActorRefs.NoSender);
+        try
+        {
+            var (register, failure) = await read.Task.WaitAsync(RegisterTimeout, parts.Context.Time, cancellation).ConfigureAwait(false);
+            return register ?? throw new ExportException($"A strong key cannot be read. {failure!.Message}");
+        }
+        catch (TimeoutException)
+        {
+            throw new ExportException("A strong key cannot be read, because the request timed out.");
+        }
+    }
+
+    private ValueTask ThrottleAsync(ReplicaRows rows, CancellationToken cancellation) =>
+        streams.Throttle is { } throttle && !rows.Rows.IsEmpty ? throttle.SpendAsync(StreamCodec.BytesOf(rows), cancellation) : default;
+}

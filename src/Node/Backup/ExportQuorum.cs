@@ -1,0 +1,47 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Decides whether the readable nodes hold every acknowledged write of a partition. Pure.</summary>
+/// <remarks>
+/// A write is acknowledged by W distinct nodes of one data center. With a sloppy quorum these can be any members, not only owners, and each
+/// fallback node later passes its copy to a different owner. A copy is therefore readable if fewer than W members of that data center are
+/// not. Strong keys are never held by fallback nodes, and need a majority of the owners instead.
+/// </remarks>
+internal static class ExportQuorum
+{
+    /// <summary>Explains why acknowledged writes could be missing; null if none can be.</summary>
+    /// <param name="ring">The ring.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="unreadable">The members that were not read, each with the reason.</param>
+    public static string? WhyIncomplete(Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable)
+    {
+        var entry = ring.PartitionAt(partition);
+        foreach (var dataCenter in ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)).GroupBy(ring.DataCenterOf))
+        {
+            var owners = Math.Min(OwnersIn(entry.Owners, dataCenter.Key), OwnersIn(entry.Target, dataCenter.Key));
+            // A data center that is being added or removed has no quorum of its own.
+            if (owners == 0) continue;
+            var copies = ring.Quorums.Of(ring.Document.WriteQuorum, owners);
+            if (dataCenter.Count() >= copies)
+            {
+                return $"Writes are acknowledged by {copies} {(copies == 1 ? "node" : "nodes")}, so some may exist only on nodes that "
+                    + $"cannot be read: {Describe(dataCenter)}.";
+            }
+        }
+
+        if (ring.MembersAt(entry.Readers).All(owner => unreadable.ContainsKey(owner.ReplicaId)))
+            return $"No owner of partition {partition} can be read: {Describe(ring.MembersAt(entry.Readers))}.";
+        return ring.Document.Features.Contains(NodeFeature.StrongKeys)
+            && ring.MajorityOf(partition).Unreachable(owner => !unreadable.ContainsKey(owner)) is not null
+            ? $"The strong keys of partition {partition} need a majority of its owners, but these nodes cannot be read: "
+                + $"{Describe(ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)))}."
+            : null;
+
+        int OwnersIn(IEnumerable<int> members, string dataCenter) =>
+            members.Count(index => ring.DataCenterOf(ring.Document.Members[index]) == dataCenter);
+
+        string Describe(IEnumerable<RingMember> members) =>
+            string.Join(", ", members.Select(member => $"{member.Name} ({unreadable[member.ReplicaId]})"));
+    }
+}

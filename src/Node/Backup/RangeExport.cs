@@ -1,0 +1,72 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Exports token ranges for backups: reads the members' copies, merges them, and encodes what has changed. It keeps no state between ranges,
+/// so any node can export the next one. Thread-safe.
+/// </summary>
+/// <param name="source">The cluster.</param>
+/// <param name="limitBytes">A range ends early once this much has been read from one replica.</param>
+internal sealed class RangeExport(IExportSource source, int limitBytes = ExportedRange.LimitBytes)
+{
+    private const int Attempts = 3;
+    private const int ParallelRegisterReads = 64;
+
+    /// <summary>Exports a range, or a nonempty part at its start.</summary>
+    /// <param name="range">The tokens.</param>
+    /// <param name="known">The digests of the caller's previous backup in that range.</param>
+    /// <param name="send">Receives the encoded response, which is valid until the returned task completes.</param>
+    /// <param name="cancellation">Cancels the export.</param>
+    /// <exception cref="ExportException">The result could lack an acknowledged write, or contain a deleted one.</exception>
+    public async Task RunAsync(TokenRange range, EntryDigest[] known, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            using var buffers = new ExportBuffers();
+            try
+            {
+                await send(await ExportAsync(range, known, buffers, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+                return;
+            }
+            catch (ExportException e) when (e.IsRace && attempt < Attempts)
+            {
+                // Read the range again under the new ring or purge number.
+            }
+            catch (InvalidDataException e)
+            {
+                throw new ExportException($"A replica returned a corrupt record: {e.Message}");
+            }
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ExportAsync(
+        TokenRange range, EntryDigest[] known, ExportBuffers buffers, CancellationToken cancellation)
+    {
+        var read = new RangeRead(source, range, buffers, limitBytes);
+        var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
+        var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
+        foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
+        {
+            var chosen = await Task.WhenAll(batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation))).ConfigureAwait(false);
+            for (var i = 0; i < batch.Length; i++) rows[batch[i]] = chosen[i];
+        }
+
+        var header = new ExportedRange
+        {
+            Last = read.Range.Last.Value,
+            HighestRevision = Math.Max(read.FloorRevision, (ulong)read.Ring.Document.RevisionFloor),
+            BytesRead = copies.Max(copy => copy.Bytes),
+        };
+        return ExportEncoder.Encode(header, rows, known, buffers);
+    }
+
+    private async Task<ReplicaRow> ReadChosenAsync(ReplicaRow row, Ring ring, CancellationToken cancellation)
+    {
+        // The coordinator may keep the key after the pooled buffer has been returned.
+        var register = await source.ReadRegisterAsync(RowKey.KeyOf(row.RowKey).ToArray(), ring.Epoch, cancellation).ConfigureAwait(false);
+        // A read does not report a ballot. Any whose round bounds the revision makes a valid record.
+        var ballot = new Ballot((register.Revision / RegisterInheritance.RevisionsPerRound) + 1, Proposer: 1);
+        return row with { Record = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, register)) };
+    }
+}

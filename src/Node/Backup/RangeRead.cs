@@ -1,0 +1,234 @@
+using System.Collections.Concurrent;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Reads every member's rows of a token range, so that together they contain every write that was acknowledged before the read began. Each
+/// instance runs once. See docs/design/backup.md.
+/// </summary>
+/// <remarks>
+/// <para>The steps must run in this order:</para>
+/// <list type="number">
+/// <item>Scan the members that do not serve the partition's reads: fallback nodes, and the other owners of a move. Each deletes its copy of
+/// a row only after an owner has stored it, so a row that is being handed off is seen in this step or in the next.</item>
+/// <item>Stream the rows of one owner. From the others, read only the parts in which their Merkle trees differ from these rows.</item>
+/// <item>Check that no owner has lost or given up the range, and that no purge could have removed a tombstone between two reads. Otherwise
+/// an old value from the first read would have nothing to supersede it.</item>
+/// </list>
+/// <para>Memory is bounded because the range shrinks whenever a copy reaches its size limit.</para>
+/// </remarks>
+internal sealed class RangeRead
+{
+    private const int PageRows = 1024;
+
+    private readonly IExportSource _source;
+    private readonly ExportBuffers _buffers;
+    private readonly int _limitBytes;
+    private readonly RepairRange _leaves;
+    private readonly ConcurrentDictionary<ReplicaId, string> _unreadable = new();
+    private ulong _floorRevision;
+
+    /// <param name="source">The cluster.</param>
+    /// <param name="requested">The tokens to read. The read ends with the partition that contains the first one.</param>
+    /// <param name="buffers">Holds the rows.</param>
+    /// <param name="limitBytes">The size limit for one owner's rows, and for those of all other members together.</param>
+    public RangeRead(IExportSource source, TokenRange requested, ExportBuffers buffers, int limitBytes)
+    {
+        (_source, _buffers, _limitBytes, Ring) = (source, buffers, limitBytes, source.Ring);
+        Partition = Ring.PartitionOf(requested.First);
+        Range = requested with { Last = new Token(Math.Min(requested.Last.Value, Ring.RangeOf(Partition).Last.Value)) };
+        var leaves = source.Shape.RangeOf(Partition, Ring.Document.Partitions.Length);
+        _leaves = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)source.Shape.LeafBits);
+    }
+
+    public Ring Ring { get; }
+
+    public int Partition { get; }
+
+    /// <summary>The tokens for which all copies are complete. A copy may also contain later rows.</summary>
+    public TokenRange Range { get; private set; }
+
+    /// <summary>The highest revision of the partition's purged strong keys.</summary>
+    public ulong FloorRevision => _floorRevision;
+
+    /// <summary>Returns the copy of every member that could be read.</summary>
+    /// <exception cref="ExportException">The copies could lack an acknowledged write.</exception>
+    public async Task<IReadOnlyList<ReplicaCopy>> RunAsync(CancellationToken cancellation)
+    {
+        var purge = _source.Purges.Of(Ring.RangeOf(Partition));
+        var entry = Ring.PartitionAt(Partition);
+        foreach (var lost in Ring.MembersAt([.. entry.Holders]).Where(holder => !holder.IsPresent))
+            _unreadable[lost.ReplicaId] = "declared lost";
+        foreach (var down in Ring.Members.Where(member => !_source.IsReachable(member.ReplicaId)))
+            _unreadable[down.ReplicaId] = "unreachable";
+        RequireQuorum();
+
+        var owners = Ring.MembersAt(entry.Readers).Select(owner => owner.ReplicaId).ToList();
+        var others = Ring.Members.Select(member => member.ReplicaId).Except(owners).ToList();
+        var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation)).ConfigureAwait(false);
+        await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
+        var owned = await ReadOwnersAsync(owners, cancellation).ConfigureAwait(false);
+
+        await ReadEachAsync(owners, owner => CheckStillOwnerAsync(owner, cancellation)).ConfigureAwait(false);
+        if (purge.IsOpen) await RequireStillHeldAsync(strays, cancellation).ConfigureAwait(false);
+        RequireUnchanged(purge.Number);
+        return [.. owned, .. strays];
+    }
+
+    private async Task<List<ReplicaCopy>> ReadOwnersAsync(List<ReplicaId> owners, CancellationToken cancellation)
+    {
+        // Prefer the local disk, and otherwise spread the partitions over their owners.
+        var remaining = new Queue<ReplicaId>(
+            owners.Select((_, at) => owners[(at + Partition) % owners.Count]).OrderBy(owner => owner != _source.Self));
+        List<ReplicaCopy> primary = [];
+        while (primary.Count == 0)
+        {
+            // If no owner remains, ReadEachAsync throws.
+            primary = await ReadEachAsync([remaining.Dequeue()], async owner =>
+            {
+                var copy = new ReplicaCopy(owner, Range.Last, _limitBytes);
+                await StreamAsync(copy, Range, cancellation).ConfigureAwait(false);
+                return copy;
+            }).ConfigureAwait(false);
+        }
+
+        if (remaining.All(_unreadable.ContainsKey)) return primary;
+        var rows = primary[0].Rows;
+        var hashes = new RangeHashes(_source.Shape, Range, rows);
+        return [.. primary, .. await ReadEachAsync(remaining, owner => CompareAsync(owner, rows, hashes, cancellation)).ConfigureAwait(false)];
+    }
+
+    /// <summary>Builds an owner's copy from the first owner's rows where their hashes match, and from a stream elsewhere.</summary>
+    private async Task<ReplicaCopy?> CompareAsync(ReplicaId owner, List<ReplicaRow> same, RangeHashes hashes, CancellationToken cancellation)
+    {
+        var reply = hashes.QueryFor(_leaves) is { } query
+            ? await _source.AskAsync(owner, query, Ring.Epoch, cancellation).ConfigureAwait(false)
+            : null;
+        var (copy, next) = (new ReplicaCopy(owner, Range.Last, _limitBytes), 0);
+        foreach (var difference in hashes.Differences(reply))
+        {
+            for (; next < same.Count && RowKey.TokenOf(same[next].RowKey.Span) <= difference.Last; next++)
+            {
+                if (RowKey.TokenOf(same[next].RowKey.Span) < difference.First) copy.Add(same[next]);
+            }
+
+            if (!copy.IsFull) await StreamAsync(copy, difference, cancellation).ConfigureAwait(false);
+        }
+
+        for (; next < same.Count; next++) copy.Add(same[next]);
+        return copy;
+    }
+
+    private async Task StreamAsync(ReplicaCopy copy, TokenRange range, CancellationToken cancellation)
+    {
+        // A fenced stream would silently skip oversized records, so the fence is checked separately.
+        var request = new RowStreamRequest(_leaves) { From = RowKey.First(range.First), Until = RowKey.EndOf(range.Last) };
+        await foreach (var frame in _source.ReadAsync(copy.Source, request, cancellation).ConfigureAwait(false))
+        {
+            foreach (var row in _buffers.Copy(frame)) copy.Add(row);
+            if (copy.IsFull) return;
+        }
+    }
+
+    /// <summary>Reads page by page, because only owners serve streams. Nearly always, the first page is empty.</summary>
+    private async Task<ReplicaCopy?> ScanAsync(ReplicaId member, int limitBytes, CancellationToken cancellation)
+    {
+        var copy = new ReplicaCopy(member, Range.Last, Math.Max(1, limitBytes));
+        var scan = new ReplicaScan(RowKey.First(Range.First), RowKey.EndOf(Range.Last), PageRows, RecordQuery.MaximumLimitBytes);
+        while (true)
+        {
+            var page = await PageAsync(member, scan, cancellation).ConfigureAwait(false);
+            foreach (var row in _buffers.Copy(page).Where(row => RowKey.IsRecord(row.RowKey.Span))) copy.Add(row);
+            if (page.IsEnd || copy.IsFull) return copy;
+            scan = scan with { From = RowKey.After(page.Rows[^1].RowKey.Span) };
+        }
+    }
+
+    /// <summary>Fails unless the owner has a verified disk, knows of the partition's last change, and has lost none of its rows.</summary>
+    private async Task<ReplicaCopy?> CheckIntactAsync(ReplicaId owner, CancellationToken cancellation)
+    {
+        var request = new RowStreamRequest(_leaves) { Filter = RowFilter.None, FenceEpoch = Ring.PartitionAt(Partition).ChangedInEpoch };
+        await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
+        {
+            lock (_unreadable) _floorRevision = Math.Max(_floorRevision, frame.Floor.Revision);
+        }
+
+        return null;
+    }
+
+    /// <summary>A scan is rejected if rows of the range have been lost, or if the owner has a ring in which the partition has moved.</summary>
+    private async Task<ReplicaCopy?> CheckStillOwnerAsync(ReplicaId owner, CancellationToken cancellation)
+    {
+        var scan = new ReplicaScan(RowKey.First(Range.First), RowKey.EndOf(Range.Last), LimitRows: 1, LimitBytes: 1) { OmitsValues = true };
+        await PageAsync(owner, scan, cancellation).ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>
+    /// A purge that was already open may have waited for these stray copies to be handed off, and then removed the tombstones that supersede
+    /// them. It cannot have done so while they still exist.
+    /// </summary>
+    private async Task RequireStillHeldAsync(List<ReplicaCopy> strays, CancellationToken cancellation)
+    {
+        foreach (var before in strays.Where(copy => copy.Rows.Count > 0))
+        {
+            var now = await ReadEachAsync([before.Source], member => ScanAsync(member, (int)before.Bytes, cancellation)).ConfigureAwait(false);
+            var held = now.SelectMany(copy => copy.Rows).Select(row => row.RowKey.ToArray()).ToHashSet(RowKeyComparer.Instance);
+            if (before.Rows.Any(row => RowKey.TokenOf(row.RowKey.Span) <= Range.Last && !held.Contains(row.RowKey.ToArray()))) throw Purged();
+        }
+    }
+
+    private void RequireUnchanged(ulong purgeNumber)
+    {
+        var now = _source.Ring;
+        if (now.Epoch != Ring.Epoch
+            && (RingFence.ChangedIn(now, Range) > Ring.Epoch
+                || !now.Members.Select(member => member.ReplicaId).SequenceEqual(Ring.Members.Select(member => member.ReplicaId))
+                || !now.Document.ConflictRules.Select(ValueOf).SequenceEqual(Ring.Document.ConflictRules.Select(ValueOf))))
+        {
+            throw RingChanged();
+        }
+
+        // Every member, including this one, raises its purge number before any tombstone is removed.
+        if (_source.Purges.Of(Ring.RangeOf(Partition)).Number != purgeNumber) throw Purged();
+
+        static (string, ConflictPolicy) ValueOf(ConflictRule rule) => (Convert.ToHexString(rule.Prefix.AsSpan()), rule.Policy);
+    }
+
+    private async Task<ReplicaRows> PageAsync(ReplicaId member, ReplicaScan scan, CancellationToken cancellation)
+    {
+        var reply = await _source.AskAsync(member, scan, Ring.Epoch, cancellation).ConfigureAwait(false);
+        return reply is ReplicaRefusal { Reason: RefusalReason.StaleRing } ? throw RingChanged() : PartitionExchange.Expect<ReplicaRows>(reply);
+    }
+
+    /// <summary>Runs a step on those members that are still readable, and then shrinks the range to what all of their copies cover.</summary>
+    private async Task<List<ReplicaCopy>> ReadEachAsync(IEnumerable<ReplicaId> members, Func<ReplicaId, Task<ReplicaCopy?>> read)
+    {
+        var results = await Task.WhenAll(members.Where(member => !_unreadable.ContainsKey(member)).Select(async member =>
+        {
+            try
+            {
+                return await read(member).ConfigureAwait(false);
+            }
+            catch (RepairException e)
+            {
+                _unreadable[member] = e.Refusal.Detail.TrimEnd('.');
+                return null;
+            }
+        })).ConfigureAwait(false);
+        RequireQuorum();
+        var copies = results.OfType<ReplicaCopy>().ToList();
+        foreach (var copy in copies.Where(copy => copy.Last < Range.Last)) Range = Range with { Last = copy.Last };
+        return copies;
+    }
+
+    private void RequireQuorum()
+    {
+        if (!_unreadable.IsEmpty && ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable) is { } why) throw new ExportException(why);
+    }
+
+    private ExportException RingChanged() => new($"The ring changed while partition {Partition} was being read.", isRace: true);
+
+    private ExportException Purged() => new($"Partition {Partition} was purged while it was being read.", isRace: true);
+}

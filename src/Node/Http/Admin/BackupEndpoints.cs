@@ -1,0 +1,135 @@
+using System.Globalization;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The routes behind <c>akkakv backup create</c>. None is a GET, because the viewer token must not read keys or hashes.</summary>
+internal static class BackupEndpoints
+{
+    /// <summary>Enough for two concurrent backups. This bounds the memory that exports use.</summary>
+    private const int ExportLimit = 8;
+
+    private const int RecordLimitBytes = 1024;
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var slots = new SemaphoreSlim(ExportLimit);
+        routes.MapPost("/cluster/backup:metadata", http => HandleAsync(http, DescribeAsync));
+        routes.MapPost("/cluster/backup:export", http => HandleAsync(http, (_, node, ring) => ExportAsync(http, node, ring, slots)));
+        routes.MapPost("/cluster/backup:record", http => HandleAsync(http, RecordAsync));
+    }
+
+    private static Task HandleAsync(HttpContext http, Func<HttpContext, NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, () =>
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        if (node is not { Context.Ring: { } ring, Administration: { Export: not null, LastBackup: not null } }
+            || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
+        {
+            return HttpDoor.NotReadyAsync(http, node);
+        }
+
+        // A client that fails over between servers must not mix the keys of two clusters.
+        return http.Request.Query["cluster"].ToString() is { Length: > 0 } id && !(Guid.TryParse(id, out var guid) && guid == ring.Document.ClusterId)
+            ? HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(
+                "WrongCluster", $"The backup is of another cluster than {node.Context.Settings.Name}. Use the servers of one cluster only."))
+            : handle(http, node, ring);
+    });
+
+    private static Task DescribeAsync(HttpContext http, NodeParts node, Ring ring) => HttpDoor.OkAsync(http, new BackupMetadataResponse
+    {
+        Time = node.Context.Time.GetUtcNow(),
+        Ring = Convert.ToBase64String(RingCodec.Encode(ring.Document with { ContextKey = [.. new byte[ring.Document.ContextKey.Length]] })),
+        MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
+    });
+
+    private static async Task ExportAsync(HttpContext http, NodeParts node, Ring ring, SemaphoreSlim slots)
+    {
+        var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
+        if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
+        if (!await slots.WaitAsync(TimeSpan.Zero).ConfigureAwait(false)) throw new BadHttpInput(new Overloaded(TimeSpan.FromSeconds(1)));
+        try
+        {
+            var known = await ReadKnownAsync(http, range).ConfigureAwait(false);
+            await node.Administration.Export!.RunAsync(range, known, body =>
+            {
+                CacheHeaders.Add(http);
+                http.Response.ContentType = "application/octet-stream";
+                return ResponseBody.SendAsync(http, body);
+            }, http.RequestAborted).ConfigureAwait(false);
+        }
+        catch (ExportException e)
+        {
+            http.Response.Headers.RetryAfter = "1";
+            await HttpDoor.JsonAsync(http, StatusCodes.Status503ServiceUnavailable, ApiJson.Error("BackupIncomplete", e.Message))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            slots.Release();
+        }
+    }
+
+    /// <summary>Bypasses admission control, which would mistake a throttled export for an overloaded node.</summary>
+    private static async Task<EntryDigest[]> ReadKnownAsync(HttpContext http, TokenRange range)
+    {
+        const int LimitBytes = ExportedRange.MaximumKnownDigests * EntryDigest.Bytes;
+        if (UnsupportedContentEncoding.Of(http.Request) is { } encoded) throw new BadHttpInput(encoded);
+        using var buffers = new ExportBuffers();
+        var body = buffers.Take((int)Math.Min(http.Request.ContentLength ?? LimitBytes, LimitBytes) + 1);
+        var length = await http.Request.Body.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, http.RequestAborted)
+            .ConfigureAwait(false);
+        if (length > LimitBytes) throw new BadHttpInput($"The body has more than {ExportedRange.MaximumKnownDigests} digests.");
+        try
+        {
+            var known = EntryDigest.ReadAll(body.Span[..length]);
+            return known.All(digest => range.Contains(new Token(digest.Token)))
+                ? known
+                : throw new BadHttpInput("The body has a digest outside the requested range.");
+        }
+        catch (InvalidDataException e)
+        {
+            throw new BadHttpInput($"The body is invalid: {e.Message}.");
+        }
+    }
+
+    private static async Task RecordAsync(HttpContext http, NodeParts node, Ring ring)
+    {
+        var body = await RequestBody.ReadAsync(http.Request, RecordLimitBytes, (_, limit) => new BadRequest($"The body exceeds {limit} bytes."))
+            .ConfigureAwait(false);
+        var backup = ReadBackup(body, node.Context.Time.GetUtcNow());
+        // Under a keep-concurrent rule, a put without the current context would add a sibling each time.
+        var reply = await HttpDoor.AskAsync(http, new Get(LastBackup.Key) { IsFromNode = true }, null).ConfigureAwait(false);
+        if (reply is not RequestFailure)
+        {
+            var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = (reply as Found)?.Context ?? default };
+            reply = await HttpDoor.AskAsync(http, put, null).ConfigureAwait(false);
+        }
+
+        if (reply is RequestFailure failure) throw new BadHttpInput(failure);
+        node.Administration.LastBackup!.Note(backup);
+        await HttpDoor.OkAsync(http, node.Administration.LastBackup.Latest!).ConfigureAwait(false);
+    }
+
+    private static LastBackupInfo ReadBackup(byte[] body, DateTimeOffset now)
+    {
+        try
+        {
+            var backup = ApiJson.Deserialize<LastBackupInfo>(body);
+            if (backup is not { Id.Length: > 0 and <= 64, Keys: >= 0, Bytes: >= 0 } || !backup.Id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+                throw new BadHttpInput("'id' must be 1 to 64 letters, digits and hyphens, and 'keys' and 'bytes' must not be negative.");
+            // A time in the future would silence the alert.
+            return backup.StartedAt > DateTimeOffset.UnixEpoch && backup.StartedAt <= now.AddMinutes(1)
+                ? backup with { AgeSeconds = 0 }
+                : throw new BadHttpInput("'startedAt' must be a time in the past.");
+        }
+        catch (FormatException e)
+        {
+            throw new BadHttpInput($"The body is invalid: {e.Message}");
+        }
+    }
+
+    private static Token TokenOf(HttpContext http, string name) =>
+        ulong.TryParse(http.Request.Query[name].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var token)
+            ? new Token(token)
+            : throw new BadHttpInput($"'{name}' must be a token: an unsigned 64-bit integer in decimal.");
+}

@@ -1,0 +1,41 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+
+namespace AkkaKv.Node;
+
+[Description("What a backup stores in addition to the keys.")]
+internal sealed record BackupMetadataResponse
+{
+    [Description("The responding node's clock.")]
+    [JsonConverter(typeof(UtcMillisecondsConverter))]
+    public DateTimeOffset Time { get; set; }
+
+    [Description("The encoded ring in base64, with the prefix rules and the users' password hashes. Its context key is zeroed.")]
+    public string Ring { get; set; } = "";
+
+    [Description("The responding node's akkakv.locks.minimum-token, in decimal.")]
+    public string MinimumFencingToken { get; set; } = "0";
+}
+
+[Description("A successful backup.")]
+internal sealed record LastBackupInfo
+{
+    public string Id { get; set; } = "";
+
+    [Description("The backup contains every write that was acknowledged before this time.")]
+    [JsonConverter(typeof(UtcMillisecondsConverter))]
+    public DateTimeOffset StartedAt { get; set; }
+
+    [JsonConverter(typeof(UtcMillisecondsConverter))]
+    public DateTimeOffset CompletedAt { get; set; }
+
+    [Description("The time since startedAt, according to the responding node's clock. Ignored in requests.")]
+    public long AgeSeconds { get; set; }
+
+    public long Keys { get; set; }
+
+    [Description("The size of the files that this backup added to its target.")]
+    public long Bytes { get; set; }
+
+    public bool IsIncremental { get; set; }
+}
