@@ -27,6 +27,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
 
         await CheckKeysAsync();
         await CheckStrongKeysAsync();
+        await CheckBackupAsync();
         await CheckRepairAsync();
         await CheckPlansAsync();
         await CheckDegradedClusterAsync();
@@ -83,6 +84,17 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         var lease = await CheckAsync(200, "POST /kv:acquire?key=strong/lock&ttl=60&wait=1");
         await CheckAsync(423, "POST /kv:acquire?key=strong/lock&ttl=60");
         await CheckAsync(204, $"POST /kv:release?key=strong/lock&holder={lease.Json.GetProperty("holder")}");
+    }
+
+    private async Task CheckBackupAsync()
+    {
+        await CheckAsync(200, "POST /cluster/backup:metadata");
+        await CheckAsync(409, $"POST /cluster/backup:metadata?cluster={Guid.Empty}");
+        await CheckAsync(200, "POST /cluster/backup:export?first=0&last=1");
+        await CheckAsync(200, "POST /cluster/backup:record", """
+            {"id":"1","startedAt":"2020-01-02T03:04:05.000Z","completedAt":"2020-01-02T03:04:06.000Z","ageSeconds":0,"keys":1,"bytes":2,
+             "isIncremental":false}
+            """);
     }
 
     private async Task CheckRepairAsync()
