@@ -47,6 +47,8 @@ internal sealed class Caller
 
     public ReadOnlySpan<AccessGrant> Grants => _grants;
 
+    public bool HasAnyAdminGrant => _grants?.Any(grant => grant.Right == AccessRight.Admin) == true;
+
     /// <summary>True if a grant allows the right to a key, and therefore to all keys that begin with it.</summary>
     public bool Has(AccessRight right, ReadOnlySpan<byte> key)
     {

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using AkkaKv.Protocol;
 
@@ -19,7 +20,7 @@ public static class HttpDoor
     /// </summary>
     public static IEndpointRouteBuilder MapAkkaKv(this IEndpointRouteBuilder routes)
     {
-        var own = HeadRoutes.Before(AdminGate.Before(PageGate.Before(routes)));
+        var own = HeadRoutes.Before(AccessGate.Before(PageGate.Before(routes)));
         foreach (var pattern in new[] { "/kv", "/kv/{**key}" })
         {
             own.MapPut(pattern, HandleKeyAsync);
@@ -46,6 +47,8 @@ public static class HttpDoor
         RingEndpoint.Map(own);
         AkkaEndpoints.Map(own);
         ChangeEndpoints.Map(own);
+        UserEndpoints.Map(own);
+        IdentityEndpoint.Map(own);
         ConsoleEndpoint.Map(own);
         FaultInjectionEndpoints.Map(own);
         OpenApiEndpoint.Map(own);
@@ -114,12 +117,24 @@ public static class HttpDoor
         }
     }
 
-    /// <summary>Sends a request to the node's router, and returns the reply.</summary>
+    /// <summary>Sends a request to the node's router if the caller has the right to, and returns the reply.</summary>
     internal static Task<ClientReply> AskAsync(HttpContext http, IProtocolMessage request, TimeSpan? timeout)
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        return node.Traffic.Router.AskAsync(request, timeout ?? node.Context.Settings.RequestTimeout, resumeOn: EventLoop.Current);
+        var limit = timeout ?? node.Context.Settings.RequestTimeout;
+        if (!node.Context.Access.IsOff)
+        {
+            if (node.Context.Access.Policy is null) return Task.FromResult<ClientReply>(WaitingForRing(node));
+            var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
+            if (request is MultiRequest multi) return AskEachAsync(node, caller, source, multi, limit);
+            if (node.Context.Access.Check(caller, request, source) is { } denial) return Task.FromResult<ClientReply>(denial);
+        }
+
+        return node.Traffic.Router.AskAsync(request, limit, resumeOn: EventLoop.Current);
     }
+
+    private static Task<ClientReply> AskEachAsync(NodeParts node, Caller caller, IPAddress? source, MultiRequest multi, TimeSpan timeout) =>
+        node.Context.Access.SendAsync(caller, multi, source, allowed => node.Traffic.Router.AskAsync(allowed, timeout));
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>
     internal static void Describe(
@@ -134,6 +149,9 @@ public static class HttpDoor
     internal static int StatusOf(RequestFailure failure) => failure switch
     {
         BadRequest or BadContext or KeyTooLarge => StatusCodes.Status400BadRequest,
+        Unauthorized => StatusCodes.Status401Unauthorized,
+        Forbidden => StatusCodes.Status403Forbidden,
+        TooManyLogins => StatusCodes.Status429TooManyRequests,
         VersionMismatch or UnfitValue => StatusCodes.Status409Conflict,
         PreconditionFailed => StatusCodes.Status412PreconditionFailed,
         LeaseHeld => StatusCodes.Status423Locked,
@@ -159,13 +177,17 @@ public static class HttpDoor
             case UnsupportedContentEncoding:
                 UnsupportedContentEncoding.Describe(http.Response);
                 break;
+            case Unauthorized:
+                HttpLogin.Challenge(http);
+                break;
         }
 
-        if (status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status423Locked)
+        if (status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status423Locked or StatusCodes.Status429TooManyRequests)
         {
             var wait = failure switch
             {
                 Overloaded overloaded => overloaded.RetryAfter,
+                TooManyLogins throttled => throttled.RetryAfter,
                 _ => TimeSpan.FromSeconds(1),
             };
             http.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
@@ -182,8 +204,9 @@ public static class HttpDoor
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 
-    internal static Task NotReadyAsync(HttpContext http, NodeParts node) =>
-        FailAsync(http, new NotReady($"it is waiting for {node.Life.WaitingFor}"));
+    internal static Task NotReadyAsync(HttpContext http, NodeParts node) => FailAsync(http, WaitingForRing(node));
+
+    private static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Life.WaitingFor}");
 
     internal static Task OkAsync<T>(HttpContext http, T contract) => JsonAsync(http, StatusCodes.Status200OK, ApiJson.Serialize(contract));
 

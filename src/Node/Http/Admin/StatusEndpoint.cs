@@ -38,6 +38,7 @@ internal static class StatusEndpoint
         status.Node = node.Context.Settings.Name;
         status.State = StateOf(node);
         status.Access = AdminGate.AccessOf(http) == ClusterAccess.Admin ? "admin" : "viewer";
+        HotKeyFilter.Apply(status, node.Context.Access, HttpLogin.CallerOf(http));
         status.LatestEvent = node.Context.Events.Latest[0].At;
         await DiagnosticResponse.SendAsync(http, status, isAvailable: ring is not null).ConfigureAwait(false);
     });

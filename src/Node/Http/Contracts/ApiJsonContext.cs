@@ -6,6 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Source-generated metadata for every request and response body. Use it through <see cref="ApiJson"/>.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(AccessResponse))]
 [JsonSerializable(typeof(AkkaClusterResponse))]
 [JsonSerializable(typeof(AkkaCommandResponse))]
 [JsonSerializable(typeof(AkkaEventInfo))]
@@ -22,6 +23,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(ExchangesResponse))]
 [JsonSerializable(typeof(ExplainResponse))]
 [JsonSerializable(typeof(HintsResponse))]
+[JsonSerializable(typeof(IdentityResponse))]
 [JsonSerializable(typeof(JsonElement))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(KeyResponse))]
@@ -33,10 +35,12 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(MultiGetBody))]
 [JsonSerializable(typeof(MultiPutBody))]
 [JsonSerializable(typeof(MultiResponse))]
+[JsonSerializable(typeof(PasswordBody))]
 [JsonSerializable(typeof(ReadinessResponse))]
 [JsonSerializable(typeof(RepairResponse))]
 [JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(RulesResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]
+[JsonSerializable(typeof(UsersResponse))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -6,7 +7,7 @@ namespace AkkaKv.Node;
 /// <summary><c>POST /kv:batch</c>: the .NET client's requests in their binary encoding (<see cref="BatchFormat"/>).</summary>
 /// <remarks>
 /// The route keeps no session, so any node can take any batch. It accepts only client requests, and passes them through the same
-/// router, admission control and origin checks as the other key routes. An error status means that nothing was executed.
+/// router, admission control and access checks as the other key routes. An error status means that nothing was executed.
 /// </remarks>
 internal static class BatchEndpoint
 {
@@ -21,6 +22,7 @@ internal static class BatchEndpoint
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Life.WaitingFor}"));
         var items = await ReadAsync(http.Request).ConfigureAwait(false);
+        var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
         var started = node.Context.Time.GetTimestamp();
         http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
         http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);
@@ -32,7 +34,8 @@ internal static class BatchEndpoint
             if (isRead) await reads.WaitAsync(http.RequestAborted).ConfigureAwait(false);
             try
             {
-                var reply = await ExecuteAsync(node, ring, item, node.Context.Time.GetElapsedTime(started)).ConfigureAwait(false);
+                var waited = node.Context.Time.GetElapsedTime(started);
+                var reply = await ExecuteAsync(node, ring, item, waited, caller, source).ConfigureAwait(false);
                 await response.SendAsync(item.Number, reply, isRead).ConfigureAwait(false);
             }
             finally
@@ -58,7 +61,8 @@ internal static class BatchEndpoint
         }
     }
 
-    private static async Task<ClientReply> ExecuteAsync(NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited)
+    private static async Task<ClientReply> ExecuteAsync(
+        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, Caller caller, IPAddress? source)
     {
         IProtocolMessage message;
         try
@@ -70,6 +74,7 @@ internal static class BatchEndpoint
             return new BadRequest(e.Message);
         }
 
+        if (node.Context.Access.Check(caller, message, source) is { } denial) return denial;
         if (RequestLimits.Validate(message, node.Context.Settings.ValueBytesLimit) is { } invalid) return invalid;
         var remaining = (item.Remaining == TimeSpan.Zero ? node.Context.Settings.RequestTimeout : item.Remaining) - waited;
         var timeout = TimeSpan.FromMilliseconds(Math.Clamp(remaining.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds));

@@ -17,6 +17,7 @@ internal static class OpenApiGenerator
 {
     private const string DocumentName = "akkakv";
     private const string TokenScheme = "token";
+    private const string UserScheme = "user";
 
     private static (string Tag, IEnumerable<ApiOperation> Operations)[] Groups =>
     [
@@ -26,6 +27,7 @@ internal static class OpenApiGenerator
         ("Repair", AdminOperations.Repairs),
         ("Backup", AdminOperations.Backups),
         ("Ring changes", AdminOperations.RingChanges),
+        ("Access control", AccessOperations.All),
         ("Akka cluster", AdminOperations.AkkaCluster),
     ];
 
@@ -65,7 +67,14 @@ internal static class OpenApiGenerator
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
             Description = "The admin token, or the viewer token for GET requests. It can also be sent in the X-AkkaKv-Token header. "
-                + "A node without an admin token accepts local requests without a token.",
+                + "A node without an admin token accepts anonymous local requests, unless access control is enforced.",
+        });
+        document.AddComponent<IOpenApiSecurityScheme>(UserScheme, new OpenApiSecurityScheme
+        {
+            Type = SecuritySchemeType.Http,
+            Scheme = "basic",
+            Description = "A user's name and password. They can also be sent in the X-AkkaKv-Authorization header. "
+                + "They are ignored while access control is off.",
         });
     }
 
@@ -98,18 +107,28 @@ internal static class OpenApiGenerator
             Responses = [],
         };
         foreach (var result in operation.Results) Add(result.Status.ToString(CultureInfo.InvariantCulture), result);
-        if (AdminGate.IsGuarded(operation.Path))
+        var rule = RouteRules.Of(RouteRules.IsRead(operation.Method), operation.Path);
+        if (rule != RouteRule.Open)
         {
-            described.Security = [new() { [new OpenApiSecuritySchemeReference(TokenScheme, document)] = [] }];
+            described.Security = [Requirement(TokenScheme), Requirement(UserScheme)];
+            Add("401", ApiResult.Error(401, "The login or token is missing or invalid."));
+            Add("403", ApiResult.Error(403, "The caller is not allowed to make this request."));
+            Add("429", ApiResult.Error(429, "Too many logins have failed from this address."));
+            // An empty requirement makes the credentials optional.
+            if (rule is not (RouteRule.Viewer or RouteRule.Admin)) described.Security.Add([]);
+        }
+
+        if (rule is RouteRule.Viewer or RouteRule.Admin)
+        {
             described.Parameters.Add(Describe(new ApiParameter(
                 NodeAffinity.NodeHeader, "The node that must handle the request, or * for the first member by name.").InHeader()));
-            Add("401", ApiResult.Error(401, "The token is missing or invalid."));
-            Add("403", ApiResult.Error(403, "The caller is not allowed to make this request."));
             Add("421", ApiResult.Error(421, "The request is addressed to another node or an unknown host name."));
         }
 
         Add("default", ApiResult.Error(0, "An error."));
         return described;
+
+        OpenApiSecurityRequirement Requirement(string scheme) => new() { [new OpenApiSecuritySchemeReference(scheme, document)] = [] };
 
         void Add(string status, ApiResult result) => described.Responses[status] = new OpenApiResponse
         {

@@ -1,0 +1,21 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Converts the access policy to its JSON contracts, which have no place for a password hash.</summary>
+internal static class AccessDescriptions
+{
+    public static UsersResponse Of(RingDocument ring) => new()
+    {
+        Mode = AccessNames.Of(ring.Access.Mode),
+        RingEpoch = ring.Epoch,
+        Users = [.. ring.Access.Users.Select(user => new UserInfo { Name = user.Name, Grants = [.. user.Grants.Select(Of)] })],
+    };
+
+    public static GrantInfo Of(AccessGrant grant) => new()
+    {
+        Right = AccessNames.Of(grant.Right),
+        Prefix = ApiJson.TextOf(grant.Prefix.AsSpan()),
+        Prefix64 = ApiJson.Base64Of(grant.Prefix.AsSpan()),
+    };
+}

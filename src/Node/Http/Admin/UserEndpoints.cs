@@ -1,0 +1,169 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace AkkaKv.Node;
+
+/// <summary>The routes under <c>/cluster/users</c> and <c>/cluster/access</c>, which show and change the access policy.</summary>
+internal static class UserEndpoints
+{
+    private const int BodyBytes = 4 * 1024;
+
+    /// <summary>Parses a request and checks it against the node's current policy.</summary>
+    private delegate Task<Change> ChangeReader(HttpContext http, RequestTarget target, AccessPolicy current);
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/cluster/users", http => ShowAsync(http, (_, ring) => AccessDescriptions.Of(ring)));
+        routes.MapGet("/cluster/access", http => ShowAsync(http, DescribeAccess));
+        Post("/cluster/users:add", ["name"], AddAsync);
+        Post("/cluster/users:password", ["name"], SetPasswordAsync);
+        Post("/cluster/users:remove", ["name"], (_, target, current) => Task.FromResult(Remove(target, current)));
+        Post("/cluster/users:grant", ["name", "right", "prefix"], (_, target, _) => Task.FromResult(Grant(target)));
+        Post("/cluster/users:revoke", ["name", "right", "prefix"], (_, target, current) => Task.FromResult(Revoke(target, current)));
+        Post("/cluster/access:mode", ["mode"], (_, target, _) => Task.FromResult(SetMode(target)));
+
+        void Post(string path, string[] parameters, ChangeReader read) =>
+            routes.MapPost(path, http => HttpDoor.GuardAsync(http, () => ChangeAsync(http, TargetOf(http, path, parameters), read)));
+    }
+
+    private static Task ShowAsync<T>(HttpContext http, Func<NodeContext, RingDocument, T> describe)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        return node.Context.Ring is { } ring
+            ? HttpDoor.OkAsync(http, describe(node.Context, ring.Document))
+            : HttpDoor.NotReadyAsync(http, node);
+    }
+
+    private static AccessResponse DescribeAccess(NodeContext node, RingDocument ring) => new()
+    {
+        Mode = AccessNames.Of(ring.Access.Mode),
+        RingEpoch = ring.Epoch,
+        Node = node.Settings.Name,
+        AnonymousRequests = node.Access.AnonymousRequests,
+        LastAnonymousAt = node.Access.LastAnonymous?.At,
+        LastAnonymousFrom = node.Access.LastAnonymous?.Source?.ToString(),
+    };
+
+    private static async Task ChangeAsync(HttpContext http, RequestTarget target, ChangeReader read)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        if (node.Context.Ring is not { } ring)
+        {
+            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
+            var change = await read(http, target, ring.Document.Access).ConfigureAwait(false);
+            // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
+            if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
+            // Not canceled when the caller disconnects, so that the change is still audited.
+            var decided = await AccessChanges.ProposeAsync(node, change.Edit, CancellationToken.None).ConfigureAwait(false);
+            node.Context.Access.Audit.PolicyChanged(caller, source, $"{change.Text} epoch={decided.Epoch}");
+            await HttpDoor.OkAsync(http, AccessDescriptions.Of(decided)).ConfigureAwait(false);
+        }
+        catch (RingChangeException error)
+        {
+            await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error("RingChange", error.Message)).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<Change> AddAsync(HttpContext http, RequestTarget target, AccessPolicy current)
+    {
+        var name = NameIn(target);
+        var password = await ReadPasswordAsync(http).ConfigureAwait(false);
+        return new Change($"add {name}", policy => policy.WithUser(name, password));
+    }
+
+    private static async Task<Change> SetPasswordAsync(HttpContext http, RequestTarget target, AccessPolicy current)
+    {
+        var name = current.Require(NameIn(target)).Name;
+        var password = await ReadPasswordAsync(http).ConfigureAwait(false);
+        return new Change($"password {name}", policy => policy.WithPassword(name, password));
+    }
+
+    private static Change Remove(RequestTarget target, AccessPolicy current)
+    {
+        var name = current.Require(NameIn(target)).Name;
+        return new Change($"remove {name}", policy => policy.WithoutUser(name));
+    }
+
+    private static Change Grant(RequestTarget target)
+    {
+        var (name, right, prefix) = (NameIn(target), RightIn(target), PrefixIn(target));
+        return new Change(
+            $"grant {name} {AccessNames.Of(right)} {AuditText.Quote(prefix.AsSpan())}", policy => policy.WithGrant(name, prefix, right));
+    }
+
+    /// <summary>Removes a grant that includes the right. Anything else is an error, so that a mistyped prefix is noticed.</summary>
+    private static Change Revoke(RequestTarget target, AccessPolicy current)
+    {
+        var (name, prefix) = (NameIn(target), PrefixIn(target));
+        var (right, quoted) = (target.TextOf("right") is null ? AccessRight.Read : RightIn(target), AuditText.Quote(prefix.AsSpan()));
+        if (!current.Require(name).Grants.Any(grant => grant.Right >= right && grant.Prefix.SequenceEqual(prefix)))
+        {
+            throw new RingChangeException(
+                $"The user '{name}' has no grant of the {AccessNames.Of(right)} right to exactly the prefix {quoted}. "
+                + "Run 'akkakv user list' to see the grants.");
+        }
+
+        return new Change($"revoke {name} {quoted}", policy => policy.WithGrant(name, prefix, AccessRight.None));
+    }
+
+    private static Change SetMode(RequestTarget target)
+    {
+        var mode = AccessNames.ParseMode(target.TextOf("mode")) ?? throw new BadHttpInput("'mode' must be off, permissive or enforced.");
+        return new Change($"mode {AccessNames.Of(mode)}", policy => policy.WithMode(mode));
+    }
+
+    private static RequestTarget TargetOf(HttpContext http, string path, string[] parameters)
+    {
+        var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
+        return target.FirstParameterNotIn(parameters) is { } unknown
+            ? throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", parameters)}.")
+            : target;
+    }
+
+    private static string NameIn(RequestTarget target) => target.TextOf("name") is { } name && AccessUser.IsValidName(name)
+        ? name
+        : throw new BadHttpInput(
+            $"A user name must be 1 to {AccessUser.MaximumNameLength} ASCII letters, digits, periods, underscores, hyphens or @ signs.");
+
+    private static AccessRight RightIn(RequestTarget target) =>
+        AccessNames.ParseRight(target.TextOf("right")) ?? throw new BadHttpInput("'right' must be read, write or admin.");
+
+    private static ImmutableArray<byte> PrefixIn(RequestTarget target) => target.BytesOf("prefix") switch
+    {
+        null => throw new BadHttpInput("'prefix' is missing. For all keys, send an empty prefix."),
+        { Length: > KeyLimits.MaximumBytes } =>
+            throw new BadHttpInput($"'prefix' exceeds the maximum key length of {KeyLimits.MaximumBytes} bytes."),
+        var prefix => [.. prefix],
+    };
+
+    private static async Task<PasswordHash> ReadPasswordAsync(HttpContext http)
+    {
+        var body = await RequestBody.ReadAsync(http.Request, BodyBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
+            .ConfigureAwait(false);
+        string password;
+        try
+        {
+            password = ApiJson.Deserialize<PasswordBody>(body).Password ?? "";
+        }
+        catch (FormatException)
+        {
+            // The parser's message could quote part of the password.
+            throw new BadHttpInput("""The body must be a JSON object such as {"password": "..."}.""");
+        }
+
+        if (Passwords.Validate(password) is { } error) throw new BadHttpInput(error);
+        return await http.RequestServices.GetRequiredService<NodeParts>().Context.Access.HashAsync(password).ConfigureAwait(false);
+    }
+
+    /// <param name="Text">Describes the change for the audit log.</param>
+    /// <param name="Edit">Applies the change.</param>
+    private sealed record Change(string Text, Func<AccessPolicy, AccessPolicy> Edit);
+}

@@ -1,0 +1,94 @@
+using AkkaKv.Protocol;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace AkkaKv.Node;
+
+/// <summary>Identifies the caller and applies the route's <see cref="RouteRule"/> before a handler runs or a body is read.</summary>
+internal static class AccessGate
+{
+    private static readonly Forbidden NoRule = new("This route has no access rule, so it is denied. Add it to RouteRules.");
+
+    /// <summary>Returns a route group that guards every route that is added to it.</summary>
+    public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("");
+        ((IEndpointConventionBuilder)group).Finally(endpoint =>
+        {
+            if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route) return;
+            var pattern = route.RoutePattern.RawText ?? "";
+            var (ofReads, ofChanges) = (RouteRules.Of(isRead: true, pattern), RouteRules.Of(isRead: false, pattern));
+            route.RequestDelegate = http => HandleAsync(http, RouteRules.IsRead(http.Request.Method) ? ofReads : ofChanges, inner);
+        });
+        return group;
+    }
+
+    /// <summary>Runs a handler if the rule admits the caller. It does not block for key routes, which may run on an HTTP loop.</summary>
+    public static Task HandleAsync(HttpContext http, RouteRule? routeRule, RequestDelegate handler)
+    {
+        if (routeRule is not { } rule) return HttpDoor.FailAsync(http, NoRule);
+        if (rule == RouteRule.Open) return handler(http);
+        var node = http.RequestServices.GetRequiredService<NodeParts>().Context;
+        if (rule == RouteRule.Keys && node.Access.IsOff) return handler(http);
+        var login = HttpLogin.LogInAsync(http, node);
+        return login.IsCompletedSuccessfully
+            ? AdmitAsync(http, node, login.Result, rule, handler)
+            : AdmitLaterAsync(http, node, login, rule, handler);
+    }
+
+    /// <summary>The method and target of a request, for the audit log.</summary>
+    private static string Describe(HttpContext http, RouteRule rule)
+    {
+        // The query of a key request may contain a value.
+        if (rule == RouteRule.Keys) return $"{http.Request.Method} {AuditText.Quote(http.Request.Path.Value ?? "")}";
+        var parts = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2);
+        var query = parts is [_, var text] ? "?" + string.Join('&', text.Split('&').Select(Redacted)) : "";
+        return $"{http.Request.Method} {AuditText.Quote(http.Request.Path.Value + query)}";
+
+        // No route takes a secret in its query, but a caller may try to send one there.
+        static string Redacted(string parameter) =>
+            parameter.Split('=')[0] is var name && IsSecret(name) ? $"{name}=***" : parameter;
+
+        static bool IsSecret(string name) => name.Contains("pass", StringComparison.OrdinalIgnoreCase)
+            || name.Contains("token", StringComparison.OrdinalIgnoreCase) || name.Contains("secret", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static async Task AdmitLaterAsync(
+        HttpContext http, NodeContext node, ValueTask<Login> login, RouteRule rule, RequestDelegate handler) =>
+        await AdmitAsync(http, node, await login.ConfigureAwait(false), rule, handler).ConfigureAwait(false);
+
+    private static Task AdmitAsync(HttpContext http, NodeContext node, Login login, RouteRule rule, RequestDelegate handler)
+    {
+        if (login.Failure is { } failure) return HttpDoor.FailAsync(http, failure);
+        var (caller, access) = (login.Caller, node.Access);
+        http.Features.Set(caller);
+        var denial = rule switch
+        {
+            RouteRule.Identity => null,
+            RouteRule.Keys => access.Mode == AccessMode.Enforced ? AccessControl.MissingLogin(caller) : null,
+            _ => AdminGate.RejectionOf(http, node, rule == RouteRule.Admin ? ClusterAccess.Admin : ClusterAccess.Viewer),
+        };
+        if (denial is not null)
+        {
+            access.Audit.Denied(caller, http.Connection.RemoteIpAddress, Describe(http, rule));
+            return HttpDoor.FailAsync(http, denial);
+        }
+
+        if (rule is RouteRule.Identity or RouteRule.Keys) return handler(http);
+        if (access.Mode == AccessMode.Permissive && caller == Caller.Anonymous) access.CountAnonymous(http.Connection.RemoteIpAddress);
+        return rule == RouteRule.Admin ? AuditAsync(http, access.Audit, caller, handler) : NodeAffinity.HandleAsync(http, handler);
+    }
+
+    private static async Task AuditAsync(HttpContext http, AuditLog audit, Caller caller, RequestDelegate handler)
+    {
+        var (action, source, status) = (Describe(http, RouteRule.Admin), http.Connection.RemoteIpAddress, "aborted");
+        try
+        {
+            await NodeAffinity.HandleAsync(http, handler).ConfigureAwait(false);
+            status = $"{http.Response.StatusCode}";
+        }
+        finally
+        {
+            audit.AdminAction(caller, source, $"{action} status={status}");
+        }
+    }
+}
