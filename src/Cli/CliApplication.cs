@@ -64,6 +64,8 @@ internal static class CliApplication
         ReadyCommand.Create(terminal),
         ConfigCommand.Create(terminal),
         ClusterCommand.Create(terminal),
+        UserCommand.Create(terminal),
+        WhoAmICommand.Create(terminal),
         ImportCommand.Create(terminal),
         ExportCommand.Create(terminal),
         BackupCommand.Create(terminal),

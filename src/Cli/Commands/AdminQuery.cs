@@ -15,13 +15,23 @@ internal static class AdminQuery
     /// <param name="request">Creates the request from the command line.</param>
     /// <param name="print">Prints the response in human-readable form.</param>
     public static Command Of<T>(
-        Command command, Terminal terminal, Func<ParseResult, KvRequest> request, Action<ParseResult, T, IAnsiConsole> print)
+        Command command, Terminal terminal, Func<ParseResult, KvRequest> request, Action<ParseResult, T, IAnsiConsole> print) =>
+        Of(command, terminal, TimeSpan.FromSeconds(10), (parsed, _) => Task.FromResult(request(parsed)), print);
+
+    /// <summary>The same, for a command that reads input first or needs another default timeout.</summary>
+    public static Command Of<T>(
+        Command command,
+        Terminal terminal,
+        TimeSpan timeout,
+        Func<ParseResult, CancellationToken, Task<KvRequest>> request,
+        Action<ParseResult, T, IAnsiConsole> print)
     {
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for each server");
+        var client = new ClientOptions(command, timeout, "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var response = await connection.TryEachServerAsync(request(parsed), client.TimeoutOf(parsed), cancellationToken);
+            var message = await request(parsed, cancellationToken);
+            var response = await connection.TryEachServerAsync(message, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw Refusal(response);
             var read = Read<T>(response);
@@ -48,7 +58,9 @@ internal static class AdminQuery
     public static CliException Refusal(KvResponse response)
     {
         var (error, message) = response.Error;
+        // A failed login or a missing right has nothing to do with tokens.
         return response.IsNodeError && response.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+            && message.Contains("token", StringComparison.Ordinal) && !message.Contains(UserLogin.UserVariable, StringComparison.Ordinal)
             ? new CliException(ExitCode.Failed, message, $"Pass the token with --token or {Access.TokenVariable}.", error)
             : response.ToException();
     }

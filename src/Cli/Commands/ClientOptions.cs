@@ -93,6 +93,7 @@ internal sealed class ClientOptions
     private Access AccessOf(ParseResult parsed, Terminal terminal) => new()
     {
         Token = Access.ReadToken(parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? ""),
+        Login = UserLogin.Read(terminal),
         Authorities = (parsed.GetValue(_authorities) ?? terminal.Environment(Access.AuthoritiesVariable)) is { Length: > 0 } file
             ? Access.ReadAuthorities(file)
             : null,

@@ -14,11 +14,15 @@ internal sealed record Access
     public const string AuthoritiesVariable = "AKKAKV_CA";
     public const string CertificateVariable = "AKKAKV_CLIENT_CERT";
     public const string KeyVariable = "AKKAKV_CLIENT_KEY";
+    public const string IdentityPath = "/whoami";
 
     public static Access None { get; } = new();
 
     /// <summary>Sent only with requests under <c>/cluster</c>.</summary>
     public string Token { get; init; } = "";
+
+    /// <summary>The user to log in as; null for none.</summary>
+    public UserLogin? Login { get; init; }
 
     /// <summary>The trusted CA certificates, or null to use the system trust store.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
@@ -65,7 +69,7 @@ internal sealed record Access
         }
     }
 
-    /// <summary>Adds the credentials from the server URL, and the token if the route requires it.</summary>
+    /// <summary>Adds the credentials from the server URL, the login, and the token if the route requires it.</summary>
     public void Authorize(HttpRequestHeaders headers, Uri server, string target)
     {
         if (server.UserInfo.Length > 0)
@@ -74,7 +78,14 @@ internal sealed record Access
             headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
         }
 
-        if (Token.Length == 0 || !target.StartsWith("/cluster", StringComparison.Ordinal)) return;
+        if (Login is { } login && !target.StartsWith("/health", StringComparison.Ordinal))
+        {
+            if (headers.Authorization is null) headers.Authorization = new AuthenticationHeaderValue("Basic", login.Encoded);
+            else headers.Add(HeaderNames.Login, $"Basic {login.Encoded}");
+        }
+
+        var takesToken = target.StartsWith("/cluster", StringComparison.Ordinal) || (target == IdentityPath && Login is null);
+        if (Token.Length == 0 || !takesToken) return;
         if (headers.Authorization is null) headers.Authorization = new AuthenticationHeaderValue("Bearer", Token);
         else headers.Add(HeaderNames.Token, Token);
     }

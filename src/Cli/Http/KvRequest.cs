@@ -154,7 +154,7 @@ internal sealed record KvRequest
         return query.ToString();
     }
 
-    private static string PercentEncode(ReadOnlySpan<byte> bytes)
+    public static string PercentEncode(ReadOnlySpan<byte> bytes)
     {
         var encoded = new StringBuilder(bytes.Length * 3);
         foreach (var value in bytes)

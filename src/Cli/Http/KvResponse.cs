@@ -56,7 +56,8 @@ internal sealed class KvResponse
 
     /// <summary>True if a node rejected the request without writing anything. A proxy error gives no such guarantee.</summary>
     public bool IsCertainRefusal =>
-        ReadError()?.Error is "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite";
+        ReadError()?.Error
+            is "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins";
 
     /// <summary>For <c>StaleWrite</c>, the stamp that the next write ID must exceed, or 0 from an older node; otherwise null.</summary>
     public ulong? StampToExceed() => ReadError() is not { Error: "StaleWrite" } error ? null

@@ -30,6 +30,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckBackupAsync();
         await CheckRepairAsync();
         await CheckPlansAsync();
+        await CheckUsersAsync();
         await CheckDegradedClusterAsync();
 
         // These are binary or endless, or would disrupt the cluster. The JSON ones share their contracts with checked routes.
@@ -124,6 +125,17 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         foreach (var command in new[] { "plan:clear", "moves:pause", "moves:resume", "moves:cancel", "links:cut?node=n3", "links:restore" })
             await CheckAsync(200, $"POST /cluster/{command}");
         await CheckAsync(202, "POST /cluster/akka:down-unreachable");
+    }
+
+    private async Task CheckUsersAsync()
+    {
+        await CheckAsync(200, "POST /cluster/users:add?name=app", """{"password":"first password"}""");
+        await CheckAsync(400, "POST /cluster/users:password?name=app", """{"password":"short"}""");
+        await CheckAsync(200, "POST /cluster/users:grant?name=app&right=read&prefix=%FF");
+        await CheckAsync(200, "POST /cluster/access:mode?mode=permissive");
+        await CheckAsync(401, "GET /kv/a", null, ("Authorization", "Basic ?"));
+        await CheckAsync(200, "POST /cluster/users:revoke?name=app&right=read&prefix=%FF");
+        await CheckAsync(409, "POST /cluster/users:remove?name=nobody");
     }
 
     private async Task CheckDegradedClusterAsync()

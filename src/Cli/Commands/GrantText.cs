@@ -1,0 +1,17 @@
+using AkkaKv.Node;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Formats grants for people.</summary>
+internal static class GrantText
+{
+    public static string Of(IEnumerable<GrantInfo> grants, string separator = ", ") =>
+        grants.Any() ? string.Join(separator, grants.Select(Of)) : "no rights";
+
+    private static string Of(GrantInfo grant) => grant switch
+    {
+        { Prefix: "" } => $"{grant.Right} on all keys",
+        { Prefix: { } prefix } => $"{grant.Right} on '{prefix.Replace("\n", "\\n", StringComparison.Ordinal)}'",
+        _ => $"{grant.Right} on {grant.Prefix64} (base64)",
+    };
+}

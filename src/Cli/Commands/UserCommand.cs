@@ -1,0 +1,151 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using AkkaKv.Node;
+using Spectre.Console;
+
+namespace AkkaKv.Cli;
+
+/// <summary><c>akkakv user</c>: manages users, their rights and the access mode. Changes apply immediately, without a commit.</summary>
+internal static class UserCommand
+{
+    /// <summary>Longer than a node waits for the vote, so that the user sees the node's explanation.</summary>
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
+
+    public static Command Create(Terminal terminal) => new("user", "Manage users and access control.")
+    {
+        SetPassword(terminal, "add", "Add a user. It has no rights until you grant them.", name => $"Added the user {name}."),
+        SetPassword(
+            terminal, "password", "Change a user's password. The old one stops working immediately.",
+            name => $"Changed the password of {name}."),
+        ChangeGrant(terminal, "grant", "Set a user's right to the keys with a prefix. It replaces any right to the same prefix."),
+        ChangeGrant(terminal, "revoke", "Remove a user's grant for a prefix. Grants for other prefixes still apply."),
+        AdminQuery.Of<UsersResponse>(
+            new Command("list", "List the users and their rights."), terminal, _ => KvRequest.Admin("users"),
+            (_, response, console) => Print(response, console)),
+        Remove(terminal),
+        Mode(terminal),
+    };
+
+    private static Argument<string> NameArgument() => new("NAME") { Description = "The user's name" };
+
+    private static Command SetPassword(Terminal terminal, string verb, string description, Func<string, string> report)
+    {
+        var name = NameArgument();
+        var file = new Option<string?>("--password-file")
+        {
+            Description = "File that contains the new password [default: a prompt, or standard input]",
+            HelpName = "FILE",
+        };
+        return Change(
+            new Command(verb, description) { name, file }, terminal,
+            async (parsed, cancellationToken) =>
+            {
+                var password = await PasswordInput.ReadNewAsync(parsed.GetValue(file), terminal, cancellationToken);
+                return Post($"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}") with
+                {
+                    Body = ApiJson.Serialize(new PasswordBody { Password = password }),
+                    ContentType = "application/json",
+                };
+            },
+            (parsed, _) => report(parsed.GetRequiredValue(name)));
+    }
+
+    private static Command ChangeGrant(Terminal terminal, string verb, string description)
+    {
+        var name = NameArgument();
+        var right = new Argument<string>("RIGHT") { Description = "read, write or admin; each includes the ones before it" };
+        right.AcceptOnlyFromAmong("read", "write", "admin");
+        var prefix = new Argument<string?>("PREFIX")
+        {
+            Description = "The key prefix, matched literally [default: all keys]",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var isBase64 = new Option<bool>("--prefix64") { Description = "PREFIX is base64, for keys that are not text" };
+        return Change(
+            new Command(verb, description) { name, right, prefix, isBase64 }, terminal,
+            (parsed, _) => Task.FromResult(Post(
+                $"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}&right={parsed.GetRequiredValue(right)}"
+                + $"&prefix={KvRequest.PercentEncode(PrefixOf(parsed.GetValue(prefix), parsed.GetValue(isBase64)))}")),
+            (parsed, response) =>
+            {
+                var user = parsed.GetRequiredValue(name);
+                return $"{user} now has {GrantText.Of(response.Users.Where(each => each.Name == user).SelectMany(each => each.Grants))}.";
+            });
+    }
+
+    private static byte[] PrefixOf(string? text, bool isBase64)
+    {
+        if (text is null) return [];
+        try
+        {
+            // An empty argument often comes from an unset variable, and would select all keys.
+            return (isBase64 ? Convert.FromBase64String(text) : Encoding.UTF8.GetBytes(text)) is { Length: > 0 } prefix
+                ? prefix
+                : throw CliException.Usage("PREFIX is empty.", "Omit it to select all keys.");
+        }
+        catch (FormatException)
+        {
+            throw CliException.Usage($"'{text}' is not base64.", "Omit --prefix64 if the prefix is text.");
+        }
+    }
+
+    private static Command Remove(Terminal terminal)
+    {
+        var name = NameArgument();
+        return Change(
+            new Command("remove", "Remove a user. Its open connections lose access too.") { name }, terminal,
+            (parsed, _) => Task.FromResult(Post($"users:remove?name={Encode(parsed.GetRequiredValue(name))}")),
+            (parsed, _) => $"Removed the user {parsed.GetRequiredValue(name)}.");
+    }
+
+    private static Command Mode(Terminal terminal)
+    {
+        var mode = new Argument<string?>("MODE")
+        {
+            Description = "off, permissive (anonymous requests are allowed and counted) or enforced; omit it to show the mode",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        mode.AcceptOnlyFromAmong("off", "permissive", "enforced");
+        return AdminQuery.Of<AccessResponse>(
+            new Command("mode", "Show or set the access mode.") { mode }, terminal, ChangeTimeout,
+            (parsed, _) =>
+                Task.FromResult(parsed.GetValue(mode) is { } next ? Post($"access:mode?mode={next}") : KvRequest.Admin("access")),
+            (parsed, access, _) =>
+            {
+                terminal.WriteLine($"Access control is {access.Mode}.");
+                if (parsed.GetValue(mode) is null && access.Mode == "permissive") terminal.WriteLine(AnonymousRequests(access));
+            });
+    }
+
+    private static string AnonymousRequests(AccessResponse access) => access.LastAnonymousAt is not { } at
+        ? $"{access.Node} has received no anonymous requests since it started."
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"Anonymous requests on {access.Node}: {access.AnonymousRequests:N0}, the latest from {access.LastAnonymousFrom} at {at:u}.");
+
+    private static Command Change(
+        Command command,
+        Terminal terminal,
+        Func<ParseResult, CancellationToken, Task<KvRequest>> request,
+        Func<ParseResult, UsersResponse, string> report) => AdminQuery.Of<UsersResponse>(
+            command, terminal, ChangeTimeout, request, (parsed, response, _) => terminal.WriteLine(report(parsed, response)));
+
+    private static KvRequest Post(string target) => new() { Method = HttpMethod.Post, Target = "/cluster/" + target };
+
+    private static string Encode(string text) => KvRequest.PercentEncode(Encoding.UTF8.GetBytes(text));
+
+    private static void Print(UsersResponse response, IAnsiConsole console)
+    {
+        console.MarkupLineInterpolated($"Access control is {response.Mode}.");
+        if (response.Users.Count == 0)
+        {
+            console.WriteLine("There are no users. Add one with `akkakv user add NAME`.");
+            return;
+        }
+
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("User", "Rights");
+        foreach (var user in response.Users) table.AddRow(Markup.Escape(user.Name), Markup.Escape(GrantText.Of(user.Grants, "\n")));
+        console.Write(table);
+    }
+}
