@@ -59,6 +59,10 @@ internal static class BenchCommand
                 CultureInfo.InvariantCulture, $"Writing {workload.Keys:N0} keys, then measuring for {workload.Seconds:0.#} s"));
             await run.FillAsync(stop);
         }
+        catch (AkkaKvException exception) when (exception.Failure is Unauthorized or Forbidden)
+        {
+            throw new CliException(ExitCode.Failed, exception.Failure.Message, error: exception.Failure.Error);
+        }
         catch (AkkaKvException exception)
         {
             throw new CliException(

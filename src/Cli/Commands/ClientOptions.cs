@@ -82,13 +82,19 @@ internal sealed class ClientOptions
             notice: IsJson(parsed) ? null : text => terminal.Warn(text));
 
     /// <summary>The same connection settings for the .NET client.</summary>
-    public AkkaKvOptions ForLanes(ParseResult parsed, Terminal terminal) => new()
+    public AkkaKvOptions ForLanes(ParseResult parsed, Terminal terminal)
     {
-        Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
-        Timeout = TimeoutOf(parsed),
-        Tls = AccessOf(parsed, terminal).ToTls(),
-        TimeProvider = terminal.Time,
-    };
+        var access = AccessOf(parsed, terminal);
+        return new()
+        {
+            Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
+            Timeout = TimeoutOf(parsed),
+            Tls = access.ToTls(),
+            User = access.Login?.Name,
+            Password = access.Login?.Password,
+            TimeProvider = terminal.Time,
+        };
+    }
 
     private Access AccessOf(ParseResult parsed, Terminal terminal) => new()
     {

@@ -57,8 +57,9 @@ public sealed class OpenApiDocumentTests
     [Fact]
     public async Task Host_and_node_should_keep_separate_documents_and_json_options()
     {
+        using var node = new LoneNode();
         var builder = HostBuilder();
-        builder.Services.AddOpenApi().ConfigureHttpJsonOptions(
+        builder.Services.AddSingleton(node.Parts).AddOpenApi().ConfigureHttpJsonOptions(
             json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseUpper);
         await using var app = builder.Build();
         app.MapAkkaKv();

@@ -47,10 +47,11 @@ internal static class HttpLogin
     public static void Challenge(HttpContext http)
     {
         var isOff = http.RequestServices.GetRequiredService<NodeParts>().Context.Access.Mode == AccessMode.Off;
-        // A Basic challenge would make the browser cover the console's login form with its own dialog.
-        http.Response.Headers.WWWAuthenticate = isOff || http.Request.Headers.XRequestedWith.Count > 0
-            ? Bearer.Trim()
-            : "Basic realm=\"AkkaKv\", charset=\"UTF-8\"";
+        // A browser would respond to a Basic challenge with a dialog, and then attach the password to requests from any site.
+        var headers = http.Request.Headers;
+        var isBrowser = headers.XRequestedWith.Count > 0 || headers.ContainsKey("Sec-Fetch-Mode")
+            || headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase);
+        http.Response.Headers.WWWAuthenticate = isOff || isBrowser ? Bearer.Trim() : "Basic realm=\"AkkaKv\", charset=\"UTF-8\"";
     }
 
     private static async ValueTask<Login> VerifyAsync(

@@ -1,0 +1,93 @@
+using System.Text;
+using AkkaKv.Node;
+using AkkaKv.Testing;
+
+namespace AkkaKv.Cli.Tests;
+
+public sealed class UserCommandTests
+{
+    [Fact]
+    public async Task Operator_should_enable_access_control_and_revoke_a_right()
+    {
+        using var folder = new TemporaryFolder();
+        var akkaPort = LoopbackPorts.Reserve();
+        await using var node = await AkkaKvNode.StartAsync(NodeSettings.FromHocon($$"""
+            akkakv.node { name = n1, data-directory = "{{folder["data"].Replace('\\', '/')}}" }
+            akkakv { http.port = 0, remote.port = {{akkaPort}}, log-level = error }
+            akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, seed-nodes = ["127.0.0.1:{{akkaPort}}"] }
+            """));
+        await node.WhenServing.WaitAsync(TimeSpan.FromMinutes(2));
+        var file = folder.Write("password", "root: pässword \r\n");
+        var anonymous = new CliRun.Setting { Input = Encoding.UTF8.GetBytes("app password\n") };
+        var root = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "root", ["AKKAKV_PASSWORD"] = "root: pässword " } };
+        var app = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "app", ["AKKAKV_PASSWORD_FILE"] = folder.Write("app", "app password") } };
+
+        await FailsAsync("akkakv user grant NAME admin", anonymous, "user", "mode", "enforced");
+        await PrintsAsync("Added the user root.", anonymous, "user", "add", "root", "--password-file", file);
+        await PrintsAsync("Added the user app.", anonymous, "user", "add", "app");
+        await PrintsAsync("root now has admin on all keys.", anonymous, "user", "grant", "root", "admin");
+        await PrintsAsync("app now has write on 'a&b+/'.", anonymous, "user", "grant", "app", "write", "a&b+/");
+        await PrintsAsync("Access control is permissive.", anonymous, "user", "mode", "permissive");
+        await PrintsAsync("", anonymous, "put", "a", "1");
+        await PrintsAsync("Anonymous requests on n1: 1, the latest from 127.0.0.1", root, "user", "mode");
+        await PrintsAsync("Access control is enforced.", root, "user", "mode", "enforced");
+
+        await FailsAsync("AKKAKV_USER", anonymous, "get", "a");
+        await FailsAsync("AKKAKV_USER", anonymous, "status");
+        await FailsAsync("does not have the read right to the key \"a\"", app, "get", "a");
+        await FailsAsync("requires the admin right", app, "user", "list");
+        await PrintsAsync("", app, "put", "a&b+/1", "1");
+        await PrintsAsync("a&b+/1", app, "list", "a&b+/");
+        await FailsAsync("The user 'app' does not have the write right", app, "bench", "--keys", "1");
+        await PrintsAsync("Keys:           write on 'a&b+/'", app, "whoami");
+        await PrintsAsync("│ root │ admin on all keys │", root, "user", "list");
+
+        await PrintsAsync("app now has no rights.", root, "user", "revoke", "app", "write", "a&b+/");
+        await FailsAsync("does not have the write right", app, "put", "a&b+/1", "2");
+        await PrintsAsync("Changed the password of app.", root, "user", "password", "app", "--password-file", file);
+        await FailsAsync("The user name or password is incorrect.", app, "whoami");
+        await PrintsAsync("Removed the user app.", root, "user", "remove", "app");
+
+        Task<CliRun> RunAsync(CliRun.Setting setting, string[] args) =>
+            CliRun.In(setting, [.. args, "--server", node.HttpAddress.ToString(), "--timeout", "60s"]);
+
+        async Task PrintsAsync(string text, CliRun.Setting setting, params string[] args)
+        {
+            var run = await RunAsync(setting, args);
+            Assert.True(run.ExitCode == ExitCode.Success, run.Error);
+            Assert.Contains(text, run.Text, StringComparison.Ordinal);
+        }
+
+        async Task FailsAsync(string text, CliRun.Setting setting, params string[] args)
+        {
+            var run = await RunAsync(setting, args);
+            Assert.Equal(ExitCode.Failed, run.ExitCode);
+            Assert.Contains(text, run.Error, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("PREFIX is empty", "", "user", "grant", "app", "read", "")]
+    [InlineData("There is no password in standard input", "", "user", "add", "app")]
+    [InlineData("AKKAKV_USER is set, but its password is not", "app", "get", "a")]
+    [InlineData("must not contain a colon", "app:secret", "get", "a")]
+    public async Task Ambiguous_input_should_send_nothing(string error, string user, params string[] args)
+    {
+        await using var server = await FakeServer.OpenAsync();
+        var run = await CliRun.In(new() { Environment = { ["AKKAKV_USER"] = user } }, [.. args, "--server", server.Address.ToString()]);
+
+        Assert.Equal((ExitCode.Usage, 0), (run.ExitCode, server.Seen.Count));
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Login_should_use_its_own_header_if_a_proxy_needs_authorization()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        await CliRun.In(
+            new() { Environment = { ["AKKAKV_USER"] = "a", ["AKKAKV_PASSWORD"] = "b" } }, "get", "k", "--server", $"http://c:d@{server.Address.Authority}");
+
+        var headers = server.Seen.First().Headers;
+        Assert.Equal(("Basic Yzpk", "Basic YTpi"), (headers["Authorization"], headers["X-AkkaKv-Authorization"]));
+    }
+}
