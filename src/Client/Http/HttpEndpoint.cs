@@ -51,6 +51,8 @@ internal sealed class HttpEndpoint
         if (!DiscoveryUri.IsBaseOf(uri)) return request;
         request.Headers.Authorization = ProxyCredentials;
         if (login is not null) request.Headers.Add(ProxyCredentials is null ? "Authorization" : LoginHeader, $"Basic {login.Basic}");
+        // Proxies forward Authorization, which a node would take for a failed login.
+        else if (ProxyCredentials is not null) request.Headers.Add(LoginHeader, "None");
         return request;
     }
 

@@ -42,14 +42,18 @@ public sealed class LaneInbox
     }
 
     /// <summary>Like <see cref="Accept"/>, but does not allocate. Returns false instead of a null acknowledgment.</summary>
-    internal bool TryAccept(LaneFrame frame, out FrameItems messages)
+    /// <param name="frame">The frame.</param>
+    /// <param name="messages">The messages that this frame completes.</param>
+    /// <param name="assemblesChunks">False to return chunks as they are, and to drop an incomplete message.</param>
+    internal bool TryAccept(LaneFrame frame, out FrameItems messages, bool assemblesChunks = true)
     {
         messages = new FrameItems([]);
         if (_session == 0 || frame.Session != _session || frame.Sequence <= _lastSequence) return false;
         // A gap means that frames were lost. If one held a chunk, the next chunk is not contiguous, and Append drops the message.
         _lastSequence = frame.Sequence;
 
-        messages = frame.Contents.HasChunks ? new FrameItems(Whole(frame.Contents)) : frame.Contents;
+        if (!assemblesChunks) _partial = null;
+        messages = assemblesChunks && frame.Contents.HasChunks ? new FrameItems(Whole(frame.Contents)) : frame.Contents;
         return true;
     }
 

@@ -48,15 +48,17 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
     }
 
     /// <summary>Returns why a request is rejected, or null if it is allowed.</summary>
-    public RequestFailure? Check(IProtocolMessage request)
-    {
-        if (access.IsOff) return isRequired ? Unverifiable : null;
-        if (!IsLoggedIn && (HasCredentials ? LogIn() : isRequired ? Unverifiable : null) is { } failure) return failure;
-        return access.Check(_caller, request, source);
-    }
+    public RequestFailure? Check(IProtocolMessage request) => CheckCredentials() ?? access.Check(_caller, request, source);
+
+    /// <summary>Returns why every request is rejected, or null if that depends on the request.</summary>
+    public RequestFailure? CheckLogin() =>
+        CheckCredentials() ?? (access.Mode == AccessMode.Enforced ? AccessControl.MissingLogin(_caller) : null);
 
     /// <summary>Records in the audit log that the client attempted something that only nodes may do.</summary>
     public void AuditDenied(string action) => access.Audit.Denied(_caller, source, action);
+
+    private RequestFailure? CheckCredentials() =>
+        IsUnverifiable ? Unverifiable : HasCredentials && !access.IsOff && !IsLoggedIn ? LogIn() : null;
 
     /// <summary>Starts or finishes an attempt. Returns null once the client is logged in.</summary>
     private RequestFailure? LogIn()

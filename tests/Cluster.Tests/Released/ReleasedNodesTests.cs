@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json;
 
 namespace AkkaKv.Cluster.Tests;
@@ -73,6 +74,23 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
+        await EnforcedAccessShouldFailClearlyAsync();
+
+        // The released client cannot log in. Its open lanes get an error that it can decode, and that it does not retry.
+        async Task EnforcedAccessShouldFailClearlyAsync()
+        {
+            foreach (var route in new[] { "users:add?name=root", "users:grant?name=root&right=admin&prefix=", "access:mode?mode=enforced" })
+            {
+                using var body = JsonContent.Create(new { password = "open sesame" });
+                using var response = await http.PostAsync(cluster.HttpOf(0, $"/cluster/{route}"), route.Contains("add", StringComparison.Ordinal) ? body : null);
+                Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+            }
+
+            Exception? denial = null;
+            await Wait.UntilAsync(
+                Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
+            Assert.StartsWith("BadRequest: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
+        }
 
         // Whichever node receives it, a listing in key order names the cause, and a listing in token order still works.
         async Task OrderedListingShouldFailClearlyAsync()

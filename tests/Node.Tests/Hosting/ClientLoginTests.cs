@@ -5,6 +5,9 @@ namespace AkkaKv.Node.Tests;
 /// <summary>The .NET clients with a user and a password.</summary>
 public sealed class ClientLoginTests
 {
+    /// <summary>Travels in chunks on a lane.</summary>
+    private static readonly byte[] Large = new byte[300_000];
+
     [Theory]
     [InlineData("lanes and HTTP")]
     [InlineData("HTTP")]
@@ -18,7 +21,12 @@ public sealed class ClientLoginTests
         await using var ann = Connect("ann", TestUsers.Password);
         await ann.PutAsync("other/key", 1);
 
-        await node.UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        var policy = TestUsers.Policy(AccessMode.Permissive);
+        await node.UseAsync(policy);
+        await using (var anonymous = Connect(null, null)) Assert.Equal(1, await anonymous.GetAsync<int>("other/key"));
+
+        await node.UseAsync(policy with { Mode = AccessMode.Enforced });
+        await ann.PutAsync("app/large", Large);
         await ann.PutAsync("app/key", 2);
         Assert.Equal(2, await ann.GetAsync<int>("app/key"));
         var forbidden = await Assert.ThrowsAsync<AkkaKvAccessException>(() => ann.GetAsync<int>("other/key"));
@@ -29,6 +37,7 @@ public sealed class ClientLoginTests
             await using var client = Connect(user, password);
             var denied = await Assert.ThrowsAsync<AkkaKvAccessException>(() => client.PutAsync("app/key", 3));
             Assert.IsType<Unauthorized>(denied.Failure);
+            await Assert.ThrowsAsync<AkkaKvAccessException>(() => client.PutAsync("app/large", Large));
             Assert.DoesNotContain("wrong password", denied.ToString(), StringComparison.Ordinal);
         }
 

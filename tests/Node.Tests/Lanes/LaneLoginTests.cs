@@ -40,6 +40,40 @@ public sealed class LaneLoginTests
     }
 
     [Fact]
+    public async Task Large_request_without_a_login_should_be_rejected_at_its_first_chunk()
+    {
+        await using var cluster = await OneNode.StartAsync(Patient);
+        await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        var hello = RawLane.Hello();
+        using var anonymous = await RawLane.OpenAsync(cluster[0], hello);
+
+        var chunk = new LaneItem(1, MessageKind.Put, TimeSpan.Zero, new byte[100], TotalBytes: 1_000_000);
+        anonymous.Send(new LaneFrame(hello.Session, 1, [chunk], 0, default) { NeedsAck = false });
+
+        var response = Assert.Single(Assert.IsType<LaneFrame>(await anonymous.NextAsync()).Items);
+        Assert.IsType<Unauthorized>(ProtocolCodec.Decode(response.Kind, response.Body));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Revocation_should_reach_other_nodes_and_logins_should_work_in_a_minority()
+    {
+        await using var cluster = await TestCluster.StartAsync(hocon: Patient);
+        var policy = TestUsers.Policy(AccessMode.Enforced);
+        await cluster[0].UseAsync(policy);
+        using var ann = await RawLane.OpenAsync(cluster[2], RawLane.Hello(TestUsers.Ann));
+        await Eventually.HoldsAsync(async () => await ann.AskAsync(new Get("other/key")) is Forbidden, "n3 enforces the policy");
+        Assert.IsType<Written>(await ann.AskAsync(Write with { W = Consistency.All }));
+
+        await cluster[0].UseAsync(policy with { Users = [policy.Users[1]] });
+        await Eventually.HoldsAsync(async () => await ann.AskAsync(new Get("app/key")) is Unauthorized, "n3 rejects the removed user");
+
+        await Task.WhenAll(cluster[0].StopAsync(), cluster[1].StopAsync());
+        using var root = await RawLane.OpenAsync(cluster[2], RawLane.Hello(TestUsers.Root));
+        Assert.IsType<Found>(await root.AskAsync(new Get("app/key") { R = Consistency.One }));
+    }
+
+    [Fact]
     public async Task Policy_changes_should_reach_open_lanes()
     {
         await using var cluster = await OneNode.StartAsync(Patient);

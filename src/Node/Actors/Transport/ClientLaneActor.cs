@@ -217,9 +217,18 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (StopIfUnverifiable()) return;
         (_lastReceivedAt, _hasReceivedFrame) = (Now, true);
-        if (_inbox.TryAccept(frame, out var messages) && frame.NeedsAck) _heldAck = new LaneAck(frame.Session, frame.Sequence);
+        // The first chunk of a message reserves memory for all of it, which a caller without a valid login must not be able to do.
+        var loginFailure = frame.Contents.HasChunks ? _login.CheckLogin() : null;
+        if (_inbox.TryAccept(frame, out var messages, assemblesChunks: loginFailure is null) && frame.NeedsAck)
+            _heldAck = new LaneAck(frame.Session, frame.Sequence);
         foreach (var item in messages)
         {
+            if (item.TotalBytes != 0)
+            {
+                SendResponse(item.Number, loginFailure!);
+                continue;
+            }
+
             if (MessageRules.Of(item.Kind) != MessageRule.ClientRequest)
             {
                 _login.AuditDenied($"send {item.Kind} on a client lane");
