@@ -48,17 +48,25 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
     }
 
     /// <summary>Returns why a request is rejected, or null if it is allowed.</summary>
-    public RequestFailure? Check(IProtocolMessage request) => CheckCredentials() ?? access.Check(_caller, request, source);
+    public RequestFailure? Check(IProtocolMessage request)
+    {
+        // Read the mode once. If it changed in between, a client could be judged by the new mode before its password was verified.
+        var isOff = access.IsOff;
+        return CheckCredentials(isOff) ?? (isOff ? null : access.Check(_caller, request, source));
+    }
 
     /// <summary>Returns why every request is rejected, or null if that depends on the request.</summary>
-    public RequestFailure? CheckLogin() =>
-        CheckCredentials() ?? (access.Mode == AccessMode.Enforced ? AccessControl.MissingLogin(_caller) : null);
+    public RequestFailure? CheckLogin()
+    {
+        var mode = access.Mode;
+        return CheckCredentials(mode == AccessMode.Off) ?? (mode == AccessMode.Enforced ? AccessControl.MissingLogin(_caller) : null);
+    }
 
     /// <summary>Records in the audit log that the client attempted something that only nodes may do.</summary>
     public void AuditDenied(string action) => access.Audit.Denied(_caller, source, action);
 
-    private RequestFailure? CheckCredentials() =>
-        IsUnverifiable ? Unverifiable : HasCredentials && !access.IsOff && !IsLoggedIn ? LogIn() : null;
+    private RequestFailure? CheckCredentials(bool isOff) =>
+        isOff || !HasCredentials ? (isRequired ? Unverifiable : null) : IsLoggedIn ? null : LogIn();
 
     /// <summary>Starts or finishes an attempt. Returns null once the client is logged in.</summary>
     private RequestFailure? LogIn()

@@ -112,6 +112,19 @@ public sealed class NodeFeaturesTests : IDisposable
         await cluster[0].StartAndServeAsync();
     }
 
+    [Fact]
+    public async Task New_node_with_an_unprotected_akka_port_should_stop_when_it_receives_an_enforced_ring()
+    {
+        await using var cluster = new TestCluster(1, "akkakv.remote.public-host = n1.invalid");
+        await cluster[0].StartAsync();
+        var (node, enforced) = (cluster[0].Running, _node.Document with { Access = TestUsers.Policy(AccessMode.Enforced) });
+
+        node.ActorSystem.ActorSelection(RingKeeperActor.Path).Tell(new RingDecided(RingCodec.Encode(enforced)));
+
+        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => Eventually.CompletesAsync(node.WhenStopped, "the node stops"));
+        Assert.Contains("Akka port is not protected", refusal.Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _node.Dispose();
 
     private void Said(ReplicaId member, ulong starts, params NodeFeature[] features) =>
