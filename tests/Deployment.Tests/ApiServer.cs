@@ -1,37 +1,52 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
 using AkkaKv.Testing;
+using k8s;
 
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>
-/// A local Kubernetes API server and its etcd. It validates and stores objects like a real cluster, but runs no workloads. Available only
-/// if the programs are installed.
+/// A local Kubernetes API server and its etcd. It validates and stores objects like a real cluster, but runs no workloads without a
+/// <see cref="NodeAgent"/>. Available only if the programs are installed.
 /// </summary>
 public sealed class ApiServer : IAsyncLifetime
 {
     private static readonly string[] Needed = ["etcd", "kube-apiserver", "kubectl"];
 
-    private const string Token = "tests-of-the-manifests";
+    /// <summary>The controllers that the manifests rely on. The others would only use CPU, or expect a real kubelet.</summary>
+    private static readonly string[] Controllers =
+    [
+        "statefulset", "disruption", "endpointslice", "job", "cronjob", "garbagecollector", "serviceaccount", "root-ca-cert-publisher",
+        "persistentvolume-binder", "pvc-protection",
+    ];
+
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-kubernetes-").FullName;
     private readonly List<Process> _processes = [];
+    private readonly string _token = RandomNumberGenerator.GetHexString(32);
+    private readonly int _port = LoopbackPorts.Reserve();
+
+    /// <summary>The address on which the API server listens.</summary>
+    public string Address { get; init; } = "127.0.0.1";
+
+    private string Server => $"https://{Address}:{Text(_port)}";
 
     public async Task InitializeAsync()
     {
         if (ExternalPrograms.SkipReason(Needed) is not null) return;
-        var (store, peers, port) = (Url(), Url(), LoopbackPorts.Reserve());
+        var (store, peers) = (Url(), Url());
         Run("etcd", $"--data-dir={_folder}/etcd", "--unsafe-no-fsync", $"--listen-client-urls={store}", $"--advertise-client-urls={store}",
             $"--listen-peer-urls={peers}", $"--initial-advertise-peer-urls={peers}", $"--initial-cluster=default={peers}");
 
-        // The signing key for service account tokens, which these tests never request.
-        using var key = System.Security.Cryptography.RSA.Create(2048);
+        // The signing key for service account tokens.
+        using var key = RSA.Create(2048);
         await File.WriteAllTextAsync($"{_folder}/key.pem", key.ExportRSAPrivateKeyPem());
-        await File.WriteAllTextAsync($"{_folder}/tokens.csv", $"{Token},tests,1,system:masters\n");
+        await File.WriteAllTextAsync($"{_folder}/tokens.csv", $"{_token},tests,1,system:masters\n");
         Run("kube-apiserver", $"--etcd-servers={store}", $"--cert-dir={_folder}/certificates",
-            "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", $"--secure-port={Text(port)}",
+            $"--bind-address={Address}", $"--advertise-address={Address}", "--endpoint-reconciler-type=none", $"--secure-port={Text(_port)}",
             "--authorization-mode=RBAC", $"--token-auth-file={_folder}/tokens.csv",
             "--service-account-issuer=https://kubernetes.default.svc", $"--service-account-key-file={_folder}/key.pem",
             $"--service-account-signing-key-file={_folder}/key.pem", "--service-cluster-ip-range=10.0.0.0/24");
@@ -39,13 +54,29 @@ public sealed class ApiServer : IAsyncLifetime
         await File.WriteAllTextAsync($"{_folder}/config", $$"""
             apiVersion: v1
             kind: Config
-            clusters: [{ name: local, cluster: { server: "https://127.0.0.1:{{Text(port)}}", insecure-skip-tls-verify: true } }]
-            users: [{ name: tests, user: { token: {{Token}} } }]
+            clusters: [{ name: local, cluster: { server: "{{Server}}", insecure-skip-tls-verify: true } }]
+            users: [{ name: tests, user: { token: {{_token}} } }]
             contexts: [{ name: local, context: { cluster: local, user: tests } }]
             current-context: local
             """);
         await UntilAsync("the API server is ready", async () => (await TryAsync("get", "--raw=/readyz")).ExitCode == 0);
     }
+
+    /// <summary>Starts the controller manager and the scheduler, neither of which listens on a port.</summary>
+    public void StartControllers()
+    {
+        string[] common = [$"--kubeconfig={_folder}/config", "--leader-elect=false", "--secure-port=0"];
+        Run("kube-scheduler", common);
+        Run("kube-controller-manager",
+        [
+            .. common, $"--controllers={string.Join(',', Controllers)}", $"--root-ca-file={_folder}/certificates/apiserver.crt",
+            $"--flex-volume-plugin-dir={_folder}/plugins",
+        ]);
+    }
+
+    /// <summary>Creates a client with full access.</summary>
+    public IKubernetes Connect() =>
+        new Kubernetes(new KubernetesClientConfiguration { Host = Server, AccessToken = _token, SkipTlsVerify = true });
 
     public async Task DisposeAsync()
     {

@@ -4,3 +4,6 @@ kind: Component
 patches:
   - path: statefulset.yaml
     target: { kind: StatefulSet }
+  # Applies only if the overlay includes the backups.
+  - path: cronjob.yaml
+    target: { kind: CronJob, name: akkakv-backup }

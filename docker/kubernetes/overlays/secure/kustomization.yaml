@@ -1,0 +1,9 @@
+# TLS, users and scheduled backups. Create the secrets first (docs/operate/kubernetes.md).
+#   kubectl apply -k docker/kubernetes/overlays/secure
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../base
+  - ../../backup
+components:
+  - ../../components/users

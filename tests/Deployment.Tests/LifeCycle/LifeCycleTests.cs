@@ -1,0 +1,195 @@
+using System.Formats.Tar;
+using System.Net;
+using AkkaKv.Cluster.Tests;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using Xunit.Abstractions;
+
+namespace AkkaKv.Deployment.Tests;
+
+/// <summary>Takes one installation through its life under client load. No acknowledged write may be lost.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Collection(nameof(TestCluster))]
+public sealed class LifeCycleTests(ITestOutputHelper output)
+{
+    /// <summary>The environment variable that selects phases by name, separated by commas. The default is all of them.</summary>
+    private const string PhasesVariable = "AKKAKV_KUBERNETES_PHASES";
+
+    private const int LowRate = 36;
+    private const int HighRate = 300;
+
+    /// <summary>The autoscale overlay, with short windows and with thresholds between the low and the high request rate.</summary>
+    private const string Overlay = """
+        resources: [../autoscale]
+        patches:
+          - patch: |
+              apiVersion: apps/v1
+              kind: StatefulSet
+              metadata: { name: akkakv, namespace: akkakv }
+              spec:
+                template:
+                  spec:
+                    containers:
+                      - name: akkakv
+                        env:
+                          - { name: AKKAKV__AUTOSCALE__MOST, value: "5" }
+                          - { name: AKKAKV__AUTOSCALE__REQUESTS_PER_SECOND__HIGH, value: "35" }
+                          - { name: AKKAKV__AUTOSCALE__REQUESTS_PER_SECOND__LOW, value: "20" }
+                          - { name: AKKAKV__AUTOSCALE__P99__HIGH, value: 0s }
+                          - { name: AKKAKV__AUTOSCALE__SPACE_PERCENT__HIGH, value: "0" }
+                          - { name: AKKAKV__AUTOSCALE__INTERVAL, value: 1s }
+                          - { name: AKKAKV__AUTOSCALE__GROW_AFTER, value: 5s }
+                          - { name: AKKAKV__AUTOSCALE__SHRINK_AFTER, value: 5s }
+                          - { name: AKKAKV__AUTOSCALE__COOL_DOWN, value: 3s }
+
+        """;
+
+    private static readonly string[] Pods = ["akkakv-0", "akkakv-1", "akkakv-2"];
+
+    [KubernetesFact("git")]
+    public async Task Cluster_should_keep_every_acknowledged_write_through_its_life_cycle()
+    {
+        using var manifests = new ManifestFolder();
+        var overlay = manifests[manifests.Overlay("ours", Overlay)];
+        await using var cluster = await TestCluster.StartAsync(output);
+        using var installation = new Installation(cluster);
+        await installation.PrepareAsync(manifests);
+
+        var selected = Environment.GetEnvironmentVariable(PhasesVariable)?.Split(',');
+        await installation.InstallAsync(selected?.Contains("upgrade") == false ? overlay : await ReleasedOverlayAsync(cluster));
+        await cluster.ExecAsync(Pods[0], ["akkakv", "cluster", "rule", "strong/", "strong"]);
+        await cluster.ExecAsync(Pods[0], ["akkakv", "cluster", "commit"]);
+        await using var load = new ServiceLoad(installation, LowRate);
+        await cluster.UntilAsync("the first writes are acknowledged", () => Task.FromResult(load.Writes >= 100));
+        cluster.Log.Write($"First start: {load.Check()}");
+
+        var phases = new OrderedDictionary<string, Func<Task>>
+        {
+            ["upgrade"] = () => UpgradeAsync(cluster, installation, overlay),
+            ["new-address"] = () => ReturnWithNewAddressAsync(cluster, installation),
+            ["lost-volume"] = () => LoseEveryVolumeInTurnAsync(cluster, installation),
+            ["eviction"] = () => EvictAsync(cluster, installation),
+            ["autoscale"] = () => AutoscaleAsync(cluster, installation, load),
+        };
+        foreach (var name in selected ?? [.. phases.Keys])
+        {
+            Assert.True(phases.ContainsKey(name), $"{PhasesVariable} has '{name}', but the phases are {string.Join(", ", phases.Keys)}.");
+            await phases[name]();
+            cluster.Log.Write($"Phase {name}: {load.Check()}");
+        }
+
+        await load.StopAndVerifyAsync();
+        cluster.Log.Write($"All {load.Writes} acknowledged writes were read back");
+        // No container crashed or outlasted its grace period. Only a node that has left the ring may exit by itself.
+        Assert.DoesNotContain(cluster.Context.Exits, exit => exit.Code != 0 || (!exit.WasDeleted && Pods.Contains(exit.Pod)));
+    }
+
+    /// <summary>Registers the previous release's image, and returns an overlay of that release's own manifests.</summary>
+    private static async Task<string> ReleasedOverlayAsync(TestCluster cluster)
+    {
+        var source = cluster.CreateDirectory("release");
+        var archive = Path.Combine(source, "source.tar");
+        await Command.RunAsync(Files.Root, "git", "archive", "--output", archive, ReleasedBuild.Second, "docker", "hocon");
+        await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
+        cluster.Context.Images["akkakv:released"] = new ContainerImage(await ReleasedBuild.FolderAsync(ReleasedBuild.Second), source);
+        var overlay = Directory.CreateDirectory(Path.Combine(source, "docker", "kubernetes", "overlays", "ours")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(overlay, "kustomization.yaml"), $"{Overlay}images: [{{ name: akkakv, newTag: released }}]\n");
+        return overlay;
+    }
+
+    private static async Task UpgradeAsync(TestCluster cluster, Installation installation, string overlay)
+    {
+        Assert.All(cluster.Agent.Pods, pod => Assert.Equal("akkakv:released", pod.Spec.Containers[0].Image));
+        await cluster.KubectlAsync("apply", "-k", overlay);
+        foreach (var name in Enumerable.Reverse(Pods))
+        {
+            await cluster.UntilAsync($"{name} has the new image", () =>
+                Task.FromResult(cluster.Agent.Pods.Any(pod => pod.Name() == name && pod.Spec.Containers[0].Image == "akkakv:latest")));
+        }
+
+        await installation.UntilHealthyAsync(3);
+    }
+
+    /// <summary>The first seed node vanishes without closing its connections, and returns with its volume at another address.</summary>
+    private static async Task ReturnWithNewAddressAsync(TestCluster cluster, Installation installation)
+    {
+        var before = await cluster.PodAsync(Pods[0]);
+        var replica = await ReplicaIdAsync(installation, before);
+        await cluster.Agent.WorkerOf(Pods[0]).PowerOffAsync();
+        await cluster.Context.Api.CoreV1.DeleteNamespacedPodAsync(Pods[0], TestCluster.Namespace, gracePeriodSeconds: 0);
+
+        var after = await UntilReplacedAsync(cluster, installation, before);
+        Assert.NotEqual(before.Status.PodIP, after.Status.PodIP);
+        Assert.Equal(replica, await ReplicaIdAsync(installation, after));
+    }
+
+    /// <summary>After this phase, an earlier write exists only if each node was rebuilt from the others.</summary>
+    private static async Task LoseEveryVolumeInTurnAsync(TestCluster cluster, Installation installation)
+    {
+        foreach (var name in Pods)
+        {
+            var before = await cluster.PodAsync(name);
+            var replica = await ReplicaIdAsync(installation, before);
+            await cluster.Agent.WorkerOf(name).PowerOffAsync();
+            await cluster.KubectlAsync("delete", "pvc", $"data-{name}", "--wait=false");
+            await cluster.Context.Api.CoreV1.DeleteNamespacedPodAsync(name, TestCluster.Namespace, gracePeriodSeconds: 0);
+
+            var after = await UntilReplacedAsync(cluster, installation, before);
+            Assert.NotEqual(replica, await ReplicaIdAsync(installation, after));
+        }
+    }
+
+    /// <summary>Evicts two pods as fast as the disruption budget permits, as a drain of their machines would.</summary>
+    private static async Task EvictAsync(TestCluster cluster, Installation installation)
+    {
+        var (first, second) = (await cluster.PodAsync(Pods[1]), await cluster.PodAsync(Pods[2]));
+        await cluster.UntilAsync($"{first.Name()} is evicted", () => TryEvictAsync(cluster, first));
+        Assert.False(await TryEvictAsync(cluster, second));
+
+        await cluster.UntilAsync($"{second.Name()} is evicted", () => TryEvictAsync(cluster, second));
+        var returned = await cluster.PodAsync(first.Name());
+        Assert.NotEqual(first.Uid(), returned.Uid());
+        Assert.True(returned.Status.ContainerStatuses.Single().Ready);
+        await UntilReplacedAsync(cluster, installation, second);
+    }
+
+    /// <summary>Grows twice, because the second time the new pods get the retained volumes of nodes that have left the ring.</summary>
+    private static async Task AutoscaleAsync(TestCluster cluster, Installation installation, ServiceLoad load)
+    {
+        foreach (var (rate, nodes) in new[] { (HighRate, 5), (LowRate, 3), (HighRate, 5) })
+        {
+            load.SetRate(rate);
+            await installation.UntilHealthyAsync(nodes);
+        }
+    }
+
+    private static async Task<bool> TryEvictAsync(TestCluster cluster, V1Pod pod)
+    {
+        try
+        {
+            var eviction = new V1Eviction { Metadata = new() { Name = pod.Name(), NamespaceProperty = pod.Namespace() } };
+            await cluster.Context.Api.CoreV1.CreateNamespacedPodEvictionAsync(eviction, pod.Name(), pod.Namespace());
+            return true;
+        }
+        catch (HttpOperationException e) when (e.Response.StatusCode == HttpStatusCode.TooManyRequests)
+        {
+            Assert.Contains("disruption budget", e.Response.Content, StringComparison.Ordinal);
+            return false;
+        }
+    }
+
+    private static async Task<V1Pod> UntilReplacedAsync(TestCluster cluster, Installation installation, V1Pod before)
+    {
+        await cluster.UntilAsync($"{before.Name()} is gone", () => Task.FromResult(cluster.Agent.Pods.All(pod => pod.Uid() != before.Uid())));
+        await installation.UntilHealthyAsync(3);
+        return await cluster.PodAsync(before.Name());
+    }
+
+    private static async Task<string> ReplicaIdAsync(Installation installation, V1Pod pod)
+    {
+        var members = (await installation.AdminAsync(pod, "/cluster/status"))["members"]!.AsArray();
+        return (string)members.Single(member => (bool?)member!["isSelf"] == true)!["replicaId"]!;
+    }
+}
