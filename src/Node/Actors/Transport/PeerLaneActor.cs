@@ -24,7 +24,7 @@ namespace AkkaKv.Node;
 /// LaneHello           from the peer              -> LaneWelcome or LaneRefused
 /// ConnectionAccepted  the incoming connection
 /// LaneWelcome         opens the outbound direction, after connecting if the peer has a lane port
-/// ConnectionMade, ConnectionNotMade              the result of that attempt
+/// ConnectionMade, ConnectionNotMade              the result of that attempt, or of a retry while frames are sent as Akka messages
 /// LaneRefused         closes the outbound direction, and may stop this node
 /// LaneWork            a request for the peer     -> the peer's response, or a rejection from this lane
 /// WorkResponse        a response for the peer
@@ -47,6 +47,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     /// <summary>How often a lane that may not become idle repeats a hello that has nothing new.</summary>
     private const long UnchangedHelloMilliseconds = 10_000;
 
+    /// <summary>How long a lane that sends its frames as Akka messages waits before it tries to connect again.</summary>
+    private const long ReconnectMilliseconds = 2_000;
+
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
@@ -63,6 +66,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private ulong _outboundSession;
     private long _helloSentAt;
     private long _frameSentAt;
+
+    // Set while the open lane has no connection although the peer has a lane port: its welcome, and the time of the last failure.
+    private (LaneWelcome Welcome, long FailedAt)? _fallback;
 
     // The progress in the latest hello, and whether the peer has responded to it.
     private ImmutableArray<StoreProgress> _reported = [];
@@ -100,6 +106,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
+
+    private bool NeedsConnection => _fallback is not null && !_connections.IsSwitching;
 
     /// <summary>
     /// True if unchanged hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
@@ -287,36 +295,56 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         }
 
         _address.UseSender(Sender);
-        if (welcome.Self.HasLanePort && _node.Settings.HasLaneDoor)
-            _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, Hello(welcome.Session));
-        else
-            OpenOutbound(welcome);
+        if (welcome.Self.HasLanePort && _node.Settings.HasLaneDoor) Connect(welcome);
+        else OpenOutbound(welcome);
     }
+
+    private void Connect(LaneWelcome welcome) =>
+        _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, Hello(welcome.Session));
 
     private void OnConnected(ConnectionMade connected)
     {
         _connections.EndConnect();
-        if (connected.Welcome.Session != _outboundSession || IsOutboundOpen)
+        if (connected.Welcome.Session != _outboundSession || (IsOutboundOpen && !NeedsConnection))
         {
             connected.Connection.Dispose();
-            return;
         }
-
-        _connections.UseOutgoing(connected.Connection);
-        _peers.Sessions.Outbound[_peer.ReplicaId] =
-            new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, connected.Welcome.Self.LanePort, Hello(_outboundSession));
-        OpenOutbound(connected.Welcome);
+        else if (IsOutboundOpen)
+        {
+            _fallback = (connected.Welcome, Now);
+            _connections.BeginSwitch(connected.Connection, SendHeartbeat());
+        }
+        else
+        {
+            _connections.UseOutgoing(connected.Connection);
+            PublishRoute(connected.Welcome);
+            OpenOutbound(connected.Welcome);
+        }
     }
 
     private void OnConnectFailed(ConnectionNotMade failed)
     {
         _connections.EndConnect();
-        if (failed.Welcome.Session != _outboundSession || IsOutboundOpen) return;
+        if (failed.Welcome.Session != _outboundSession || (IsOutboundOpen && !NeedsConnection)) return;
+        // The cause is often temporary. For example, DNS may still return the previous address of a restarted container.
+        _fallback = (failed.Welcome, Now);
+        if (IsOutboundOpen) return;
         _log.Warning(
             "Cannot connect to the lane port of {0}, so frames are sent as Akka messages: {1}. Check that akkakv.lanes.port is reachable",
-            _peer.Name, failed.Reason);
+            _peer.Name, failed.Reason.TrimEnd('.'));
         OpenOutbound(failed.Welcome);
     }
+
+    private void OnSwitched()
+    {
+        PublishRoute(_fallback!.Value.Welcome);
+        _fallback = null;
+        _log.Info("Connected to the lane port of {0}; frames are no longer sent as Akka messages", _peer.Name);
+    }
+
+    /// <summary>Lets streams connect to the peer's lane port.</summary>
+    private void PublishRoute(LaneWelcome welcome) => _peers.Sessions.Outbound[_peer.ReplicaId] =
+        new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, welcome.Self.LanePort, Hello(_outboundSession));
 
     private void OpenOutbound(LaneWelcome welcome)
     {
@@ -351,6 +379,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnPump()
     {
+        if (_connections.IsSwitching) return;
         while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
     }
 
@@ -360,6 +389,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
         if (ack.Session == _outboundSession) _peer.Activity.Acknowledged(ack.Through);
         _lane.Received(ack);
+        if (ack.Session != _outboundSession || !_connections.TryEndSwitch(ack.Through)) return;
+        OnSwitched();
+        OnPump();
     }
 
     private void OnFrame(LaneFrame frame)
@@ -415,6 +447,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         }
 
         var (now, maySkipHellos, activity) = (Now, MaySkipHellos, _peer.Activity);
+        if (NeedsConnection && _fallback is var (welcome, failedAt) && now - failedAt >= ReconnectMilliseconds) Connect(welcome);
         var mayIdle = maySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
         var hasNews = !maySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
         if ((hasNews || !mayIdle) && now - _helloSentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds)) SendHello();
@@ -438,7 +471,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnConnectionEnded(ConnectionEnded ended)
     {
+        var wasSwitching = _connections.IsSwitching;
         if (_connections.OnEnded(ended.Connection) && IsOutboundOpen) CloseOutbound($"the connection was lost ({ended.Reason})");
+        else if (wasSwitching) OnPump();
     }
 
     private void OnDisassociated(DisassociatedEvent lost)
@@ -452,9 +487,12 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _log.Warning("Lost the lane to {0}: {1}", _peer.Name, reason);
         _peerDisk.OnLaneLost(isDeliberate: DisabledReason is not null);
+        var wasSwitching = _connections.IsSwitching;
         _connections.CloseOutgoing();
         _lane.Outbox.Close();
-        _outboundSession = 0;
+        // The protocol requests no further pump until the one that was skipped has run.
+        if (wasSwitching) OnPump();
+        (_outboundSession, _fallback) = (0, null);
         SetAsleep(false);
         PublishOutbound(false, reason);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
@@ -471,10 +509,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _address.Lane.Tell(hello);
     }
 
-    private void SendHeartbeat()
+    /// <returns>The heartbeat's sequence number.</returns>
+    private ulong SendHeartbeat()
     {
         _node.Meters.HeartbeatsSent.Add(1, new KeyValuePair<string, object?>("channel", "lane"));
-        Send(_lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next()) with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds });
+        var heartbeat = _lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next());
+        Send(heartbeat with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds });
+        return heartbeat.Sequence;
     }
 
     private LaneHello Hello(ulong session) => new(
