@@ -26,7 +26,7 @@ internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTa
     public async Task<bool> TryFetchAsync(CancellationToken cancellation)
     {
         if (node.Ring is not { } ring) return false;
-        foreach (var member in ring.Members.Where(member => member.ReplicaId != node.Self && peers.IsReachable(member.ReplicaId)))
+        foreach (var member in ring.Members.Where(member => member.ReplicaId != node.Self && CanRespond(member.ReplicaId)))
         {
             var reply = await send(member.ReplicaId, new PurgeNumbersQuery(AllTokens, ring.Epoch), cancellation).ConfigureAwait(false);
             if (reply is not PurgeNumbers numbers) continue;
@@ -38,4 +38,7 @@ internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTa
 
         return false;
     }
+
+    /// <summary>Until its own direction of the lane is open, a member drops the response, and the query times out.</summary>
+    private bool CanRespond(ReplicaId member) => peers.IsReachable(member) && peers.States[member].IsOpenFromThere;
 }
