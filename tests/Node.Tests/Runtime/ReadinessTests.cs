@@ -88,6 +88,39 @@ public sealed class ReadinessTests : IDisposable
         Assert.Null(Missing);
     }
 
+    [Fact]
+    public void Replacement_should_wait_until_it_has_the_partitions_of_the_lost_member()
+    {
+        var members = _node.Document.Members;
+        var lost = members[0] with { ReplicaId = new ReplicaId(0x1111), State = RingMemberState.Lost };
+        var replacing = _node.Document with { Members = [lost, members[1], members[2], members[0] with { Replaces = 0 }] };
+        _node.Parts.Life.Use(new Ring(replacing with { Epoch = replacing.Epoch + 1 }));
+        Assert.NotNull(Missing);
+        _node.Time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal($"it is receiving the partitions of the lost member {lost.Name}", Missing);
+
+        var replaced = _node.Document with { Members = [members[0] with { Replaces = 3 }, members[1], members[2], lost with { State = RingMemberState.Removed }] };
+        _node.Parts.Life.Use(new Ring(replaced with { Epoch = replaced.Epoch + 2 }));
+        Assert.Null(Missing);
+    }
+
+    [Fact]
+    public void Node_should_not_be_ready_while_it_leaves_the_ring()
+    {
+        Reach(LoneNode.Second);
+        Reach(LoneNode.Third);
+        Assert.Null(Missing);
+
+        var ring = _node.Document;
+        var members = ring.Members.SetItem(0, ring.Members[0] with { State = RingMemberState.Leaving });
+        _node.Parts.Life.Use(new Ring(ring with { Epoch = ring.Epoch + 1, Members = members }));
+        Assert.Equal("it is leaving the ring", Missing);
+
+        // The leave was canceled.
+        _node.Parts.Life.Use(new Ring(ring with { Epoch = ring.Epoch + 2 }));
+        Assert.Null(Missing);
+    }
+
     public void Dispose() => _node.Dispose();
 
     private void Reach(ReplicaId peer, params Suspicion[] suspicions)

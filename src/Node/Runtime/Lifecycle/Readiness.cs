@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -15,6 +17,9 @@ namespace AkkaKv.Node;
 /// <para>Both waits are bounded, so no member can keep this node out of service indefinitely: the first by <see cref="ReachTimeout"/>, the
 /// second by <c>akkakv.http.catch-up-time</c>. Once ready, the node stays ready regardless of other members. Otherwise, the failure of many
 /// nodes would also take the survivors out of service.</para>
+/// <para>A node that replaces a lost member also waits, without a limit, until it has that member's partitions. They are one replica short
+/// until then, so stopping another node would make them unavailable. A node that is leaving the ring is not ready either: it exits as soon
+/// as it has been removed, so load balancers must stop using it before then.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
 /// <param name="node">This node.</param>
@@ -32,6 +37,7 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
     /// <param name="phase">The node's lifecycle phase.</param>
     public string? Missing(NodePhase phase)
     {
+        if (node.Ring?.MemberOf(node.Self) is { State: RingMemberState.Leaving }) return "it is leaving the ring";
         if (_wasReady) return null;
         lock (_gate)
         {
@@ -39,12 +45,19 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
             _servesSince ??= node.Time.GetTimestamp();
             var waited = node.Time.GetElapsedTime(_servesSince.Value);
             if ((waited < ReachTimeout ? Unreached(ring) : null) is { } unreached) return unreached;
+            if (LostPredecessor(ring) is { } lost) return $"it is receiving the partitions of the lost member {lost.Name}";
             if (waited < node.Settings.CatchUpTime && peers.CatchUp.LacksFrom(peers.IsReachable))
                 return "it is receiving hints for the writes that it missed";
             _wasReady = true;
             return null;
         }
     }
+
+    /// <summary>The member that this node replaces, while it is lost and still has partitions; otherwise null.</summary>
+    private RingMember? LostPredecessor(Ring ring) =>
+        ring.MemberOf(node.Self)?.Replaces is { } index && ring.Document.Members[index] is { State: RingMemberState.Lost } lost
+            ? lost
+            : null;
 
     private string? Unreached(Ring ring)
     {
