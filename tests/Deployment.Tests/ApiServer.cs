@@ -18,7 +18,7 @@ public sealed class ApiServer : IAsyncLifetime
     private static readonly string[] Controllers =
     [
         "statefulset", "disruption", "endpointslice", "job", "cronjob", "garbagecollector", "serviceaccount", "root-ca-cert-publisher",
-        "persistentvolume-binder", "pvc-protection",
+        "persistentvolume-binder", "pvc-protection", "ttl-after-finished",
     ];
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);

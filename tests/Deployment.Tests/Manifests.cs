@@ -12,6 +12,8 @@ internal sealed class Manifests(IReadOnlyList<object> all)
         ["v1/Service"] = typeof(V1Service),
         ["v1/ServiceAccount"] = typeof(V1ServiceAccount),
         ["apps/v1/StatefulSet"] = typeof(V1StatefulSet),
+        ["batch/v1/CronJob"] = typeof(V1CronJob),
+        ["batch/v1/Job"] = typeof(V1Job),
         ["policy/v1/PodDisruptionBudget"] = typeof(V1PodDisruptionBudget),
         ["networking.k8s.io/v1/NetworkPolicy"] = typeof(V1NetworkPolicy),
         ["rbac.authorization.k8s.io/v1/Role"] = typeof(V1Role),

@@ -27,7 +27,8 @@ public sealed partial class OverlayTests : IDisposable
             // An apply would reset the replica count and remove any nodes added since.
             Assert.Null(made.Set.Spec.Replicas);
             Assert.All(made.Set.Spec.Selector.MatchLabels, label => Assert.Equal(label.Value, made.Template.Metadata.Labels[label.Key]));
-            Assert.Equal(Manifests.Base.All.Select(one => one.GetType()).Order(ByName), made.All.Select(one => one.GetType()).Order(ByName));
+            var kinds = made.All.Where(one => one is not (V1Job or V1CronJob)).Select(one => one.GetType());
+            Assert.Equal(Manifests.Base.All.Select(one => one.GetType()).Order(ByName), kinds.Order(ByName));
             Assert.Equal(Manifests.Base.Container.Ports.Select(port => port.Name), made.Container.Ports.Select(port => port.Name));
         }
     }
@@ -64,6 +65,29 @@ public sealed partial class OverlayTests : IDisposable
     }
 
     [ProgramFact("kustomize")]
+    public async Task Jobs_should_be_clients_of_the_nodes_and_never_count_as_nodes()
+    {
+        var made = await _folder.BuildAsync("overlays/secure");
+        var backups = made.All.OfType<V1CronJob>().Single();
+        var policy = made.All.OfType<V1NetworkPolicy>().Single().Spec;
+        var nodeSelectors = made.All.OfType<V1Service>().Select(service => service.Spec.Selector)
+            .Append(made.Set.Spec.Selector.MatchLabels)
+            .Append(made.All.OfType<V1PodDisruptionBudget>().Single().Spec.Selector.MatchLabels);
+
+        Assert.Equal("Forbid", backups.Spec.ConcurrencyPolicy);
+        foreach (var pod in new[] { backups.Spec.JobTemplate.Spec.Template, made.All.OfType<V1Job>().Single().Spec.Template })
+        {
+            Assert.DoesNotContain(nodeSelectors, Selects);
+            var ports = policy.Ingress.Where(rule => rule.FromProperty.Any(peer => Selects(peer.PodSelector?.MatchLabels)))
+                .SelectMany(rule => rule.Ports).Select(allowed => allowed.Port.Value);
+            Assert.Equal(["http", "lanes", "metrics"], ports);
+            Assert.Equal("ca.crt", Assert.Single(pod.Spec.Volumes.Single(volume => volume.Secret.SecretName == "akkakv-tls").Secret.Items).Key);
+
+            bool Selects(IDictionary<string, string>? selector) => selector?.All(pod.Metadata.Labels.Contains) ?? true;
+        }
+    }
+
+    [ProgramFact("kustomize")]
     public async Task Zones_should_have_separate_stateful_sets_in_one_cluster()
     {
         var zones = await Task.WhenAll(Zones.Select(zone => _folder.BuildAsync(_folder.Copy("overlays/racks", zone, "zone-a", zone))));
@@ -95,7 +119,7 @@ public sealed partial class OverlayTests : IDisposable
     public async Task Overlay_of_the_manual_should_combine_components_in_another_namespace()
     {
         var manual = Example().Match(Files.Text("docs/operate/kubernetes.md")).Groups[1].Value;
-        Assert.Contains("components/tls", manual, StringComparison.Ordinal);
+        Assert.Contains("components/users", manual, StringComparison.Ordinal);
 
         var made = await _folder.BuildAsync(_folder.Overlay("ours", $"{manual}namespace: elsewhere\n"));
 
@@ -107,6 +131,10 @@ public sealed partial class OverlayTests : IDisposable
         Assert.Contains($"{settings.PublicHost}:{settings.RemotePort}", settings.Cluster.SeedNodes);
         Assert.Equal("elsewhere", made.All.OfType<V1RoleBinding>().Single().Subjects.Single().NamespaceProperty);
         Assert.NotEqual(Manifests.Base.Container.Image, made.Container.Image);
+        var (backups, users) = (made.All.OfType<V1CronJob>().Single(), made.All.OfType<V1Job>().Single());
+        Assert.Equal(("elsewhere", "elsewhere"), (backups.Namespace(), users.Namespace()));
+        Assert.Equal(made.Container.Image, backups.Spec.JobTemplate.Spec.Template.Spec.Containers.Single().Image);
+        Assert.Equal(made.Container.Image, users.Spec.Template.Spec.Containers.Single().Image);
     }
 
     private static Comparer<Type> ByName { get; } = Comparer<Type>.Create((one, other) => string.CompareOrdinal(one.Name, other.Name));

@@ -14,6 +14,7 @@ internal sealed class TlsSecret : IDisposable
         var request = new CertificateRequest("CN=akkakv", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("akkakv.akkakv.svc");
+        names.AddDnsName("*.akkakv-nodes.akkakv.svc.cluster.local");
         names.AddDnsName("localhost");
         request.CertificateExtensions.Add(names.Build());
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));

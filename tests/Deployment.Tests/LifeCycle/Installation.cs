@@ -62,6 +62,9 @@ internal sealed class Installation(TestCluster cluster, TlsSecret? tls = null) :
         return response.StatusCode == HttpStatusCode.OK ? JsonNode.Parse(body)! : throw new HttpRequestException($"{path}: {body}");
     }
 
+    public static bool IsReady(V1Pod pod) =>
+        pod.DeletionTimestamp() is null && pod.Status.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
+
     public void Dispose() => Http.Dispose();
 
     private async Task<string?> ProblemAsync(int nodes)
@@ -95,9 +98,6 @@ internal sealed class Installation(TestCluster cluster, TlsSecret? tls = null) :
             return e.Message;
         }
     }
-
-    private static bool IsReady(V1Pod pod) =>
-        pod.DeletionTimestamp() is null && pod.Status.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
 
     private Uri UrlOf(string address, string path) => new($"{(tls is null ? "http" : "https")}://{address}:8080{path}");
 }

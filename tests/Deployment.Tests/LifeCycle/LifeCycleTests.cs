@@ -136,6 +136,11 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
             await cluster.KubectlAsync("delete", "pvc", $"data-{name}", "--wait=false");
             await cluster.Context.Api.CoreV1.DeleteNamespacedPodAsync(name, TestCluster.Namespace, gracePeriodSeconds: 0);
 
+            // As soon as the pod is ready, the disruption budget lets another one stop.
+            await cluster.UntilAsync($"{name} is ready again", () =>
+                Task.FromResult(cluster.Agent.Pods.Any(pod => pod.Name() == name && pod.Uid() != before.Uid() && Installation.IsReady(pod))));
+            Assert.Equal(0, (int)(await installation.AdminAsync(await cluster.PodAsync(name), "/cluster/moves"))["pending"]!);
+
             var after = await UntilReplacedAsync(cluster, installation, before);
             Assert.NotEqual(replica, await ReplicaIdAsync(installation, after));
         }

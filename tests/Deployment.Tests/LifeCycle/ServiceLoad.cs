@@ -71,7 +71,7 @@ internal sealed class ServiceLoad : IAsyncDisposable
                 replies = JsonNode.Parse(body)!["replies"]!.AsArray();
             }
 
-            Assert.Equal(keys.Select(ValueOf), replies.Select(reply => (string?)reply!["value"] ?? reply!.ToJsonString()));
+            Assert.Equal(keys.Select(ValueOf), replies.Select(reply => ValueIn(reply!)));
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class ServiceLoad : IAsyncDisposable
             // Alternate between the newest key and the older ones.
             key = number % 2 == 0 ? key : written[written.Count / 2];
             (status, body) = await SendAsync(HttpMethod.Get, $"/kv/{key}?strict=true");
-            if (status != HttpStatusCode.OK || (string?)JsonNode.Parse(body)!["value"] != ValueOf(key))
+            if (status is not (HttpStatusCode.OK or HttpStatusCode.MultipleChoices) || ValueIn(JsonNode.Parse(body)!) != ValueOf(key))
                 _violations.Enqueue($"{DateTime.UtcNow:HH:mm:ss.f} GET {key}: {status} {body}");
         }
     }
@@ -137,6 +137,12 @@ internal sealed class ServiceLoad : IAsyncDisposable
             return (HttpStatusCode.ServiceUnavailable, e.Message);
         }
     }
+
+    /// <summary>The value that a read returned, or else the whole reply. A write and its retry can be two siblings with one value.</summary>
+    private static string ValueIn(JsonNode reply) =>
+        (reply["siblings"]?.AsArray().ToArray() ?? [reply]).Select(version => (string?)version!["value"]).Distinct().ToList() is [{ } value]
+            ? value
+            : reply.ToJsonString();
 
     private static string ValueOf(string key) => $"value-of-{key.Replace('/', '-')}";
 }
