@@ -16,10 +16,16 @@ public sealed class LaneInbox
     /// </summary>
     public const int MaximumMergedBytes = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// The buffer of a large message is at most this many times the bytes received so far. Trusting the declared size instead would let a
+    /// small frame of first chunks allocate gigabytes.
+    /// </summary>
+    private const int GrowthFactor = 16;
+
     private ulong _session;
     private ulong _lastSequence;
     private byte[]? _partial;
-    private (ulong Number, MessageKind Kind) _partialOf;
+    private (ulong Number, MessageKind Kind, int TotalBytes) _partialOf;
     private int _partialLength;
 
     /// <summary>Starts a session and drops an incomplete message.</summary>
@@ -75,21 +81,22 @@ public sealed class LaneInbox
         if (chunk.Offset == 0)
         {
             if (chunk.TotalBytes is < 0 or > MaximumMergedBytes) return null;
-            _partial = new byte[chunk.TotalBytes];
-            _partialOf = (chunk.Number, chunk.Kind);
+            _partial = [];
+            _partialOf = (chunk.Number, chunk.Kind, chunk.TotalBytes);
             _partialLength = 0;
         }
 
-        if (_partial is null || _partialOf != (chunk.Number, chunk.Kind) || chunk.Offset != _partialLength
-            || chunk.TotalBytes != _partial.Length || chunk.Body.Length > _partial.Length - _partialLength)
+        if (_partial is null || _partialOf != (chunk.Number, chunk.Kind, chunk.TotalBytes) || chunk.Offset != _partialLength
+            || chunk.Body.Length > chunk.TotalBytes - _partialLength)
         {
             _partial = null;
             return null;
         }
 
-        chunk.Body.CopyTo(_partial.AsMemory(_partialLength));
         _partialLength += chunk.Body.Length;
-        if (_partialLength < _partial.Length) return null;
+        if (_partialLength > _partial.Length) Array.Resize(ref _partial, Math.Min(chunk.TotalBytes, GrowthFactor * _partialLength));
+        chunk.Body.CopyTo(_partial.AsMemory(chunk.Offset));
+        if (_partialLength < chunk.TotalBytes) return null;
         var body = _partial;
         _partial = null;
         return chunk with { Body = body, TotalBytes = 0, Offset = 0 };

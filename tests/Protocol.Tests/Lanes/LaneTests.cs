@@ -237,6 +237,20 @@ public class LaneTests
         },
         iter: 500);
 
+    [Fact]
+    public void Chunks_that_declare_large_messages_should_not_reserve_their_size()
+    {
+        var first = new LaneItem(1, MessageKind.Put, default, new byte[10], LaneInbox.MaximumMergedBytes);
+        var frame = new LaneFrame(Session: 7, Sequence: 1, [.. Enumerable.Repeat(first, 20)], RingEpoch: 1, default);
+        _inbox.Open(7);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.NotNull(_inbox.Accept(frame, out var messages));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.Empty(messages);
+    }
+
     private bool Enqueue(ulong number, int bytes) => _outbox.TryEnqueue(number, MessageKind.ReplicaStore, new byte[bytes], long.MaxValue);
 
     private LaneFrame? NextFrame() => _outbox.NextFrame(now: 0, ringEpoch: 1, clock: default);
