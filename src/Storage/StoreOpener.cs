@@ -105,6 +105,8 @@ internal sealed class StoreOpener
             throw new CorruptionException(PathOf(name), 0, "the manifest that CURRENT names is missing");
 
         var state = Manifest.Load(_files, _directory, number, out var edits, out var cut);
+        if (state.FindInvalidRange() is { } invalid)
+            throw new CorruptionException(PathOf(name), 0, invalid);
         if (cut is not null)
             _cutTails.Add(cut);
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Storage;
 
 /// <summary>
 /// Reads a whole table and checks that every block's checksum matches, the blocks are contiguous, keys ascend across all blocks, the index
-/// separators are correct, the filter matches every key, and the properties and manifest entry agree with the rows.
+/// separators and restart points are correct, the filter matches every key, and the properties and manifest entry agree with the rows.
 /// </summary>
 internal sealed class TableVerifier
 {
@@ -43,20 +43,25 @@ internal sealed class TableVerifier
         var footer = TableFooter.Read(_file, _path);
         ReadProperties(footer.Properties);
         _smallestSequence = info?.SmallestSequence ?? _properties.GetValueOrDefault("smallest-sequence");
-        if (footer.Filter.Length > 0)
-            _filter = BlockIO.Read(_file, _path, footer.Filter).Content;
+        if (footer.Filter.Length != 0)
+            _filter = BloomFilter.In(BlockIO.Read(_file, _path, footer.Filter));
 
         var end = VerifyBlocks(footer.Index, stop);
         VerifyLayout(footer, end);
         VerifyProperties();
+        if (_firstKey is null)
+            AddError(0, "the table has no rows");
         if (info is not null)
             VerifyInfo(info);
     }
 
     private void ReadProperties(BlockHandle handle)
     {
+        var block = BlockIO.Read(_file, _path, handle);
+        // Opening the table also decodes the summary.
+        TableProperties.Parse(block);
         var cursor = new BlockCursor();
-        for (cursor.Load(BlockIO.Read(_file, _path, handle)); cursor.IsValid; cursor.MoveNext())
+        for (cursor.Load(block); cursor.IsValid; cursor.MoveNext())
         {
             var position = 0;
             try
@@ -75,7 +80,7 @@ internal sealed class TableVerifier
     {
         var end = 0L;
         var cursor = new BlockCursor();
-        for (cursor.Load(BlockIO.Read(_file, _path, index)); cursor.IsValid; cursor.MoveNext())
+        for (cursor.LoadVerified(BlockIO.Read(_file, _path, index), isIndex: true); cursor.IsValid; cursor.MoveNext())
         {
             stop.ThrowIfCancellationRequested();
             var block = ReadHandle(cursor);
@@ -112,7 +117,7 @@ internal sealed class TableVerifier
     private void VerifyBlock(BlockHandle handle, ReadOnlySpan<byte> separator)
     {
         var rows = new BlockCursor();
-        rows.Load(BlockIO.Read(_file, _path, handle));
+        rows.LoadVerified(BlockIO.Read(_file, _path, handle), isIndex: false);
         if (!rows.IsValid)
             AddError(handle.Offset, "the block is empty");
         else if (rows.Key.SequenceCompareTo(separator) < 0)
@@ -182,9 +187,7 @@ internal sealed class TableVerifier
 
     private void VerifyInfo(TableInfo info)
     {
-        if (_firstKey is null)
-            AddError(0, "the table has no rows");
-        else if (!info.SmallestKey.Span.SequenceEqual(_firstKey) || !info.LargestKey.Span.SequenceEqual(_lastKey))
+        if (_firstKey is not null && !(info.SmallestKey.Span.SequenceEqual(_firstKey) && info.LargestKey.Span.SequenceEqual(_lastKey)))
             AddError(0, "the table's key range does not match the manifest");
 
         var largest = _properties.GetValueOrDefault("largest-sequence", _largestSequence);

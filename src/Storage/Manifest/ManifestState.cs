@@ -42,6 +42,21 @@ internal sealed class ManifestState
     private bool IsFinished(RangeDrop drop) =>
         drop.Sequence <= LastSequence && !_tables.Values.Any(entry => drop.MayConcern(entry.Table));
 
+    /// <summary>Describes a table whose key range would make reads miss rows; null if there is none.</summary>
+    public string? FindInvalidRange()
+    {
+        foreach (var (_, table) in Tables)
+        {
+            if (table.SmallestKey.Span.SequenceCompareTo(table.LargestKey.Span) > 0)
+                return $"the smallest key of table {table.Number} is greater than its largest key";
+        }
+
+        var levels = Tables.Where(entry => entry.Level > 0).GroupBy(entry => entry.Level, entry => entry.Table);
+        return levels.FirstOrDefault(level => !TableInfo.AreDisjoint(level)) is { } overlapping
+            ? $"the tables of level {overlapping.Key} overlap"
+            : null;
+    }
+
     /// <summary>Returns a single edit that produces this state from an empty one.</summary>
     public VersionEdit ToEdit() => new()
     {

@@ -42,6 +42,30 @@ internal sealed class BlockCursor
         MoveTo(0);
     }
 
+    /// <summary>
+    /// Like <see cref="Load"/>, but first checks the restart points, which seeks rely on and a forward scan never reads. They must be
+    /// ascending offsets of entries with full keys, starting with the first entry.
+    /// </summary>
+    /// <param name="block">The block.</param>
+    /// <param name="isIndex">Whether every entry must be a restart point.</param>
+    public void LoadVerified(Block block, bool isIndex)
+    {
+        var restart = 0;
+        for (Load(block); IsValid; MoveNext())
+        {
+            var isRestart = restart < _restartCount && RestartOffset(restart) == _current;
+            var hasFullKey = Content[_current] == 0;
+            if (isRestart ? !hasFullKey : isIndex || _current == 0)
+                break;
+            if (isRestart)
+                restart++;
+        }
+
+        if (IsValid || restart != _restartCount)
+            throw block.Malformed("the restart points do not match the entries");
+        MoveTo(0);
+    }
+
     /// <summary>Moves to the first entry at or after a key.</summary>
     public void Seek(ReadOnlySpan<byte> key)
     {

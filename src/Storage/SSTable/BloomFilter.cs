@@ -35,6 +35,12 @@ internal static class BloomFilter
         return filter;
     }
 
+    /// <summary>Returns the filter in a block.</summary>
+    /// <exception cref="CorruptionException">The block does not consist of whole lines and a probe count.</exception>
+    public static ReadOnlyMemory<byte> In(Block block) => block.Span.Length > LineBytes && block.Span.Length % LineBytes == 1
+        ? block.Content
+        : throw block.Malformed("the Bloom filter has an invalid length");
+
     /// <summary>False only if no key with this hash was added.</summary>
     public static bool MayContain(ReadOnlySpan<byte> filter, ulong hash)
     {

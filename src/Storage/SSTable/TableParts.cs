@@ -223,7 +223,7 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
         var buffer = default(BlockBuffer);
         try
         {
-            using var filter = new TableFilter(buffer.Read(file, path, handle), cache);
+            using var filter = new TableFilter(BloomFilter.In(buffer.Read(file, path, handle)).Span, cache);
             if (TryCache(filter, mayEvict))
                 _filter = filter;
             _fruitlessReads = 0;
