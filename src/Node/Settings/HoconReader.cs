@@ -14,6 +14,9 @@ internal sealed partial class HoconReader
     /// <summary>The maximum nesting depth of sections and lists.</summary>
     private const int MaximumDepth = 64;
 
+    /// <summary>The maximum number of names in a path. Each dot nests a section, and sections are processed recursively.</summary>
+    private const int MaximumNames = 100;
+
     /// <summary>Characters that are special or reserved outside quotes.</summary>
     private const string Reserved = "$\"{}[]:=,#`^?!@*&\\";
 
@@ -139,6 +142,7 @@ internal sealed partial class HoconReader
         }
 
         _isRecovering = false;
+        if (IsTooLong(_path.Count + names.Count, start)) return;
         _path.AddRange(names);
         foreach (var name in names.SkipLast(1)) section = section.Section(name, start);
         if (_text.Next == '{')
@@ -324,6 +328,7 @@ internal sealed partial class HoconReader
         var isOptional = _text.Next == '?';
         if (isOptional) _text.Take();
         var path = ReadNames();
+        if (IsTooLong(path.Count, start)) return new SettingReference([], isOptional, IsList: false, start);
         var isList = _text.StartsWith("[]");
         if (isList) _text.Take(2);
         if (path.Count == 0 || _text.Next != '}')
@@ -348,6 +353,14 @@ internal sealed partial class HoconReader
         _problems.AddStructural($"Sections and lists are nested more than {MaximumDepth} deep", opening);
         _text.Take(int.MaxValue);
         return false;
+    }
+
+    private bool IsTooLong(int names, SettingOrigin start)
+    {
+        if (names <= MaximumNames) return false;
+        _problems.AddStructural($"A key has more than {MaximumNames} dot-separated parts", start);
+        _text.Take(int.MaxValue);
+        return true;
     }
 
     private void FailToClose(string bracket, SettingOrigin opening)

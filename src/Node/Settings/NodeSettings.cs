@@ -16,7 +16,7 @@ public sealed record NodeSettings
     {
         _layers = layers;
         Name = ReadName(read);
-        DataDirectory = Path.GetFullPath(read.Required("akkakv.node.data-directory"));
+        DataDirectory = ReadDataDirectory(read);
         DataCenter = ReadLocation(read, "akkakv.node.data-center");
         Rack = ReadLocation(read, "akkakv.node.rack");
         Weight = read.Number("akkakv.node.weight", 1, 1000);
@@ -282,6 +282,15 @@ public sealed record NodeSettings
         if (name.Length is 0 or > 63 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_'))
             read.Fail(Key, $"is '{name}'; it must be 1 to 63 letters, digits, '-' or '_'");
         return name;
+    }
+
+    private static string ReadDataDirectory(SettingsReader read)
+    {
+        const string Key = "akkakv.node.data-directory";
+        var path = read.Required(Key);
+        if (!path.Contains('\0', StringComparison.Ordinal)) return Path.GetFullPath(path);
+        read.Fail(Key, "contains a NUL character; it must be a valid path");
+        return "";
     }
 
     // Data center and rack names must be printable, because other nodes and tools display them.

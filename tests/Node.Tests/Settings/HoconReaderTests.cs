@@ -92,6 +92,12 @@ public sealed class HoconReaderTests
     public void Deep_nesting_should_be_rejected() => Assert.Contains("more than 64 deep", Error("a = " + new string('[', 1_000_000)), StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("", "a = 1")]
+    [InlineData("x = ${", "a}")]
+    public void Key_with_too_many_parts_should_be_rejected(string start, string end) => Assert.StartsWith(
+        "A key has more than 100 dot-separated parts", Error(start + string.Concat(Enumerable.Repeat("a.", 100_000)) + end), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("a = [", "x:1,", "]")]
     [InlineData("a = x:", " ", "1")]
     [InlineData("a = [", "\"\\\",", "]")]

@@ -154,6 +154,14 @@ public sealed class NodeSettingsTests
         error, Assert.Throws<SettingsException>(() => NodeSettings.FromHocon(hocon)).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void Data_directory_with_a_NUL_character_should_be_reported()
+    {
+        var error = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("""akkakv.node { name = n1, data-directory = "a\u0000b" }"""));
+
+        Assert.StartsWith("akkakv.node.data-directory contains a NUL character", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Defaults_should_match_the_reference()
     {
         var settings = NodeSettings.FromHocon("akkakv.node.name = n1");
