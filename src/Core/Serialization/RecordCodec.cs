@@ -6,6 +6,12 @@ namespace AkkaKv.Protocol;
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class RecordCodec
 {
+    /// <summary>
+    /// The limit on siblings times vector entries, far above that of any real record. Each decoded sibling has a past as long as the
+    /// vector, so memory grows with this product, not with the encoded size.
+    /// </summary>
+    internal const int MaximumPastEntries = 1 << 20;
+
     /// <summary>Encodes a record.</summary>
     public static byte[] Encode(Record record)
     {
@@ -47,6 +53,8 @@ public static class RecordCodec
         {
             // Siblings refer to vector entries by index, and the vector may follow them, so the vector is read first.
             var (vectorLength, siblingsLength, copiesLength) = CountParts(bytes);
+            if ((long)vectorLength * siblingsLength > MaximumPastEntries)
+                throw new InvalidDataException($"{siblingsLength} siblings are too many for a vector of {vectorLength} entries");
             var entries = vectorLength == 0 ? [] : new VectorEntry[vectorLength];
             ReadVector(bytes, entries);
             var siblings = new Sibling[siblingsLength];

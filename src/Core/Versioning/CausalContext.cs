@@ -127,8 +127,19 @@ public sealed class ContextSeal
         Hash(body, checksum);
         if (!CryptographicOperations.FixedTimeEquals(checksum[..ChecksumBytes], token.Span[^ChecksumBytes..])) return ContextVerdict.Forged;
 
-        // The checksum is valid, so a node wrote these bytes and parsing cannot fail.
-        var input = new CodedInputStream(body, 1, body.Length - 1);
+        try
+        {
+            return Read(new CodedInputStream(body, 1, body.Length - 1), key, ref context);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // The signature is valid, but no node writes such a token.
+            return ContextVerdict.Forged;
+        }
+    }
+
+    private ContextVerdict Read(CodedInputStream input, Token key, ref CausalContext context)
+    {
         var sealedKey = new Token(input.ReadFixed64());
         if (sealedKey != key) return ContextVerdict.OtherKey;
         var purgeNumber = input.ReadUInt64();

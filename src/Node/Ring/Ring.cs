@@ -312,6 +312,9 @@ internal sealed class Ring
     private static void Validate(RingDocument document)
     {
         if (NodeFeatures.Obstacle(document) is { } obstacle) throw new InvalidDataException(obstacle);
+        var replicas = new HashSet<ReplicaId> { VersionActor.Agreement.Replica };
+        if (document.Members.FirstOrDefault(member => !replicas.Add(member.ReplicaId)) is { } duplicate)
+            throw new InvalidDataException($"The ring lists the replica ID {duplicate.ReplicaId} twice, or that ID is reserved.");
         var partitions = document.Partitions.Length;
         if (partitions == 0 || !BitOperations.IsPow2(partitions))
             throw new InvalidDataException($"The ring has {partitions} partitions, which is not a power of two.");

@@ -228,6 +228,8 @@ internal static class RegisterCodec
         var (promised, accepted) = (default(Ballot), default(Ballot));
         var (revision, forgottenUpTo, lease) = (0ul, 0ul, default(RegisterLease?));
         var remembered = default(RememberedWrites);
+        // Entries after the first run in the usual layout. Appending them one at a time would take quadratic time.
+        List<RememberedWrite>? others = null;
         var reader = new WireReader(state);
         for (var start = 0; reader.Next(); start = reader.Position)
         {
@@ -246,13 +248,13 @@ internal static class RegisterCodec
                     forgottenUpTo = reader.Fixed64();
                     break;
                 case (Wire.Register.RememberedFieldNumber, WireType.Bytes)
-                    when RememberedWrites.Wrap(state[start..]) is { Count: > 0 } run:
-                    remembered = remembered.Concat(run);
+                    when remembered.Count == 0 && others is null && RememberedWrites.Wrap(state[start..]) is { Count: > 0 } run:
+                    remembered = run;
                     state = state[(start + run.Encoded.Length)..];
                     reader = new WireReader(state);
                     break;
                 case (Wire.Register.RememberedFieldNumber, WireType.Bytes):
-                    remembered = remembered.Concat([RememberedWrites.Decode(reader.Part())]);
+                    (others ??= []).Add(RememberedWrites.Decode(reader.Part()));
                     break;
                 case (Wire.Register.LeaseFieldNumber, WireType.Bytes):
                     lease = ReadLease(reader.Part());
@@ -268,7 +270,7 @@ internal static class RegisterCodec
         {
             Revision = revision,
             ForgottenUpTo = forgottenUpTo,
-            Remembered = remembered,
+            Remembered = others is null ? remembered : remembered.Concat([.. others]),
             Lease = lease,
             IsDeleted = plainVersion is null || version.IsTombstone,
             Value = version.Value,

@@ -27,6 +27,24 @@ public sealed class RegisterCodecTests
         Check("register-promise-v1", new RegisterRecord(new Ballot(5, 0x1122), default, new Register()));
     }
 
+    [Fact]
+    public void Remembered_writes_in_an_unusual_layout_should_take_linear_memory()
+    {
+        const int Count = 5000;
+        var state = new Protocol.Wire.Register { Remembered = { Enumerable.Repeat(new Protocol.Wire.RememberedWrite(), Count) } };
+        byte[] bytes =
+        [
+            .. RecordCodec.Encode(RegisterCodec.OrdinaryOf(new RegisterRecord(default, default, new Register()))),
+            .. Google.Protobuf.MessageExtensions.ToByteArray(new Protocol.Wire.Record { Register = state }),
+        ];
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var record = RegisterCodec.Decode(bytes);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1000 * Count);
+        Assert.Equal(Count, record.Register.Remembered.Count);
+    }
+
     private static void Check(string name, RegisterRecord record, [CallerFilePath] string here = "")
     {
         var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "testdata", name + ".hex");

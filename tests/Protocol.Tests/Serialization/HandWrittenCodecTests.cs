@@ -107,6 +107,18 @@ public class HandWrittenCodecTests
     [Fact]
     public void Random_record_bytes_should_decode_like_the_generated_types() => RandomFields.Sample(SameRecord, iter: 50_000);
 
+    [Fact]
+    public void A_record_whose_pasts_would_exhaust_memory_should_be_rejected()
+    {
+        var dots = Enumerable.Range(1, 1100).Select(replica => new Dot(new VersionActor(new ReplicaId((ulong)replica), 1), 1)).ToArray();
+        var sibling = Versions.OneSibling().Siblings[0] with { Past = VersionVector.Empty };
+        var encoded = RecordCodec.Encode(new Record(Versions.Vector(dots), dots.Select(dot => sibling with { Dot = dot })));
+
+        var error = Assert.Throws<InvalidDataException>(() => RecordCodec.Decode(encoded));
+
+        Assert.Contains("1100 siblings are too many", error.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Random bytes, biased toward valid tags with low field numbers.</summary>
     private static Gen<byte[]> RandomFields => Gen.OneOf(
         Gen.Byte.Array[0, 64],

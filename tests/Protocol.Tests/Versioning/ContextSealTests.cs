@@ -91,6 +91,15 @@ public class ContextSealTests
         Assert.Throws<InvalidOperationException>(() => new ContextSeal(ClusterKey, Replicas[..2]).Seal(Some));
 
     [Fact]
+    public void A_truncated_token_with_a_valid_signature_is_forged()
+    {
+        var body = Seal.Seal(Some)[..^9].ToArray();
+        byte[] token = [.. body, .. System.Security.Cryptography.HMACSHA256.HashData(ClusterKey, body)[..8]];
+
+        Assert.Equal(ContextVerdict.Forged, Seal.Open(token, Some.KeyToken, out _));
+    }
+
+    [Fact]
     public void Garbage_is_forged_and_never_throws() => Gen.Byte.Array[0, 200].Sample(garbage =>
     {
         byte[] withVersion = [1, .. garbage];

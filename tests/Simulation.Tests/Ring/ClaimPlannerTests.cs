@@ -239,6 +239,17 @@ public sealed class ClaimPlannerTests
     }, iter: 30, threads: 1);
 
     [Fact]
+    public void Ring_with_a_duplicate_or_reserved_replica_id_should_be_rejected()
+    {
+        var ring = new Cluster([.. Enumerable.Range(0, 3).Select(place => Member(place, "dc1", "r1", 1))], 2).Ring().Document;
+        foreach (var replica in (ReplicaId[])[ring.Members[1].ReplicaId, VersionActor.Agreement.Replica])
+        {
+            var members = ring.Members.SetItem(0, ring.Members[0] with { ReplicaId = replica });
+            Assert.Throws<InvalidDataException>(() => new Ring(ring with { Members = members }));
+        }
+    }
+
+    [Fact]
     public void Ring_that_contradicts_itself_should_be_rejected()
     {
         var ring = new Cluster([.. Enumerable.Range(0, 3).Select(place => Member(place, "dc1", "r1", 1))], 2).Ring().Document;
