@@ -1,9 +1,10 @@
 // The HTTP API of the node that served this page. The console contacts no other host.
 
+import { credentialHeaders } from './credentials.js';
+
 /** The node may be behind a proxy that adds a path prefix. */
 const ROOT = new URL('.', location.href);
 const TIMEOUT = 15_000;
-const TOKEN = 'akkakv-admin-token';
 
 /** The node returned an error response. The message includes the next step. */
 export class HttpError extends Error {
@@ -21,19 +22,15 @@ export class NoResponseError extends Error {
   }
 }
 
-/** The token is kept until the tab closes. It is sent in a custom header, which cross-site requests cannot set. */
-export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
-export const setToken = token => sessionStorage.setItem(TOKEN, token);
-export const dropToken = () => sessionStorage.removeItem(TOKEN);
-
 /** Sends a request and returns the response. Throws HttpError for an unexpected status, or NoResponseError if there is no response. */
-async function send(method, path, { query = {}, headers = {}, body, signal, timeout = TIMEOUT, expect = [200, 204] } = {}) {
+async function send(method, path, options = {}) {
+  const { query = {}, body, signal, timeout = TIMEOUT, expect = [200, 204], credentials = credentialHeaders() } = options;
   // Without the leading dot, "kv:get" would be parsed as a URL with the scheme "kv".
   const url = new URL(`./${path}`, ROOT);
   // URLSearchParams encodes a space as a plus, but a node reads a plus literally.
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
-  // Not Authorization: the browser may need that header for a proxy's basic authentication.
-  if (path.startsWith('cluster/') && hasToken()) headers = { ...headers, 'X-AkkaKv-Token': sessionStorage.getItem(TOKEN) };
+  // With X-Requested-With, a 401 has no Basic challenge, so the browser does not show its own dialog.
+  const headers = { ...options.headers, ...credentials, 'X-Requested-With': 'akkakv-console' };
   const limit = AbortSignal.timeout(timeout);
   let response;
   try {
@@ -52,6 +49,24 @@ const texts = query => Object.fromEntries(Object.entries(query).map(([name, valu
 const get = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
 const post = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
 
+/** The access control mode and the caller's rights. Empty if the node cannot tell: it is starting, or runs an older release. */
+export async function whoami(credentials) {
+  const response = await send('GET', 'whoami', { timeout: 5000, expect: [200, 404, 503], credentials });
+  return response.ok ? response.json() : {};
+}
+
+/** Checks credentials without storing them. */
+export async function accepts(credentials) {
+  try {
+    const { kind } = await whoami(credentials);
+    if (kind === undefined) await send('GET', 'cluster/status', { expect: [200, 503], credentials });
+    return kind !== 'anonymous';
+  } catch (error) {
+    if (error.status === 401) return false;
+    throw error;
+  }
+}
+
 /** The cluster status, including each member's statistics. Until the ring forms, it says what the node is waiting for. */
 export async function status(figures) {
   const response = await send('GET', 'cluster/status', { query: { figures }, timeout: 5000, expect: [200, 503] });
@@ -64,6 +79,8 @@ export const ring = () => get('cluster/ring', { form: 'short' });
 
 /** The recent events that this node observed, newest first. */
 export const events = async () => (await get('cluster/events')).events;
+
+export const users = () => get('cluster/users');
 
 export const plan = () => get('cluster/plan', { ring: true });
 export const moves = () => get('cluster/moves');

@@ -65,8 +65,8 @@ export class ClusterPage {
     this.#drawRing();
     patch(this.#sentence, this.#verdict());
     patch(this.#charts, this.#load());
-    this.#findings.hidden = status.allFindings.length === 0;
     patch(this.#findings, showFindings(status));
+    this.#findings.hidden = !this.#findings.hasChildNodes();
     this.#table.update(this.#simulated.replace(/^node /, ''));
     patch(this.#maintenance, maintenance(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
     patch(this.#rules, status.conflicts && showRules(status.conflicts));
@@ -188,7 +188,7 @@ function verdict({ ring, unresponsiveSince, status }) {
 }
 
 /** Background maintenance across all members. */
-function maintenance({ members, moving, estimatedKeys }) {
+function maintenance({ members, moving, estimatedKeys, lastBackup }) {
   const reporting = members.filter(member => member.figures?.repair);
   if (reporting.length === 0) return [];
   const compared = Math.max(...reporting.map(({ figures }) => figures.repair.oldestExchangeSeconds));
@@ -202,8 +202,14 @@ function maintenance({ members, moving, estimatedKeys }) {
     ['Lowest free space', free(fullest) === Infinity ? 'unknown' : `${bytes(free(fullest))} on ${fullest.name}`],
     ...reclamation(reporting.map(({ figures }) => figures.space), estimatedKeys),
     ['Clock skew', `within ${number(clocks)} ms`],
+    ['Last backup', lastBackup ? backup(lastBackup) : 'none recorded'],
   ];
 }
+
+const backup = ({ id, ageSeconds, keys, isIncremental }) => [
+  `${duration(ageSeconds)} ago, ${count(keys, 'key')}`,
+  h('small', { class: 'dim' }, `${isIncremental ? 'Incremental' : 'Full'}, ${id}`),
+];
 
 /** Key and garbage estimates. Members that run an older release report none. */
 function reclamation(spaces, estimatedKeys) {

@@ -4,7 +4,7 @@ import { h, icon } from './dom.js';
 import { bytes, count, some, time } from './format.js';
 import { linkTo } from './routes.js';
 
-const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows']);
+const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows', 'certificate-expired']);
 const NOTE = new Set(['node-waits', 'moves-paused']);
 const kindOf = ({ kind }) => CRITICAL.has(kind) ? 'critical' : NOTE.has(kind) ? 'note' : 'warning';
 
@@ -17,7 +17,7 @@ export function showFindings(status) {
       nextStep, link ? h('a', { href: link.href }, link.text) : command && h('code', { class: 'command' }, command))));
 }
 
-const findingsOf = status => status.allFindings.map(finding => ({
+const findingsOf = status => [...status.allFindings, ...status.warnings ?? []].map(finding => ({
   ...finding,
   kind: kindOf(finding),
   what: finding.what.replace(/\.$/, ''),

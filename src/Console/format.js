@@ -25,7 +25,10 @@ export function time(moment) {
 }
 
 export const duration = seconds =>
-  seconds < 90 ? `${number(Math.ceil(seconds))} s` : seconds < 5400 ? `${number(seconds / 60)} min` : `${number(seconds / 3600)} h`;
+  seconds < 90 ? `${number(Math.ceil(seconds))} s`
+  : seconds < 5400 ? `${number(seconds / 60)} min`
+  : seconds < 3 * 86_400 ? `${number(seconds / 3600)} h`
+  : `${number(seconds / 86_400)} days`;
 
 /** Compares names in natural order: n2 before n10. */
 export const byName = (one, other) => one.localeCompare(other, 'en', { numeric: true });

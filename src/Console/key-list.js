@@ -3,6 +3,7 @@
 import * as api from './api.js';
 import { h, patch } from './dom.js';
 import { byName, count, number } from './format.js';
+import { live } from './live.js';
 import { linkTo } from './routes.js';
 
 const PAUSE = 300;
@@ -87,6 +88,11 @@ export class KeyList {
 
   async #read() {
     this.#reading.abort();
+    if (!this.#isReadable) {
+      [this.#isReading, this.#error] = [false, ''];
+      return this.#draw();
+    }
+
     const { signal } = this.#reading = new AbortController();
     [this.#isReading, this.#error] = [true, ''];
     const limit = this.#unskipped + KEYS_AT_ONCE;
@@ -127,15 +133,36 @@ export class KeyList {
     return this.#rows.filter(({ key }) => !this.#skipped.has(this.#folderOf(key))).length;
   }
 
+  /** A node lists a prefix only if one grant covers all of it. */
+  get #isReadable() {
+    return live.identity.canRead({ text: this.#prefix });
+  }
+
+  /** Offers the user's granted prefixes in place of a listing. */
+  #drawGrants() {
+    const prefixes = live.identity.prefixesBelow(this.#prefix).sort(byName);
+    const none = this.#prefix === '' ? 'You do not have access to any keys.' : 'You do not have access to keys with this prefix.';
+    patch(this.#crumb, this.#home());
+    patch(this.#list,
+      prefixes.map(prefix => entry(linkTo('keys', { prefix }), prefix, false, null,
+        live.identity.canWrite({ text: prefix }) ? 'read and write' : 'read-only')),
+      prefixes.length === 0 && h('li', { class: 'dim' }, none));
+    this.#more.hidden = true;
+  }
+
+  #home() {
+    const title = live.identity.canRead({ text: '' }) ? 'All keys' : 'Your prefixes';
+    return this.#prefix === '' ? h('span', {}, title) : h('a', { href: linkTo('keys') }, title);
+  }
+
   #draw() {
+    if (!this.#isReadable) return this.#drawGrants();
     const [folders, keys] = this.#sorted();
     const tally = (amount, isExact) => `${number(amount)}${isExact ? '' : '+'}`;
     // In key order, only a skipped folder and the last one can have more keys. In token order, any folder can.
     const open = this.#isAtEnd || this.#rows.length === 0 ? null : this.#folderOf(this.#rows.at(-1).key);
     const isWhole = name => !this.#skipped.has(name) && (this.#order === 'key' ? name !== open : this.#isAtEnd);
-    patch(this.#crumb,
-      this.#prefix === '' ? h('span', {}, 'All keys') : h('a', { href: linkTo('keys') }, 'All keys'),
-      h('span', {}, this.#howMany()));
+    patch(this.#crumb, this.#home(), h('span', {}, this.#howMany()));
     patch(this.#list,
       folders.map(([name, { total, toMerge }]) => entry(linkTo('keys', { prefix: name }), name, false,
         toMerge > 0 && `${tally(toMerge, isWhole(name))} to merge`, tally(total, isWhole(name)))),

@@ -3,7 +3,7 @@
 import * as api from './api.js';
 import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
-import { guarded } from './guard.js';
+import { guardedWrite } from './guard.js';
 import { downMembers, live } from './live.js';
 import { MergeView } from './merge-view.js';
 import { RingView } from './ring-view.js';
@@ -45,8 +45,13 @@ export class KeyView {
   }
 
   async #load() {
-    // The explain route may require a token. The value is shown even without one.
-    const explaining = api.explain(this.#key).catch(error => {
+    if (!live.identity.canRead(this.#key)) {
+      show(this.#error, 'You do not have read access to this key.');
+      return;
+    }
+
+    // The explain route requires access to the cluster status. The value is shown even without it.
+    const explaining = live.identity.isKeysOnly ? null : api.explain(this.#key).catch(error => {
       const isLocked = error.status === 401;
       this.#obstacle = isLocked ? 'Sign in on the Cluster page to see the replicas of this key.' : error.message;
       return null;
@@ -82,7 +87,7 @@ export class KeyView {
     const obstacle = draftOf(version) ? '' : version.value64 === undefined
       ? 'This value cannot be edited here, because the editor would change its line endings.'
       : 'Binary values cannot be edited here.';
-    show(this.#actions, guarded(h('div', { class: 'row' },
+    show(this.#actions, guardedWrite(this.#key, h('div', { class: 'row' },
       h('button', { type: 'button', disabled: obstacle !== '', onclick: () => this.#edit() }, 'Edit'),
       h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete'))));
     show(this.#body,
@@ -126,7 +131,7 @@ export class KeyView {
       this.#draw();
     };
     show(this.#actions,
-      guarded(h('button', { class: 'main', type: 'button', onclick: save }, 'Save')),
+      guardedWrite(this.#key, h('button', { class: 'main', type: 'button', onclick: save }, 'Save')),
       version && h('button', { type: 'button', onclick: cancel }, 'Cancel'));
     show(this.#body,
       !version && h('p', { class: 'notice' }, 'This key does not exist. Saving creates it.'),
@@ -155,7 +160,7 @@ export class KeyView {
         versions.length === 2 ? "A lacks B's write, and B lacks A's write. " : 'Each version lacks the writes of all the others. ',
         'Saving replaces them all, so check that the merged value has everything you want to keep.'),
       merge.element,
-      guarded(h('button', { class: 'main after', type: 'button', onclick: save }, 'Save merged value')));
+      guardedWrite(this.#key, h('button', { class: 'main after', type: 'button', onclick: save }, 'Save merged value')));
   }
 
   async #delete() {

@@ -1,38 +1,55 @@
 // The application shell: page routing and the connection indicator.
 
-import { dropToken } from './api.js';
 import { ChangesPage } from './changes-page.js';
 import { ClusterPage } from './cluster-page.js';
+import { dropCredentials, hasCredentials } from './credentials.js';
 import { h, patch, announce, show } from './dom.js';
 import { time } from './format.js';
 import { guardAll } from './guard.js';
 import { KeysPage } from './keys-page.js';
-import { follow, isViewer, live, refresh } from './live.js';
-import { formingPage, refusedPage, signInPage, waitingPage } from './other-pages.js';
-import { consoleAt, linkTo, PAGES, route } from './routes.js';
+import { follow, live, refresh } from './live.js';
+import { NodesPage } from './nodes-page.js';
+import { formingPage, refusedPage, waitingPage } from './other-pages.js';
+import { consoleAt, linkTo, PAGES, route, SIGN_IN } from './routes.js';
+import { signInPage } from './sign-in-page.js';
+import { UsersPage } from './users-page.js';
 
-const PAGE_TYPES = { cluster: ClusterPage, keys: KeysPage, changes: ChangesPage };
+const PAGE_TYPES = { cluster: ClusterPage, nodes: NodesPage, keys: KeysPage, changes: ChangesPage, users: UsersPage };
+const OTHERS = { [SIGN_IN]: signInPage, refused: refusedPage, forming: formingPage, waiting: waitingPage };
 
 const main = document.getElementById('main');
 
-/** The current page, and the route or state that it was created for. */
+/** The current page, and the route or state and the rights that it was created for. */
 let page = null;
 let madeFor = '';
 
+/** The pages that the user has the rights for. The first one is the default. */
+const offeredPages = () => live.identity?.isKeysOnly ? ['keys', 'users'] : Object.keys(PAGES);
+
+/** The entry of OTHERS to show instead of a page; empty if the page is available. */
+function substituteFor(name) {
+  const { httpError, identity, ring, status } = live;
+  if (identity === null) return httpError ? 'refused' : 'waiting';
+  if (name === SIGN_IN || identity.mustSignIn) return SIGN_IN;
+  // Keys do not depend on the cluster status, which may require a token.
+  if (name === 'keys' || identity.isKeysOnly) return '';
+  if (httpError) return httpError.status === 401 || (httpError.status === 403 && canSignIn()) ? SIGN_IN : 'refused';
+  return status && !status.ringEpoch ? 'forming' : ring ? '' : 'waiting';
+}
+
+const canSignIn = () => live.identity.mode !== 'off' && live.identity.isAnonymous;
+
 /** Shows the page in the URL, or the reason that it is unavailable. */
 function update({ hasMoved = false } = {}) {
-  const { page: name, parameters } = route();
-  const { httpError, ring, status } = live;
-  // Key routes are open to any client that can reach the node. Only cluster routes require a token.
-  const other = name === 'keys' ? ''
-    : httpError ? (httpError.status === 401 ? 'sign in' : 'refused')
-    : status && !status.ringEpoch ? 'forming'
-    : ring ? '' : 'waiting';
-  if ((other || name) !== madeFor) {
-    madeFor = other || name;
+  const { page: wanted, parameters } = route();
+  const name = wanted === SIGN_IN || offeredPages().includes(wanted) ? wanted : offeredPages()[0];
+  const other = substituteFor(name);
+  const purpose = JSON.stringify([other || name, live.identity]);
+  if (purpose !== madeFor) {
+    madeFor = purpose;
     page = other ? OTHERS[other]() : new PAGE_TYPES[name](parameters);
     show(main, page.element);
-    document.title = `${PAGES[name]} – AkkaKv`;
+    document.title = `${other === SIGN_IN ? 'Sign in' : PAGES[name]} – AkkaKv`;
     if (hasMoved) {
       scrollTo(0, 0);
       main.focus({ preventScroll: true });
@@ -45,23 +62,31 @@ function update({ hasMoved = false } = {}) {
 
   guardAll(main);
   document.body.classList.toggle('silent', live.unresponsiveSince !== null);
-  patch(document.getElementById('nav'), Object.entries(PAGES).map(([key, title]) =>
-    h('a', { href: linkTo(key), 'aria-current': key === name ? 'page' : null }, title)));
-  patch(document.getElementById('who'), who());
+  patch(document.getElementById('nav'), !live.identity?.mustSignIn && offeredPages().map(key =>
+    h('a', { href: linkTo(key), 'aria-current': key === name ? 'page' : null }, PAGES[key])));
+  patch(document.getElementById('who'), connection(), other !== SIGN_IN && account());
 }
 
-const OTHERS = { 'sign in': signInPage, refused: refusedPage, forming: formingPage, waiting: waitingPage };
+/** The signed-in user, and the control to sign in or out. */
+function account() {
+  const { identity } = live;
+  if (identity === null) return [];
+  if (!hasCredentials()) return canSignIn() && h('a', { href: linkTo(SIGN_IN) }, 'Sign in');
+  return [
+    identity.user && h('span', { class: 'user' }, identity.user),
+    h('button', { class: 'plain', type: 'button', 'data-sign-out': true }, 'Sign out'),
+  ];
+}
 
 /** The connection indicator: the cluster, the connected node and whether it is responding. */
-function who() {
+function connection() {
   const { unresponsiveSince, status } = live;
-  if (!status) return [];
+  if (!status) return unresponsiveSince !== null && h('span', { class: 'beat bad', role: 'alert' }, h('i'), 'The node is not responding');
   if (unresponsiveSince === null) {
     return [
-      status.clusterId && h('span', { class: 'roomy' }, `Cluster ${status.clusterId.slice(0, 8)}`),
+      status.clusterId && h('span', { class: 'wide' }, `Cluster ${status.clusterId.slice(0, 8)}`),
       h('span', { class: 'roomy' }, `Connected to ${status.node}`),
       h('span', { class: 'beat' }, h('i'), `live ${time(live.respondedAt)}`),
-      isViewer() && h('button', { class: 'plain', type: 'button', 'data-sign-out': true }, 'Use another token'),
     ];
   }
 
@@ -75,8 +100,9 @@ function who() {
 
 document.getElementById('who').addEventListener('click', ({ target }) => {
   if (!target.hasAttribute('data-sign-out')) return;
-  dropToken();
-  refresh();
+  dropCredentials();
+  // Reloading also discards the keys, drafts and status that the page holds.
+  location.reload();
 });
 addEventListener('hashchange', () => {
   announce('');

@@ -1,11 +1,7 @@
-// Pages shown when the cluster status is unavailable: sign-in required, no ring yet, or no response.
+// Pages shown when the cluster status is unavailable: access denied, no ring yet, or no response.
 
-import { hasToken, setToken, dropToken } from './api.js';
-import { h, icon, patch, show } from './dom.js';
-import { list } from './format.js';
-import { live, refresh } from './live.js';
-
-const INVALID_TOKEN = 'Invalid token.';
+import { h, icon, patch } from './dom.js';
+import { live } from './live.js';
 
 const page = (kind, title, text, ...rest) => {
   const reason = h('p', {}, text());
@@ -20,31 +16,8 @@ export const waitingPage = () => page('note', 'Connecting', () =>
 
 /** Shown when the node denies access or is not ready. */
 export function refusedPage() {
-  const title = live.httpError.status === 403 ? 'Access denied' : 'The node is not ready';
+  const title = [401, 403, 429].includes(live.httpError.status) ? 'Access denied' : 'The node is not ready';
   return page('warning', title, () => live.httpError?.message ?? '');
-}
-
-export function signInPage() {
-  const wasRefused = hasToken();
-  if (wasRefused) dropToken();
-  const token = h('input', { id: 'token', type: 'password', class: 'mono', autocomplete: 'off' });
-  const error = h('p', { class: 'bad', role: 'alert' }, wasRefused && INVALID_TOKEN);
-  const signIn = async event => {
-    event.preventDefault();
-    if (token.value === '') return;
-    setToken(token.value);
-    await refresh();
-    if (live.httpError?.status !== 401) return;
-    dropToken();
-    show(error, INVALID_TOKEN);
-    token.select();
-  };
-  return page('note', 'Sign in', () => 'A token is required to view this cluster.',
-    h('form', { class: 'sign-in', onsubmit: signIn },
-      h('label', { for: 'token' }, 'Token'), token, error, h('button', { class: 'main' }, 'Sign in'),
-      h('p', { class: 'dim' }, 'The token is kept until you close this tab and is sent only to this node. Use the value of ',
-        h('code', { class: 'command' }, 'akkakv.http.admin-token'), ', or ', h('code', { class: 'command' }, 'akkakv.http.viewer-token'),
-        ' for read-only access.')));
 }
 
 export function formingPage() {

@@ -227,6 +227,42 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Nodes_page_should_show_the_version_uptime_cpu_and_memory_of_every_member()
+    {
+        await using var page = await browser.OpenAsync(Cluster[0], "nodes");
+        var version = typeof(Node.AkkaKvNode).Assembly.GetName().Version!.ToString(3);
+        await ConsolePage.SeesAsync(page.Tab.Locator(".verdict"), $"3 nodes upRunning version {version}.");
+        var row = new System.Text.RegularExpressions.Regex($@"^n\d{version}.*\d (s|min)\d+\.\d\d of \d+[\d.]+ [MG]B of [\d.]+ [MG]B$");
+        await Assertions.Expect(page.Tab.Locator("tbody tr")).ToHaveTextAsync([row, row, row]);
+    }
+
+    [BrowserFact]
+    public async Task Last_backup_should_appear_when_it_is_recorded()
+    {
+        await using var page = await browser.OpenAsync(Cluster[1], "cluster");
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Maintenance"), "Last backupnone recorded");
+        var startedAt = DateTimeOffset.UtcNow.AddHours(-5);
+        await Http.PostAsync("/cluster/backup:record", System.Text.Json.JsonSerializer.Serialize(
+            new { id = "000042-20260131T120000Z", startedAt, completedAt = startedAt, keys = 4000, bytes = 9, isIncremental = true }));
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Maintenance"), "5 h ago, 4,000 keysIncremental, 000042-20260131T120000Z");
+    }
+
+    [BrowserFact]
+    public async Task Mixed_version_cluster_should_show_what_each_member_reports()
+    {
+        await using var page = await browser.OpenAsync(Cluster[0], "nodes", width: 390, prepare: ScriptedCluster.AnswerAsync);
+        await ConsolePage.SeesAsync(page.Tab.Locator(".verdict"), "199 of 200 nodes upRunning version 0.2.0 and an older release.");
+        var rows = page.Tab.Locator("tbody tr");
+        await ConsolePage.SeesAsync(rows.First, "12 days1.25 of 83.0 GB of 4.0 GB2026-03-01 08:00 UTC");
+        await ConsolePage.SeesAsync(rows.Last, "Older release");
+        await ConsolePage.SeesAsync(rows.Filter(new LocatorFilterOptions { HasText = ScriptedCluster.Away }), "down");
+        Assert.True(await page.Tab.EvaluateAsync<bool>(Phone), "The page is wider than the phone.");
+
+        await page.Tab.EvaluateAsync("location.hash = '#/cluster'");
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Findings"), "Anyone who can reach the HTTP port");
+    }
+
+    [BrowserFact]
     public async Task Cluster_page_should_require_the_admin_token_but_keys_page_should_not()
     {
         await using var cluster = new TestCluster(1, $"{OneNode.Hocon}akkakv.http.admin-token = a-token-of-a-test");
@@ -268,7 +304,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Text(Reason), Reason);
 
         await page.Tab.EvaluateAsync("location.hash = '#/changes'");
-        await page.Button("Use another token").ClickAsync();
+        await page.Button("Sign out").ClickAsync();
         await page.Tab.GetByLabel("Token").FillAsync("a-token-of-a-test");
         await page.Button("Sign in").ClickAsync();
         await Assertions.Expect(page.Button("Stage")).ToBeEnabledAsync();

@@ -4,7 +4,10 @@ using Microsoft.Playwright;
 
 namespace AkkaKv.Browser.Tests;
 
-/// <summary>Scripted responses for a cluster that is too large to run: 200 nodes on 6 racks, 65,536 partitions, one node down.</summary>
+/// <summary>
+/// Scripted responses for a cluster that is too large to run: 200 nodes on 6 racks, 65,536 partitions, one node down, and only the first
+/// rack upgraded.
+/// </summary>
 internal static class ScriptedCluster
 {
     public const string Away = "kv-b7";
@@ -39,6 +42,7 @@ internal static class ScriptedCluster
         dataCenters = Array.Empty<string>(),
         moving = new { pending = 0, moved = 0 },
         allFindings = new[] { new { kind = "member-down", subject = Away, what = $"{Away} is down.", nextStep = "Start it again." } },
+        warnings = new[] { new { kind = "open-http-port", what = "Anyone who can reach the HTTP port of kv-a1 can read every key." } },
         members = Enumerable.Range(0, Nodes).Select(node => new
         {
             name = NameOf(node),
@@ -53,6 +57,12 @@ internal static class ScriptedCluster
                 space = new { tableBytes = 1L << 36, memtableBytes = 4096, freeBytes = 1L << 38 },
                 repair = new { enabled = true, oldestExchangeSeconds = 412.5 },
                 clock = new { leadMilliseconds = 1 },
+                process = node % Racks > 0 ? null : new
+                {
+                    version = "0.2.0+0123456789abcdef", uptimeSeconds = 12 * 86_400, cpuCores = 1.25, cpuCount = 8,
+                    memoryBytes = 3L << 30, memoryLimitBytes = 4L << 30,
+                },
+                security = node % Racks > 0 ? null : new { certificates = new[] { new { notAfter = "2026-03-01T08:00:00+00:00" } } },
                 hints = new { targets = Array.Empty<string>() },
             },
         }),

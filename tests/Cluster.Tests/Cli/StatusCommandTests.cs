@@ -77,6 +77,22 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Warnings_should_be_printed_without_changing_the_exit_code()
+    {
+        const string Warnings =
+            """
+            "allFindings":[{"kind":"certificate-expired","what":"The certificate CN=[red] on n2 expired."}],
+            "warnings":[{"kind":"open-http-port","what":"The HTTP port of n2 is open.","nextStep":"Add users."}],"failuresSurvivable"
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"failuresSurvivable\"", Warnings, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Equal(ExitCode.Success, run.ExitCode);
+        Assert.Contains("The certificate CN=[red] on n2 expired.\nThe HTTP port of n2 is open.\n  Add users.\n", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_print_each_finding_with_the_command_to_paste()
     {
         const string Findings =

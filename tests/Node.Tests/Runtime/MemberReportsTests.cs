@@ -34,6 +34,23 @@ public sealed class MemberReportsTests : IDisposable
         Assert.Equal(2, told.Count);
     }
 
+    [Fact]
+    public async Task Security_section_should_outlast_a_missing_report_but_not_one_from_an_older_release()
+    {
+        string? json = null;
+        var reports = Reports(_ => json);
+        foreach (var (report, isKnown) in new[]
+        {
+            ("""{"security":{"openListeners":["http"],"added":1}}""", true), (null, true), ("{}", false), ("""{"security":7}""", false),
+        })
+        {
+            json = report;
+            _node.Time.Advance(TimeSpan.FromSeconds(1));
+            await reports.GatherAsync(_node.Ring, withHistory: false);
+            Assert.Equal(isKnown ? "http" : null, reports.LastSecurityOf(_node.Parts.Context.Self)?.OpenListeners.Single());
+        }
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("{")]

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>Decides which of a node's listeners give access to the keys to anyone on the network.</summary>
@@ -8,14 +10,13 @@ internal static class ListenerExposure
     public const string Http = "http";
 
     /// <param name="settings">The node's settings.</param>
-    /// <param name="requiresLogin">True if access control is enforced.</param>
+    /// <param name="mode">The access control mode of the cluster.</param>
     /// <param name="servesHttp">False for an embedded node, whose host owns the HTTP listener.</param>
-    public static IEnumerable<string> Open(NodeSettings settings, bool requiresLogin, bool servesHttp)
+    public static IEnumerable<string> Open(NodeSettings settings, AccessMode mode, bool servesHttp)
     {
-        var acceptsAnyPeer = settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost);
-        if (acceptsAnyPeer) yield return Akka;
-        if (requiresLogin) yield break;
-        if (acceptsAnyPeer && settings.HasLaneDoor) yield return Lanes;
+        if (!settings.Security.IsAkkaPortProtected) yield return Akka;
+        if (mode == AccessMode.Enforced) yield break;
+        if (settings.HasLaneDoor && settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost)) yield return Lanes;
         // HTTPS encrypts, but does not authenticate clients.
         if (servesHttp && !HostText.IsLoopback(settings.HttpHost)) yield return Http;
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -24,8 +25,7 @@ internal static class SecurityFindings
     /// </summary>
     public static IEnumerable<Finding> OpenListeners(ClusterView view)
     {
-        var isPermissive = false;
-        var enforce = isPermissive
+        var enforce = view.Ring.Document.Access.Mode == AccessMode.Permissive
             ? "Give every client a user name and password, then run 'akkakv user mode enforced'."
             : "Add users with 'akkakv user add' and 'akkakv user grant', then run 'akkakv user mode enforced'.";
         if (Members(ListenerExposure.Akka) is { } akka)
@@ -84,6 +84,6 @@ internal static class SecurityFindings
         0 => null,
         1 => names[0],
         <= MaximumNames => $"{string.Join(", ", names[..^1])} and {names[^1]}",
-        _ => string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", names[..MaximumNames])} and {names.Length - MaximumNames} more"),
+        _ => FormattableString.Invariant($"{string.Join(", ", names[..MaximumNames])} and {names.Length - MaximumNames} more"),
     };
 }

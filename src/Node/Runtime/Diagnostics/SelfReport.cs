@@ -102,7 +102,8 @@ internal static class SelfReport
         ],
         OpenListeners =
         [
-            .. ListenerExposure.Open(node.Context.Settings, requiresLogin: false, servesHttp: node.Administration.HttpAddress is not null),
+            .. ListenerExposure.Open(
+                node.Context.Settings, node.Context.Access.Mode, servesHttp: node.Administration.HttpAddress is not null),
         ],
     };
 
