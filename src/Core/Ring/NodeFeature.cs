@@ -55,6 +55,9 @@ public enum NodeFeature
     /// <summary>The ring contains users and an access mode, which every node must apply.</summary>
     AccessControl = 13,
 
+    /// <summary>A node loads rows from a backup, and its contexts can refer to restored versions.</summary>
+    Restore = 15,
+
     /// <summary>
     /// The node's settings admit only trusted peers to its Akka port. No ring lists this feature, but every member needs it while access
     /// control is enforced.

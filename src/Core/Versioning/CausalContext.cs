@@ -36,7 +36,7 @@ public enum ContextVerdict
 /// <remarks>
 /// Layout: version (1 byte, 1); key token (8 bytes, little-endian); then as varints the purge number, the number of entries, and for each
 /// entry the index of the replica in the ring's list of members, epoch and counter; then the first 8 bytes of HMAC-SHA-256 over everything
-/// before.
+/// before. The index 2^32 - 1 denotes <see cref="VersionActor.Restore"/>.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class ContextSeal
@@ -46,6 +46,7 @@ public sealed class ContextSeal
 
     private const byte FormatVersion = 1;
     private const int ChecksumBytes = 8;
+    private const uint RestoreIndex = uint.MaxValue;
 
     /// <summary>The maximum combined size of the version, key token, purge number and entry count.</summary>
     private const int HeadBytes = 1 + 8 + 10 + 5;
@@ -75,7 +76,7 @@ public sealed class ContextSeal
     {
         foreach (var entry in vector)
         {
-            if (entry.Actor != VersionActor.Agreement && !_replicas.Contains(entry.Actor.Replica)) return false;
+            if (IndexOf(entry.Actor) is null) return false;
         }
 
         return true;
@@ -103,11 +104,9 @@ public sealed class ContextSeal
         Append(buffer, (ulong)entries.Length, ref length);
         foreach (var entry in entries)
         {
-            // Epoch 0 denotes the agreement actor, regardless of the index.
-            var index = entry.Actor == VersionActor.Agreement ? 0 : _replicas.IndexOf(entry.Actor.Replica);
-            if (index < 0)
+            if (IndexOf(entry.Actor) is not { } index)
                 throw new InvalidOperationException($"A stored vector refers to replica {entry.Actor.Replica}, which is not in the ring.");
-            Append(buffer, (ulong)index, ref length);
+            Append(buffer, index, ref length);
             Append(buffer, entry.Actor.Epoch, ref length);
             Append(buffer, entry.Counter, ref length);
         }
@@ -149,12 +148,22 @@ public sealed class ContextSeal
             var index = input.ReadUInt32();
             var epoch = input.ReadUInt32();
             var counter = input.ReadUInt64();
-            if (index >= _replicas.Length) return ContextVerdict.NewerRing;
-            entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(_replicas[(int)index], epoch), counter));
+            if (index >= _replicas.Length && index != RestoreIndex) return ContextVerdict.NewerRing;
+            var replica = index == RestoreIndex ? VersionActor.Restore : _replicas[(int)index];
+            entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(replica, epoch), counter));
         }
 
         context = new CausalContext(VersionVector.OfOwned([.. entries]), key, purgeNumber);
         return ContextVerdict.Genuine;
+    }
+
+    /// <summary>The index that stands for an actor's replica in a token; null if the ring does not list the replica.</summary>
+    private uint? IndexOf(VersionActor actor)
+    {
+        // Epoch 0 denotes the agreement actor, regardless of the index.
+        if (actor == VersionActor.Agreement) return 0;
+        if (actor.Replica == VersionActor.Restore) return RestoreIndex;
+        return _replicas.IndexOf(actor.Replica) is >= 0 and var index ? (uint)index : null;
     }
 
     private void Hash(ReadOnlySpan<byte> text, Span<byte> checksum)

@@ -16,6 +16,11 @@ public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : ICom
     /// </summary>
     internal static VersionActor Agreement { get; } = new(new ReplicaId(ulong.MaxValue), 0);
 
+    /// <summary>
+    /// Takes the place of a replica in versions that were restored from a backup. Each restore of a cluster has its own dot epoch.
+    /// </summary>
+    internal static ReplicaId Restore { get; } = new(ulong.MaxValue - 1);
+
     /// <inheritdoc/>
     public int CompareTo(VersionActor other)
     {

@@ -42,6 +42,7 @@ public static class HttpDoor
         RepairEndpoints.Map(own);
         CompactionEndpoints.Map(own);
         BackupEndpoints.Map(own);
+        RestoreEndpoints.Map(own);
         ConfigEndpoint.Map(own);
         ExplainEndpoint.Map(own);
         RingEndpoint.Map(own);

@@ -36,6 +36,9 @@ internal static class RowKey
     /// <summary>The exclusive upper bound of the row keys with the given token.</summary>
     public static byte[] EndOf(Token token) => token.Value == ulong.MaxValue ? End : First(new Token(token.Value + 1));
 
+    /// <summary>The inverse of <see cref="EndOf"/>.</summary>
+    public static Token LastTokenBefore(ReadOnlySpan<byte> end) => end.Length > TokenBytes ? TokenOf(end) : new(TokenOf(end).Value - 1);
+
     /// <summary>The immediate successor of a row key.</summary>
     public static byte[] After(ReadOnlySpan<byte> row) => KeyBounds.After(row);
 

@@ -76,6 +76,7 @@ internal sealed class Ring
         _members = document.Members.ToDictionary(member => member.ReplicaId);
         _names = document.Members.ToDictionary(member => member.ReplicaId, member => UniqueName(member, document.Members));
         _names.Add(VersionActor.Agreement.Replica, "agreed");
+        _names.Add(VersionActor.Restore, "restored");
         DataCenters = document.DataCenters.IsEmpty ? [""] : [.. document.DataCenters.Select(dataCenter => dataCenter.Name)];
         Quorums = RingCopies.QuorumsOf(document);
         Conflicts = new ConflictPolicies(document.ConflictRules);

@@ -18,6 +18,12 @@ internal enum FrameKind : byte
 
     /// <summary>A <see cref="ReplicaRefusal"/>, after which the source closes the connection.</summary>
     Refusal = 4,
+
+    /// <summary>A <see cref="RestoreLoad"/>. Once it is <see cref="Accepted"/>, its sender sends the <see cref="Rows"/>.</summary>
+    Load = 5,
+
+    /// <summary>The rows of a <see cref="Load"/> are durable.</summary>
+    Loaded = 6,
 }
 
 /// <summary>Sends and receives checksummed frames on a connection. src/Core/README.md describes the format.</summary>

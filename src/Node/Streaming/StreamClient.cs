@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads row streams from other nodes over dedicated connections. Thread-safe.</summary>
+/// <summary>Reads row streams from other nodes, and sends them the rows of a restore, over dedicated connections. Thread-safe.</summary>
 /// <remarks>
 /// A connection whose stream ended normally is kept for <see cref="IdleTime"/>, so that small partitions do not each pay for a TLS
 /// handshake. There are at most <see cref="IdleLimit"/> such connections.
@@ -21,6 +21,8 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
 
     /// <summary>The longest wait for a frame. A source sends frames regularly even if it is throttled or finds no matching rows.</summary>
     private static readonly TimeSpan FrameTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Lock _gate = new();
     private readonly LinkedList<(LaneRoute Route, StreamChannel Channel)> _idle = [];
@@ -50,6 +52,41 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
         {
             if (isEnd) _ = KeepIdleAsync(route, channel);
             else channel.Dispose();
+        }
+    }
+
+    /// <summary>Sends a restore's rows to one of their owners, and waits until they are durable there.</summary>
+    /// <exception cref="RepairException">The owner rejected the rows or failed. It may have stored some of them.</exception>
+    public async Task LoadAsync(ReplicaId owner, RestoreLoad load, IEnumerable<ReplicaRows> frames, CancellationToken cancellation)
+    {
+        if (!sessions.Outbound.TryGetValue(owner, out var route))
+            throw Failure(RefusalReason.Unreachable, "it is down, or its lane port cannot be reached");
+        var channel = TakeIdle(route)
+            ?? await RunAsync(token => OpenAsync(route, token), ConnectTimeout, cancellation).ConfigureAwait(false);
+        try
+        {
+            await RunAsync(SendAsync, LoadTimeout, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            channel.Dispose();
+            throw;
+        }
+
+        _ = KeepIdleAsync(route, channel);
+
+        async Task<ReadOnlyMemory<byte>> SendAsync(CancellationToken token)
+        {
+            StreamCodec.Write(channel, load);
+            await channel.SendAsync(token).ConfigureAwait(false);
+            await ReceiveAsync(channel, FrameKind.Accepted, token).ConfigureAwait(false);
+            foreach (var frame in frames)
+            {
+                StreamCodec.Write(channel, frame);
+                await channel.SendAsync(token).ConfigureAwait(false);
+            }
+
+            return await ReceiveAsync(channel, FrameKind.Loaded, token).ConfigureAwait(false);
         }
     }
 

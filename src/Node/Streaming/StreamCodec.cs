@@ -17,19 +17,16 @@ internal static class StreamCodec
 
     public static void Write(StreamChannel channel, RowStreamRequest request)
     {
-        var partition = request.Partition;
-        var wire = new Wire.RowStreamRequest
-        {
-            Range = new Wire.LeafRange { From = partition.FromLeaf, Until = partition.UntilLeaf, LeafBits = partition.LeafBits },
-            From = ByteString.CopyFrom(request.From.Span),
-            Until = ByteString.CopyFrom(request.Until.Span),
-            After = ByteString.CopyFrom(request.After.Span),
-            Filter = (uint)request.Filter,
-            PurgeNumber = request.PurgeNumber,
-            FrameBytes = (uint)request.FrameBytes,
-        };
-        if (request.FenceEpoch is { } epoch) wire.FenceEpoch = (ulong)epoch;
+        var wire = ToWire(request);
         wire.WriteTo(channel.Prepare(FrameKind.Request, wire.CalculateSize()));
+    }
+
+    public static void Write(StreamChannel channel, RestoreLoad load)
+    {
+        var wire = ToWire(load.Rows);
+        var body = channel.Prepare(FrameKind.Load, sizeof(uint) + wire.CalculateSize());
+        BinaryPrimitives.WriteUInt32LittleEndian(body, load.RestoreId);
+        wire.WriteTo(body[sizeof(uint)..]);
     }
 
     public static void Write(StreamChannel channel, ReplicaRefusal refusal) =>
@@ -93,6 +90,15 @@ internal static class StreamCodec
         };
     }
 
+    public static RestoreLoad ReadLoad(ReadOnlyMemory<byte> body)
+    {
+        var restoreId = BinaryPrimitives.ReadUInt32LittleEndian(Take(ref body, sizeof(uint)).Span);
+        var rows = ReadRequest(body);
+        return restoreId != 0 && rows is { FenceEpoch: not null, From.Length: RowKey.TokenBytes, Until.Length: >= RowKey.TokenBytes }
+            ? new RestoreLoad(restoreId, rows)
+            : throw new InvalidDataException("the load does not specify a restore, a ring and a range of rows");
+    }
+
     public static ReplicaRefusal ReadRefusal(ReadOnlyMemory<byte> body) =>
         (ReplicaRefusal)ProtocolCodec.Decode(MessageKind.ReplicaRefusal, body);
 
@@ -116,6 +122,23 @@ internal static class StreamCodec
                 BinaryPrimitives.ReadUInt64LittleEndian(header[17..]),
                 BinaryPrimitives.ReadUInt64LittleEndian(header[25..])),
         };
+    }
+
+    private static Wire.RowStreamRequest ToWire(RowStreamRequest request)
+    {
+        var partition = request.Partition;
+        var wire = new Wire.RowStreamRequest
+        {
+            Range = new Wire.LeafRange { From = partition.FromLeaf, Until = partition.UntilLeaf, LeafBits = partition.LeafBits },
+            From = ByteString.CopyFrom(request.From.Span),
+            Until = ByteString.CopyFrom(request.Until.Span),
+            After = ByteString.CopyFrom(request.After.Span),
+            Filter = (uint)request.Filter,
+            PurgeNumber = request.PurgeNumber,
+            FrameBytes = (uint)request.FrameBytes,
+        };
+        if (request.FenceEpoch is { } epoch) wire.FenceEpoch = (ulong)epoch;
+        return wire;
     }
 
     private static ReadOnlyMemory<byte> Take(ref ReadOnlyMemory<byte> rest, int length)

@@ -3,7 +3,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Serves row streams to other nodes, on the thread pool. Thread-safe.</summary>
+/// <summary>Serves row streams to other nodes, and receives the rows of a restore, on the thread pool. Thread-safe.</summary>
 /// <remarks>
 /// A connection serves one request after another. Frames are sent without waiting for acknowledgments, so a slow receiver limits the source
 /// through TCP flow control. Bounds: <see cref="ConnectionLimit"/> connections, each with one frame in memory.
@@ -25,6 +25,9 @@ internal sealed class StreamServer(
     private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(2);
 
     private int _connections;
+
+    /// <summary>Stores the rows that a restore sends to this node; null to reject them.</summary>
+    public IRestoreTarget? Restores { get; init; }
 
     /// <summary>Serves a connection until it ends, and closes it. I/O errors and cancellation do not throw.</summary>
     public async Task ServeAsync(Stream connection, LaneHello hello, CancellationToken cancellation)
@@ -76,26 +79,30 @@ internal sealed class StreamServer(
         while (true)
         {
             RowStreamRequest request;
+            RestoreLoad? load;
             try
             {
                 using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 timeout.CancelAfter(IdleTimeout);
                 var (kind, body) = await channel.ReceiveAsync(timeout.Token).ConfigureAwait(false);
-                request = kind == FrameKind.Request ? StreamCodec.ReadRequest(body) : throw new InvalidDataException($"its type is {kind}");
+                load = kind == FrameKind.Load && Restores is not null ? StreamCodec.ReadLoad(body) : null;
+                request = load?.Rows
+                    ?? (kind == FrameKind.Request ? StreamCodec.ReadRequest(body) : throw new InvalidDataException($"its type is {kind}"));
             }
             catch (InvalidDataException e)
             {
                 return new ReplicaRefusal(RefusalReason.NotComparable, $"the source received an invalid request: {e.Message}");
             }
 
-            if (await SendRowsAsync(channel, hello, request, cancellation).ConfigureAwait(false) is { } refusal) return refusal;
+            if ((CheckSession(hello) ?? check(request)) is { } rejected) return rejected;
+            var serving = load is null ? SendRowsAsync(channel, hello, request, cancellation) : LoadAsync(channel, load, cancellation);
+            if (await serving.ConfigureAwait(false) is { } refusal) return refusal;
         }
     }
 
     private async Task<ReplicaRefusal?> SendRowsAsync(
         StreamChannel channel, LaneHello hello, RowStreamRequest request, CancellationToken cancellation)
     {
-        if ((CheckSession(hello) ?? check(request)) is { } rejected) return rejected;
         using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
         while (true)
         {
@@ -117,6 +124,44 @@ internal sealed class StreamServer(
             await rateLimiter.SpendAsync(bytesRead, cancellation).ConfigureAwait(false);
             // Sends often complete synchronously. Let other work use this thread between frames.
             await Task.Yield();
+        }
+    }
+
+    private async Task<ReplicaRefusal?> LoadAsync(StreamChannel channel, RestoreLoad load, CancellationToken cancellation)
+    {
+        channel.Prepare(FrameKind.Accepted, 0);
+        await SendAsync(channel, cancellation).ConfigureAwait(false);
+        var isEnd = false;
+        try
+        {
+            try
+            {
+                await Restores!.LoadAsync(load, NextAsync, cancellation).ConfigureAwait(false);
+            }
+            catch (RepairException e)
+            {
+                // The sender reads the response only after its last frame.
+                while (!isEnd) await NextAsync().ConfigureAwait(false);
+                return e.Refusal;
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            return new ReplicaRefusal(RefusalReason.Unreadable, $"the node received an invalid frame: {e.Message}");
+        }
+
+        channel.Prepare(FrameKind.Loaded, 0);
+        await SendAsync(channel, cancellation).ConfigureAwait(false);
+        return null;
+
+        async ValueTask<ReplicaRows> NextAsync()
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            timeout.CancelAfter(IdleTimeout);
+            var (kind, body) = await channel.ReceiveAsync(timeout.Token).ConfigureAwait(false);
+            var frame = kind == FrameKind.Rows ? StreamCodec.ReadRows(body) : throw new InvalidDataException($"its type is {kind}");
+            isEnd = frame.IsEnd;
+            return frame;
         }
     }
 

@@ -29,6 +29,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckStrongKeysAsync();
         await CheckBackupAsync();
         await CheckRepairAsync();
+        await CheckRestoreAsync();
         await CheckPlansAsync();
         await CheckUsersAsync();
         await CheckDegradedClusterAsync();
@@ -110,6 +111,17 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /cluster/compact");
         await Eventually.HoldsAsync(
             async () => !(await CheckAsync(200, "GET /cluster/compact")).Json.GetProperty("isRunning").GetBoolean(), "the compaction ends");
+    }
+
+    private async Task CheckRestoreAsync()
+    {
+        var body = TestRestores.BodyOf(TestRestores.Request(prefix: "restored/"));
+        await CheckAsync(409, "POST /cluster/restore:check", TestRestores.BodyOf(TestRestores.Request()));
+        await CheckAsync(200, "POST /cluster/restore:check", body);
+        var id = (await CheckAsync(200, "POST /cluster/restore:begin", body)).Json.GetProperty("id").GetInt64();
+        await CheckAsync(200, $"POST /cluster/restore:chunk?id={id}");
+        await CheckAsync(200, $"POST /cluster/restore:checkpoint?id={id}&position=ff");
+        await CheckAsync(200, $"POST /cluster/restore:finish?id={id}", body);
     }
 
     private async Task CheckPlansAsync()

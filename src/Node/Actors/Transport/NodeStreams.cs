@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// This node's row streams: serves other nodes' streams, and reads from them for partition moves and rebuilds. Created once per actor
 /// system. Thread-safe.
 /// </summary>
-internal sealed class NodeStreams : IRowSource
+internal sealed class NodeStreams : IRowSource, IRestoreSender
 {
     /// <summary>Under a low rate limit, frames shrink so that this many arrive per second.</summary>
     private const int FramesPerSecond = 16;
@@ -18,13 +18,16 @@ internal sealed class NodeStreams : IRowSource
     private readonly SendToReplica _send;
     private readonly StreamClient _client;
     private readonly PagedRowSource _pages;
+    private readonly ReplicaRestore _restore;
 
     public NodeStreams(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeRepair repair, SendToReplica send)
     {
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
         Throttle = node.Settings.Transfers.IsAdaptive ? new StreamThrottle(traffic.Load, node.Time) : null;
         var sent = new MeteredLimiter(long.MaxValue, node.Time, Throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
-        Server = new StreamServer(new StoreRows(disk.Stores), disk.Directory.Purges, peers.Sessions, RefusalOf, sent);
+        var rows = new StoreRows(disk.Stores);
+        _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace);
+        Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, sent) { Restores = _restore };
         _client = new StreamClient(peers.Sessions, ConnectAsync, node.Time);
         _pages = new PagedRowSource(send);
     }
@@ -58,6 +61,20 @@ internal sealed class NodeStreams : IRowSource
         var isOpen = _peers.States.TryGetValue(source, out var state) && state.IsOpen;
         var canStream = _peers.Features.Knows(source, NodeFeature.RowStreams) && _peers.Sessions.Outbound.ContainsKey(source);
         return (canStream || !isOpen ? _client : (IRowSource)_pages).ReadAsync(source, request, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async Task SendAsync(ReplicaId owner, RestoreLoad load, IReadOnlyList<ReplicaRows> frames, CancellationToken cancellation)
+    {
+        if (owner != _node.Self)
+        {
+            await _client.LoadAsync(owner, load, frames, cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        if (RefusalOf(load.Rows) is { } refusal) throw new RepairException(refusal);
+        var next = 0;
+        await Task.Run(() => _restore.LoadAsync(load, () => new(frames[next++]), cancellation), cancellation).ConfigureAwait(false);
     }
 
     private Task<Stream> ConnectAsync(LaneRoute route, CancellationToken cancellation) => LaneConnection.OpenStreamAsync(

@@ -8,7 +8,7 @@ internal static class RequestCheck
     public static RequestFailure? Validate(IProtocolMessage request, int valueBytesLimit) => request switch
     {
         ClientRequest { IsFromNode: false } client when ReservedKeys.Contains(client.Key.Span) =>
-            new BadRequest("The key is reserved for the cluster's repair jobs. Use another key."),
+            new BadRequest("The key is reserved for the cluster's own state. Use another key."),
         Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };

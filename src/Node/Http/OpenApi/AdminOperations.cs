@@ -114,6 +114,19 @@ internal static class AdminOperations
         Post<MovesResponse>("/cluster/moves:resume", "resumeMoves", "Resume partition moves on this node"),
     ];
 
+    public static IEnumerable<ApiOperation> Restore =>
+    [
+        Get<RestoreResponse>("/cluster/restore", "restore", "Get the state of the latest restore"),
+        RestoreStep<RestoreResponse>("check", "Check that a restore can begin, without changing anything", ApiContent.Json<RestoreBody>()),
+        RestoreStep<RestoreResponse>("begin", "Begin a restore, or resume an interrupted one", ApiContent.Json<RestoreBody>()),
+        RestoreStep<RestoreChunkResponse>(
+            "chunk", "Store backup entries on their owners", new ApiContent("application/octet-stream"), RestoreId),
+        RestoreStep<RestoreResponse>(
+            "checkpoint", "Save the position at which a restore resumes", null,
+            RestoreId, Required("position", "A token in hexadecimal. All lower tokens have been restored.")),
+        RestoreStep<RestoreResponse>("finish", "Restore the users and complete a restore", ApiContent.Json<RestoreBody>(), RestoreId),
+    ];
+
     public static IEnumerable<ApiOperation> AkkaCluster =>
     [
         Get<AkkaClusterResponse>("/cluster/akka", "akkaCluster", "List the Akka cluster members"),
@@ -126,6 +139,15 @@ internal static class AdminOperations
     ];
 
     private static ApiParameter AkkaAddress => new("address", "An Akka address. The default is the responding node.");
+
+    private static ApiParameter RestoreId => Required("id", "The ID that the restore received when it began.", JsonSchemaType.Integer);
+
+    private static ApiOperation RestoreStep<T>(string verb, string summary, ApiContent? body, params ApiParameter[] parameters) => new(
+        $"POST /cluster/restore:{verb}", $"{verb}Restore", summary, parameters, ApiResult.Ok<T>("Success."),
+        ApiResult.Error(409, "The restore is not possible, or another one has replaced it."))
+    {
+        Body = body,
+    };
 
     private static ApiOperation Get<T>(string path, string id, string summary, params ApiParameter[] parameters) =>
         new($"GET {path}", id, summary, parameters, ApiResult.Ok<T>("Success."));

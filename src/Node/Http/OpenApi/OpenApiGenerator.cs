@@ -28,6 +28,7 @@ internal static class OpenApiGenerator
         ("Backup", AdminOperations.Backups),
         ("Ring changes", AdminOperations.RingChanges),
         ("Access control", AccessOperations.All),
+        ("Restore", AdminOperations.Restore),
         ("Akka cluster", AdminOperations.AkkaCluster),
     ];
 

@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 internal static class RingRecovery
 {
     /// <summary>More revisions than a key can use between two recoveries.</summary>
-    private const long RevisionGap = 1L << 44;
+    public const long RevisionGap = 1L << 44;
 
     /// <summary>The ring after members were lost permanently.</summary>
     public static RingDocument AfterLoss(RingDocument ring, IReadOnlyCollection<string> lost)

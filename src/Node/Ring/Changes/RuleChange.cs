@@ -70,7 +70,7 @@ internal static class RuleChange
     }
 
     /// <summary>Marks all partitions as changed, which fences off writes made under the previous semantics.</summary>
-    private static RingDocument Fenced(RingDocument ring)
+    public static RingDocument Fenced(RingDocument ring)
     {
         if (ring.Partitions.Any(partition => partition.Phase != MovePhase.None))
         {

@@ -40,6 +40,9 @@ internal sealed class Administration(TimeProvider time)
     /// <summary>Starts and monitors forced compactions.</summary>
     public ClusterCompaction? Compaction { get; set; }
 
+    /// <summary>Runs the steps of a restore from a backup.</summary>
+    public RestoreCoordinator? Restores { get; set; }
+
     /// <summary>Reads a key from every replica.</summary>
     public KeyExplainer? Explainer { get; set; }
 

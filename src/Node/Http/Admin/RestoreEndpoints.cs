@@ -1,0 +1,168 @@
+using System.Buffers;
+using System.Globalization;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The routes under <c>/cluster/restore</c>, one for each step of <see cref="RestoreCoordinator"/>.</summary>
+internal static class RestoreEndpoints
+{
+    /// <summary>A chunk is normally much smaller, but must be able to hold the largest entry.</summary>
+    private const int ChunkLimitBytes = BackupEntry.MaximumBytes;
+
+    /// <summary>Holds the largest ring in base64.</summary>
+    private const int BodyLimitBytes = 16 << 20;
+
+    private const int BackupIdLimit = 64;
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/cluster/restore", http => HandleAsync(http, GetAsync));
+        routes.MapPost("/cluster/restore:check", http => HandleAsync(http, CheckAsync));
+        routes.MapPost("/cluster/restore:begin", http => HandleAsync(http, BeginAsync));
+        routes.MapPost("/cluster/restore:chunk", http => HandleAsync(http, WriteAsync));
+        routes.MapPost("/cluster/restore:checkpoint", http => HandleAsync(http, CheckpointAsync));
+        routes.MapPost("/cluster/restore:finish", http => HandleAsync(http, FinishAsync));
+    }
+
+    private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
+        Describe(node, await restores.ReadAsync().ConfigureAwait(false));
+
+    private static async Task<RestoreResponse> CheckAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var request = await ReadRequestAsync(http).ConfigureAwait(false);
+        return Describe(node, await restores.CheckAsync(request, http.RequestAborted).ConfigureAwait(false));
+    }
+
+    private static async Task<RestoreResponse> BeginAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var request = await ReadRequestAsync(http).ConfigureAwait(false);
+        return Describe(node, await restores.BeginAsync(request, http.RequestAborted).ConfigureAwait(false));
+    }
+
+    /// <summary>Does not use <see cref="RequestBody"/>: slow chunks would make admission control reject the clients' large values.</summary>
+    private static async Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var id = IdOf(http);
+        if (UnsupportedContentEncoding.Of(http.Request) is { } encoded) throw new BadHttpInput(encoded);
+        if (http.Request.ContentLength is not { } length) throw new BadHttpInput("A chunk needs a Content-Length header.");
+        if (length > ChunkLimitBytes) throw new BadHttpInput(new RequestTooLarge(length, ChunkLimitBytes));
+        byte[]? buffer = null;
+        try
+        {
+            var chunk = await restores.WriteAsync(id, ReadAsync, http.RequestAborted).ConfigureAwait(false);
+            return new RestoreChunkResponse { Keys = chunk.Keys, Expired = chunk.Expired, Locks = chunk.Locks };
+        }
+        catch (InvalidDataException e)
+        {
+            throw new BadHttpInput($"The chunk does not consist of valid backup entries: {e.Message}");
+        }
+        finally
+        {
+            if (buffer is not null) ArrayPool<byte>.Shared.Return(buffer);
+        }
+
+        async Task<ReadOnlyMemory<byte>> ReadAsync()
+        {
+            buffer = ArrayPool<byte>.Shared.Rent((int)length);
+            await http.Request.Body.ReadExactlyAsync(buffer.AsMemory(0, (int)length), http.RequestAborted).ConfigureAwait(false);
+            return buffer.AsMemory(0, (int)length);
+        }
+    }
+
+    private static async Task<RestoreResponse> CheckpointAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        if (!ulong.TryParse(http.Request.Query["position"], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var position))
+            throw new BadHttpInput("'position' must be a token of up to 16 hexadecimal digits.");
+        return Describe(node, await restores.CheckpointAsync(IdOf(http), position).ConfigureAwait(false));
+    }
+
+    private static async Task<RestoreResponse> FinishAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var request = await ReadRequestAsync(http).ConfigureAwait(false);
+        var state = await restores.FinishAsync(IdOf(http), request, RestoreUsersAsync).ConfigureAwait(false);
+        var ring = node.Context.Ring!.Document;
+        return Describe(node, state) with
+        {
+            Users = request.Prefix.IsEmpty ? [.. RestoreUsers.Restored(ring.Access, request)] : [],
+            Warnings =
+            [
+                .. RestoreRing.SkippedRules(ring, request).Select(rule =>
+                    $"The backup's rule was not restored, because the keys are strong in this cluster ({rule.Text})."),
+                .. RestoreUsers.Warnings(ring.Access, request),
+            ],
+        };
+
+        Task RestoreUsersAsync() => request.Source.Access.Users.IsEmpty
+            ? Task.CompletedTask
+            : AccessChanges.ProposeAsync(
+                node, policy => RestoreUsers.Of(node.Context.Ring!.Document with { Access = policy }, request), http.RequestAborted);
+    }
+
+    private static Task HandleAsync<T>(HttpContext http, Func<HttpContext, NodeParts, RestoreCoordinator, Task<T>> step) =>
+        HttpDoor.GuardAsync(http, async () =>
+        {
+            var node = http.RequestServices.GetRequiredService<NodeParts>();
+            if (node is not { Context.Ring: not null, Administration.Restores: { } restores })
+            {
+                await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
+                return;
+            }
+
+            try
+            {
+                await HttpDoor.OkAsync(http, await step(http, node, restores).ConfigureAwait(false)).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is RestoreException or RingChangeException)
+            {
+                var failure = e as RestoreException ?? RestoreException.Refused(e.Message);
+                var status = failure.IsTransient ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status409Conflict;
+                await HttpDoor.JsonAsync(http, status, ApiJson.Error(failure.Error, failure.Message)).ConfigureAwait(false);
+            }
+        });
+
+    private static uint IdOf(HttpContext http) =>
+        uint.TryParse(http.Request.Query["id"], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : throw new BadHttpInput("'id' must be the ID that the restore received when it began.");
+
+    private static async Task<RestoreRequest> ReadRequestAsync(HttpContext http)
+    {
+        var json = await RequestBody.ReadAsync(http.Request, BodyLimitBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
+            .ConfigureAwait(false);
+        try
+        {
+            var body = ApiJson.Deserialize<RestoreBody>(json);
+            if (body.BackupId is not { Length: > 0 and <= BackupIdLimit } id || !id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+                throw new FormatException($"'backupId' must have 1 to {BackupIdLimit} letters, digits and hyphens");
+            var prefix = Convert.FromBase64String(body.Prefix64 ?? "");
+            if (prefix.Length > KeyLimits.MaximumBytes) throw new FormatException($"the prefix exceeds {KeyLimits.MaximumBytes} bytes");
+            // This also rejects a ring that needs features of a later release, whose records this one might misread.
+            var source = new Ring(RingCodec.Decode(Convert.FromBase64String(body.Ring64 ?? ""))).Document;
+            return new RestoreRequest(id, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite);
+        }
+        catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException)
+        {
+            throw new BadHttpInput($"The request does not describe a backup that this node can restore: {e.Message}");
+        }
+    }
+
+    private static RestoreResponse Describe(NodeParts node, RestoreState? state)
+    {
+        var ring = node.Context.Ring!;
+        var response = new RestoreResponse { RevisionFloor = ring.Document.RevisionFloor };
+        return state is null ? response : response with
+        {
+            State = state.IsComplete ? RestoreResponse.Complete
+                : ring.Epoch < state.Id || ring.Conflicts.HasBecoming ? RestoreResponse.Preparing
+                : RestoreResponse.Running,
+            Id = state.Id,
+            BackupId = state.BackupId,
+            Prefix = ApiJson.TextOf(state.Prefix),
+            Prefix64 = ApiJson.Base64Of(state.Prefix),
+            Overwrite = state.Overwrite,
+            StartedAt = state.StartedAt,
+            Position = new Token(state.Position).ToString(),
+        };
+    }
+}

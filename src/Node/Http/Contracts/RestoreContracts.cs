@@ -1,0 +1,73 @@
+using System.ComponentModel;
+
+namespace AkkaKv.Node;
+
+[Description("The backup to restore, and how to restore it.")]
+internal sealed record RestoreBody
+{
+    public string BackupId { get; set; } = "";
+
+    [Description("When the backup began.")]
+    public DateTimeOffset TakenAt { get; set; }
+
+    [Description("The ring from the backup's manifest, in base64.")]
+    public string Ring64 { get; set; } = "";
+
+    [Description("The highest revision from the backup's manifest.")]
+    public long HighestRevision { get; set; }
+
+    [Description("Restores only the keys with this prefix, in base64. Empty for all keys and the users.")]
+    public string Prefix64 { get; set; } = "";
+
+    [Description("Allows the cluster to have keys with the prefix. Those that are in the backup are replaced, and the others are kept.")]
+    public bool Overwrite { get; set; }
+}
+
+[Description("The state of a restore.")]
+internal sealed record RestoreResponse
+{
+    public const string None = "none";
+    public const string Preparing = "preparing";
+    public const string Running = "running";
+    public const string Complete = "complete";
+
+    [Description("none, preparing (rules are taking effect), running (in progress or interrupted) or complete.")]
+    public string State { get; set; } = None;
+
+    public long? Id { get; set; }
+
+    public string? BackupId { get; set; }
+
+    public string? Prefix { get; set; }
+
+    public string? Prefix64 { get; set; }
+
+    public bool? Overwrite { get; set; }
+
+    public DateTimeOffset? StartedAt { get; set; }
+
+    [Description("The token at which the restore resumes, as 16 hexadecimal digits.")]
+    public string? Position { get; set; }
+
+    [Description("The lowest revision and fencing token that the cluster issues from now on.")]
+    public long RevisionFloor { get; set; }
+
+    [Description("When a restore finishes: the backup's users that the cluster now has, with the same passwords and grants.")]
+    public IReadOnlyList<string>? Users { get; set; }
+
+    [Description("How the cluster's rules or access control differ from the backup's.")]
+    public IReadOnlyList<string> Warnings { get; set; } = [];
+}
+
+[Description("The result of storing a chunk of a backup.")]
+internal sealed record RestoreChunkResponse
+{
+    [Description("The number of keys that were restored.")]
+    public int Keys { get; set; }
+
+    [Description("The number of keys that were skipped because they have expired.")]
+    public int Expired { get; set; }
+
+    [Description("The number of held locks, which are skipped.")]
+    public int Locks { get; set; }
+}

@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Delivers the rows of a backup to the node that owns them, which may be this one.</summary>
+internal interface IRestoreSender
+{
+    /// <summary>Completes once the rows are durable on the owner, and no longer uses their memory even if it fails.</summary>
+    /// <exception cref="RepairException">The owner is unreachable or rejected the rows.</exception>
+    Task SendAsync(ReplicaId owner, RestoreLoad load, IReadOnlyList<ReplicaRows> frames, CancellationToken cancellation);
+}
+
+/// <summary>Writes a chunk of a restore to the cluster. Thread-safe.</summary>
+/// <remarks>
+/// Bulk loads leave no hints, so every owner must store its rows. A chunk is not atomic, but writing it again is harmless: owners skip the
+/// keys that they have restored already, and strong keys recognize the restore's write ID.
+/// </remarks>
+/// <param name="sender">Reaches the owners.</param>
+/// <param name="purges">This node's purge numbers.</param>
+/// <param name="ask">Sends a client request to this node's router.</param>
+/// <param name="shape">The Merkle tree leaves, by which nodes refer to a partition.</param>
+internal sealed class ChunkWriter(
+    IRestoreSender sender, PurgeTable purges, Func<IProtocolMessage, Task<ClientReply>> ask, LeafShape shape)
+{
+    /// <summary>A chunk spans many partitions only if each has few rows, whose load mostly waits for syncs.</summary>
+    private const int ConcurrentPartitions = 4;
+
+    /// <summary>Enough writes to share their syncs, but well below the lowest limit of admission control.</summary>
+    private const int ConcurrentStrongWrites = 64;
+
+    /// <summary>Completes once all keys of the chunk are durable.</summary>
+    /// <exception cref="RestoreException">Some keys may not be stored.</exception>
+    public async Task WriteAsync(RestoreChunk chunk, RestoreState restore, Ring ring, CancellationToken cancellation)
+    {
+        await Parallel.ForEachAsync(
+            chunk.Partitions,
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
+            (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore.Id, ring, token))).ConfigureAwait(false);
+        await Parallel.ForEachAsync(
+            chunk.StrongWrites,
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentStrongWrites, CancellationToken = cancellation },
+            (put, _) => PutAsync(put, restore.WriteId)).ConfigureAwait(false);
+    }
+
+    private Task LoadAsync(int partition, List<ReplicaRow> rows, uint restoreId, Ring ring, CancellationToken cancellation)
+    {
+        var (tokens, leaves) = (ring.RangeOf(partition), shape.RangeOf(partition, ring.Document.Partitions.Length));
+        var load = new RestoreLoad(restoreId, new(new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits))
+        {
+            From = RowKey.First(RowKey.TokenOf(rows[0].RowKey.Span)),
+            Until = RowKey.EndOf(RowKey.TokenOf(rows[^1].RowKey.Span)),
+            FenceEpoch = ring.Epoch,
+            // A delayed load must not bring back a key that was restored, deleted and purged in the meantime.
+            PurgeNumber = purges.Of(tokens).Number,
+        });
+        var frames = FramesOf(rows);
+        return Task.WhenAll(ring.WriteOwnerIdsOf(partition).Where(owner => ring.MemberOf(owner) is not null).Select(SendAsync));
+
+        async Task SendAsync(ReplicaId owner)
+        {
+            try
+            {
+                await sender.SendAsync(owner, load, frames, cancellation).ConfigureAwait(false);
+            }
+            catch (RepairException e)
+            {
+                if (e.Refusal.Reason == RefusalReason.StalePurge) purges.Adopt(tokens, e.Refusal.PurgeNumber);
+                throw RestoreException.Unavailable($"{ring.NameOf(owner)} did not store partition {partition}: {e.Refusal.Detail}.");
+            }
+        }
+    }
+
+    private async ValueTask PutAsync(Put put, WriteId id)
+    {
+        var reply = await ask(put with { WriteId = id }).ConfigureAwait(false);
+        // The key has seen later write IDs, and no longer knows whether it has seen this one. The router then assigns a new ID.
+        if (reply is StaleWrite) reply = await ask(put).ConfigureAwait(false);
+        if (reply is RequestFailure failure) throw RestoreException.Of("A strong key was not restored", failure);
+    }
+
+    private static List<ReplicaRows> FramesOf(List<ReplicaRow> rows)
+    {
+        var (frames, frame, bytes) = (new List<ReplicaRows>(), ImmutableArray.CreateBuilder<ReplicaRow>(), 0);
+        for (var i = 0; i < rows.Count; i++)
+        {
+            frame.Add(rows[i]);
+            bytes += rows[i].RowKey.Length + rows[i].Record.Length;
+            var isEnd = i == rows.Count - 1;
+            if (!isEnd && bytes < RowStreamRequest.MaximumFrameBytes) continue;
+            frames.Add(new ReplicaRows(frame.DrainToImmutable(), isEnd));
+            bytes = 0;
+        }
+
+        return frames;
+    }
+}

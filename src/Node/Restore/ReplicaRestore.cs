@@ -1,0 +1,57 @@
+using AkkaKv.Protocol;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Node;
+
+/// <summary>An owner's side of a restore: gives a backup's rows new versions, and bulk loads them. Thread-safe.</summary>
+/// <param name="rows">This node's rows.</param>
+/// <param name="loader">Stores the new records.</param>
+/// <param name="ring">Returns this node's ring.</param>
+/// <param name="requireFreeSpace">Throws <see cref="RepairException"/> if the disk is nearly full.</param>
+internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func<Ring> ring, Action requireFreeSpace) : IRestoreTarget
+{
+    /// <inheritdoc/>
+    public async Task LoadAsync(RestoreLoad load, Func<ValueTask<ReplicaRows>> next, CancellationToken cancellation)
+    {
+        requireFreeSpace();
+        var (from, until) = load.Rows.Bounds;
+        // The narrowest range keeps concurrent loads of one partition from conflicting.
+        var range = new TokenRange(RowKey.TokenOf(from.Span), RowKey.LastTokenBefore(until.Span));
+        using var bulk = loader.Begin(range);
+        // A row that is written after this check is concurrent with the restore, and the loader merges the two.
+        var isEmpty = Read(() => !rows.Scan(from, until).Any());
+        for (var isEnd = false; !isEnd;)
+        {
+            var frame = await next().ConfigureAwait(false);
+            foreach (var (rowKey, record) in frame.Rows)
+            {
+                if (RestoredRecord.Of(record, isEmpty ? null : StoredAt(rowKey), load.RestoreId) is { } restored)
+                    bulk.Add(rowKey.Span, restored, load.Rows.PurgeNumber);
+            }
+
+            isEnd = frame.IsEnd;
+            if ((isEnd || bulk.IsFull) && (await bulk.CommitAsync(cancellation).ConfigureAwait(false)).Rejection is { } rejection)
+                throw new RepairException(rejection);
+        }
+
+        // A move that begins after this check streams the rows. One that began earlier has owners that the sender may not know.
+        if (RingFence.ChangedIn(ring(), range) > load.Rows.FenceEpoch)
+            throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed"));
+    }
+
+    private ReadOnlyMemory<byte>? StoredAt(ReadOnlyMemory<byte> rowKey) => RowKey.IsRecord(rowKey.Span)
+        ? Read(() => rows.Get(rowKey))
+        : throw new InvalidDataException("a row is not a record");
+
+    private static T Read<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception e) when (e is IOException or StorageException or ObjectDisposedException)
+        {
+            throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, $"its own rows cannot be read: {e.Message}"));
+        }
+    }
+}

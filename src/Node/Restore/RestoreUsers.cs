@@ -1,0 +1,47 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Decides which of a backup's users are restored. Pure.</summary>
+/// <remarks>
+/// A restore never changes the access mode or an existing user, so it cannot lock anyone out. It adds users only to a cluster that has
+/// none, or to a new and empty one. Anywhere else, a missing user may have been removed on purpose.
+/// </remarks>
+internal static class RestoreUsers
+{
+    /// <summary>The cluster's access policy after the restore.</summary>
+    public static AccessPolicy Of(RingDocument ring, RestoreRequest request)
+    {
+        var policy = ring.Access;
+        var isNewCluster = !request.Overwrite && ring.ClusterId != request.Source.ClusterId;
+        if (!request.Prefix.IsEmpty || !(policy.Users.IsEmpty || isNewCluster)) return policy;
+        var missing = request.Source.Access.Users.Where(user => policy.Find(user.Name) is null).ToList();
+        return missing.Count == 0
+            ? policy
+            : policy with { Users = [.. policy.Users.Concat(missing).OrderBy(user => user.Name, StringComparer.Ordinal)] };
+    }
+
+    /// <summary>The names of the backup's users that have the same password and grants in the policy.</summary>
+    public static IEnumerable<string> Restored(AccessPolicy policy, RestoreRequest request) => request.Source.Access.Users
+        .Where(user => policy.Find(user.Name) is { } other && Encode(other).AsSpan().SequenceEqual(Encode(user)))
+        .Select(user => user.Name);
+
+    /// <summary>Tells the operator how a policy differs from the backup's.</summary>
+    public static IEnumerable<string> Warnings(AccessPolicy policy, RestoreRequest request)
+    {
+        var backup = request.Source.Access;
+        if (request.Prefix.IsEmpty && backup.Users.Select(user => user.Name).Except(Restored(policy, request)).ToList() is [_, ..] names)
+        {
+            yield return $"These users of the backup were not restored, because this cluster has its own: {string.Join(", ", names)}. "
+                + "Review them with 'akkakv user list'.";
+        }
+
+        if (backup.Mode == AccessMode.Enforced && policy.Mode != AccessMode.Enforced)
+        {
+            yield return "The backup's cluster enforced access control, but this one does not, so anyone who reaches it can use the "
+                + "restored keys. Enforce it with 'akkakv user mode'.";
+        }
+    }
+
+    private static byte[] Encode(AccessUser user) => AccessPolicyCodec.Encode(AccessPolicy.Empty with { Users = [user] });
+}

@@ -1,0 +1,44 @@
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Turns a backup's record into a new write of the cluster that it is restored to. Pure.</summary>
+/// <remarks>
+/// <para>The backup's dots cannot be kept. Another cluster's contexts cannot refer to their replicas, and the original cluster has
+/// superseded them or, after a purge, forgotten them. The versions are therefore numbered from 1 under an actor that only this restore
+/// uses (<see cref="VersionActor.Restore"/>). Every owner and every retry computes the same dots, so replicas need not coordinate.</para>
+/// <para>The new versions supersede the record that the owner holds. If the owners held different records, their vectors differ afterward,
+/// and merge as usual to one that supersedes all of those records.</para>
+/// </remarks>
+internal static class RestoredRecord
+{
+    /// <summary>The record to merge into the store; null if the store has already seen this restore's versions of the key.</summary>
+    /// <param name="backup">The encoded record from the backup.</param>
+    /// <param name="stored">The owner's encoded record, if any.</param>
+    /// <param name="restoreId">The restore.</param>
+    /// <exception cref="InvalidDataException">One of the records is malformed.</exception>
+    public static byte[]? Of(ReadOnlyMemory<byte> backup, ReadOnlyMemory<byte>? stored, uint restoreId)
+    {
+        var actor = new VersionActor(VersionActor.Restore, restoreId);
+        var buffer = default(PlainRecord.EntryBuffer);
+        if (stored is null && PlainRecord.TryRead(backup.Span, buffer, out var plain))
+        {
+            // The common case copies the value once and decodes nothing else.
+            _ = backup.Span.Overlaps(plain.Value, out var offset);
+            var content = new VersionContent(
+                plain.WriteId.AsFirst(), plain.Timestamp, plain.ExpiresAtUnixMilliseconds, Encoding.UTF8.GetString(plain.ContentType),
+                plain.IsTombstone, backup.Slice(offset, plain.Value.Length));
+            return RecordCodec.EncodePlain([new VectorEntry(actor, 1)], writer: 0, content);
+        }
+
+        var past = stored is { } bytes ? RecordCodec.Decode(bytes).Vector : VersionVector.Empty;
+        if (past.CounterOf(actor) > 0) return null;
+        // The versions keep their order, which breaks ties between equal timestamps under last-write-wins.
+        var versions = RecordCodec.Decode(backup).Versions
+            .Select((version, index) =>
+                version with { Dot = new Dot(actor, (ulong)index + 1), Past = past, WriteId = version.WriteId.AsFirst() })
+            .ToList();
+        return RecordCodec.Encode(new Record(past.With(versions[^1].Dot), versions));
+    }
+}

@@ -1,0 +1,185 @@
+using System.Net;
+using AkkaKv.Protocol;
+using static AkkaKv.Node.Tests.TestRestores;
+using Record = AkkaKv.Protocol.Record;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Drives the steps of a restore one by one. Each test restores its own prefix of one cluster.</summary>
+public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture) : IClassFixture<RestoreEndpointsTests.Fixture>
+{
+    private static readonly HttpClient Client = new();
+
+    private readonly TestCluster _cluster = fixture.Cluster;
+
+    private KvHttp Http => _cluster.Http;
+
+    [Fact]
+    public async Task Restored_keys_should_be_superseded_with_or_without_a_context_and_then_purged()
+    {
+        var id = await BeginAsync(Request(prefix: "life/"));
+        await WriteAsync(id, Chunk(("life/merged", RecordOf("a", "b")), ("life/blind", RecordOf("a", "b")), ("life/gone", RecordOf("a"))));
+
+        var siblings = await Http.GetAsync("/kv/life/merged?r=all");
+        Assert.Equal((HttpStatusCode.MultipleChoices, $"[restored.{id},2]"), (siblings.Status, siblings.Version));
+        await _cluster[1].Http.PutAsync("/kv/life/merged?w=all", "ab", ("X-AkkaKv-Context", siblings.Context));
+        await _cluster[2].Http.PutAsync("/kv/life/blind?w=all", "c");
+        await Http.DeleteAsync("/kv/life/gone?w=all");
+        Assert.Equal(["ab", "c"], await ValuesAsync("life/merged", "life/blind"));
+
+        Assert.NotNull((await Http.GetAsync("/kv/life/gone?r=all")).Header("X-AkkaKv-Context"));
+        await Http.PostAsync("/cluster/compact", "");
+        await Eventually.HoldsAsync(
+            async () => !(await Http.GetAsync("/cluster/compact")).Json.GetProperty("isRunning").GetBoolean(), "the purge ends");
+        var purged = await Http.GetAsync("/kv/life/gone?r=all");
+        Assert.Equal((HttpStatusCode.NotFound, null), (purged.Status, purged.Header("X-AkkaKv-Context")));
+    }
+
+    [Fact]
+    public async Task Repeated_chunk_should_undo_no_later_write()
+    {
+        var id = await BeginAsync(Request(prefix: "again/"));
+        var chunk = Chunk(("again/same", RecordOf("a")), ("again/put", RecordOf("a")), ("again/strong/count", RecordOf("41")));
+        await WriteAsync(id, chunk);
+        var etag = (await Http.GetAsync("/kv/again/same")).ETag;
+        await Http.PutAsync("/kv/again/put?w=all", "b");
+        await Http.PutAsync("/kv/again/strong/count", "42");
+
+        await WriteAsync(id, chunk, node: 1);
+
+        Assert.Equal(["a", "b", "42"], await ValuesAsync("again/same", "again/put", "again/strong/count"));
+        Assert.Equal(etag, (await Http.GetAsync("/kv/again/same?r=all")).ETag);
+    }
+
+    [Fact]
+    public async Task Overwrite_should_bring_back_the_siblings_of_a_key_that_has_since_been_written_as_a_strong_key()
+    {
+        await Http.PutAsync("/kv/siblings/key", "resolved");
+        var id = await BeginAsync(Request(prefix: "siblings/", overwrite: true));
+
+        await WriteAsync(id, Chunk(("siblings/key", RecordOf("a", "b"))));
+
+        Assert.Equal(HttpStatusCode.MultipleChoices, (await Http.GetAsync("/kv/siblings/key")).Status);
+        await Http.PutAsync("/kv/siblings/key", "resolved again");
+        Assert.Equal(["resolved again"], await ValuesAsync("siblings/key"));
+    }
+
+    [Fact]
+    public async Task Large_chunk_should_reach_every_owner_and_skip_expired_keys_and_other_prefixes()
+    {
+        var value = new string('x', 100_000);
+        var expired = RecordOf("a");
+        expired = new Record(expired.Vector, [expired.Siblings[0] with { ExpiresAtUnixMilliseconds = 1 }]);
+        var keys = Enumerable.Range(0, 2_000).Select(number => $"large/{number}").OrderBy(key => Token.Of(UnicodeText.ToUtf8(key))).Take(12)
+            .ToList();
+        var id = await BeginAsync(Request(prefix: "large/"));
+
+        var result = await WriteAsync(
+            id, Chunk([.. keys.Select(key => (key, RecordOf(value))), ("large/expired", expired), ("other", RecordOf("a"))]));
+
+        Assert.Equal(new RestoreChunkResponse { Keys = keys.Count, Expired = 1 }, result);
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/other")).Status);
+        foreach (var node in _cluster.Nodes)
+        {
+            var rows = new StoreRows(node.Running.Parts.Disk.Stores);
+            Assert.All(keys, key => Assert.True(rows.Get(RowKey.Of(UnicodeText.ToUtf8(key)))?.Length > value.Length));
+        }
+    }
+
+    [Fact]
+    public async Task Malformed_requests_should_store_nothing()
+    {
+        var id = await BeginAsync(Request(prefix: "bad/"));
+        var chunk = Chunk(("bad/1", RecordOf("a")), ("bad/2", RecordOf("a")));
+
+        foreach (var entries in new byte[][] { chunk[..^1], [.. chunk, .. chunk], [.. chunk[..^1], (byte)~chunk[^1]] })
+            Assert.Equal(HttpStatusCode.BadRequest, (await PostChunkAsync(id, entries)).Status);
+        foreach (var body in new[] { "", "{}", """{"backupId":"1","ring64":"AAAA"}""", """{"backupId":"1","ring64":null}""" })
+            Assert.Equal(HttpStatusCode.BadRequest, (await Http.PostAsync("/cluster/restore:begin", body)).Status);
+
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/bad/1")).Status);
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/bad/2")).Status);
+    }
+
+    [Fact]
+    public async Task Restore_should_resume_until_another_replaces_it()
+    {
+        var request = Request(prefix: "resumed/");
+        var id = await BeginAsync(request);
+        await WriteAsync(id, Chunk(("resumed/1", RecordOf("a"))));
+        await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=20", "");
+        await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=10", "");
+
+        var resumed = ApiJson.Deserialize<RestoreResponse>((await _cluster[2].Http.PostAsync("/cluster/restore:begin", BodyOf(request))).Body);
+        var other = await Http.PostAsync("/cluster/restore:begin", BodyOf(request with { BackupId = "000002-20260102T000000Z" }));
+        await BeginAsync(request with { Overwrite = true });
+
+        Assert.Equal((id, "0000000000000020"), (resumed.Id, resumed.Position));
+        Assert.Equal("NotEmpty", other.Error);
+        Assert.Contains($"backup {request.BackupId} was interrupted", other.Message, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Conflict, (await PostChunkAsync(id, Chunk(("resumed/2", RecordOf("a"))))).Status);
+    }
+
+    [Fact]
+    public async Task Chunk_should_fail_until_every_owner_is_up()
+    {
+        var id = await BeginAsync(Request(prefix: "down/"));
+        var chunk = Chunk(("down/1", RecordOf("a")));
+        await _cluster[2].StopAsync();
+        try
+        {
+            await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(_cluster[0]) == 2, "n1 sees that n3 is down");
+            var (status, body) = await PostChunkAsync(id, chunk);
+            var refused = await Http.PostAsync("/cluster/restore:check", BodyOf(Request(prefix: "down/")));
+
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+            Assert.StartsWith("n3 did not store", ApiJson.Deserialize<ErrorResponse>(body).Message, StringComparison.Ordinal);
+            Assert.Contains("are down: n3.", refused.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await _cluster[2].StartAsync();
+            await _cluster.ConnectedAsync();
+        }
+
+        Assert.Equal(1, (await WriteAsync(id, chunk)).Keys);
+    }
+
+    private async Task<long> BeginAsync(RestoreRequest request)
+    {
+        var response = await Http.PostAsync("/cluster/restore:begin", BodyOf(request));
+        Assert.True(response.Status == HttpStatusCode.OK, response.Text);
+        return response.Json.GetProperty("id").GetInt64();
+    }
+
+    /// <summary>Retries as the CLI does, because the owners may not have the restore's ring yet.</summary>
+    private async Task<RestoreChunkResponse> WriteAsync(long id, byte[] entries, int node = 0)
+    {
+        (HttpStatusCode Status, byte[] Body) response = default;
+        await Eventually.HoldsAsync(
+            async () => (response = await PostChunkAsync(id, entries, node)).Status != HttpStatusCode.ServiceUnavailable, "a chunk is stored");
+        Assert.Equal(HttpStatusCode.OK, response.Status);
+        return ApiJson.Deserialize<RestoreChunkResponse>(response.Body);
+    }
+
+    private async Task<(HttpStatusCode Status, byte[] Body)> PostChunkAsync(long id, byte[] entries, int node = 0)
+    {
+        using var content = new ByteArrayContent(entries);
+        using var response = await Client.PostAsync(new Uri(_cluster[node].Http.Address, $"/cluster/restore:chunk?id={id}"), content);
+        return (response.StatusCode, await response.Content.ReadAsByteArrayAsync());
+    }
+
+    private Task<string[]> ValuesAsync(params string[] keys) =>
+        Task.WhenAll(keys.Select(async key =>
+            (await Http.GetAsync($"/kv/{key}?r=all")).Json.GetProperty("value").GetString()!));
+
+    public sealed class Fixture : IAsyncLifetime
+    {
+        internal TestCluster Cluster { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(
+            hocon: """akkakv.cluster { partitions = 16, consistency.strong = ["again/strong/", "siblings/"] }""");
+
+        public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text;
+using AkkaKv.Protocol;
+using static AkkaKv.Node.Tests.TestRestores;
+using static AkkaKv.Protocol.ConflictPolicy;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class RestoreRingTests
+{
+    private static readonly DateTimeOffset Now = TakenAt.AddDays(1);
+
+    [Fact]
+    public void Whole_restore_should_add_the_rules_and_keep_the_others()
+    {
+        var target = Ring(("", KeepConcurrent), ("own/", LastWriteWins));
+
+        var next = RestoreRing.Of(target, Request(Ring(("lock/", Strong), ("cache/", LastWriteWins))), Now, minimumToken: 1);
+
+        Assert.Equal([BecomingStrong, LastWriteWins, LastWriteWins, Siblings], PoliciesOf(next, "lock/a", "cache/a", "own/a", "a"));
+        Assert.Contains(NodeFeature.Restore, next.Features);
+        Assert.All(next.Partitions, partition => Assert.Equal(target.Epoch + 1, partition.ChangedInEpoch));
+    }
+
+    [Fact]
+    public void Prefix_restore_should_change_no_rule_outside_the_prefix()
+    {
+        var source = Ring(("a", LastWriteWins), ("a/b/lock/", NearlyStrong), ("z", Strong));
+
+        var next = RestoreRing.Of(Ring(), Request(source, prefix: "a/b/"), Now, minimumToken: 1);
+
+        Assert.Equal([LastWriteWins, BecomingStrong, Siblings, Siblings], PoliciesOf(next, "a/b/1", "a/b/lock/1", "a/c", "z"));
+    }
+
+    [Fact]
+    public void Strong_keys_should_stay_strong()
+    {
+        var request = Request(Ring(("lock/", LastWriteWins), ("count/", Strong)));
+
+        var next = RestoreRing.Of(Ring(("lock/", Strong), ("count/", Strong)), request, Now, minimumToken: 1);
+
+        Assert.Equal([Strong, Strong], PoliciesOf(next, "lock/a", "count/a"));
+        Assert.Equal("lock/"u8, Assert.Single(RestoreRing.SkippedRules(next, request)).Prefix.AsSpan());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1L << 52)]
+    public void Floor_should_exceed_what_recoveries_and_earlier_restores_have_issued_since_the_backup(long highestRevision)
+    {
+        const long Writes = 1_000_000_000;
+        var source = Ring(("lock/", Strong)) with { RevisionFloor = highestRevision };
+        var request = Request(source) with { HighestRevision = highestRevision };
+        var recovered = RingRecovery.WithRevisionFloor(source, Now.AddHours(-2), minimumToken: 1);
+
+        var first = RestoreRing.Of(Ring(), request, Now.AddHours(-1), minimumToken: 1);
+        var second = RestoreRing.Of(Ring(), request, Now, minimumToken: 1);
+
+        Assert.True(first.RevisionFloor > recovered.RevisionFloor + Writes);
+        Assert.True(second.RevisionFloor > first.RevisionFloor + Writes);
+    }
+
+    [Fact]
+    public void Floor_should_neither_fall_nor_overflow()
+    {
+        Assert.Equal(1L << 52, RestoreRing.Of(Ring() with { RevisionFloor = 1L << 52 }, Request(), Now, minimumToken: 1).RevisionFloor);
+        Assert.Throws<RingChangeException>(() => RestoreRing.Of(Ring(), Request() with { HighestRevision = long.MaxValue }, Now, 1));
+    }
+
+    private static IEnumerable<ConflictPolicy> PoliciesOf(RingDocument ring, params string[] keys) =>
+        keys.Select(key => new ConflictPolicies(ring.ConflictRules).Of(Encoding.UTF8.GetBytes(key)));
+}
