@@ -11,6 +11,7 @@ internal static class BackupCommand
         BackupCreateCommand.Create(terminal),
         BackupListCommand.Create(terminal),
         BackupVerifyCommand.Create(terminal),
+        BackupRestoreCommand.Create(terminal),
     };
 
     public static Argument<string> TargetArgument() => new("TARGET")

@@ -22,6 +22,6 @@ internal sealed class RestoreException : Exception
     /// <param name="failure">The response to the step's request.</param>
     public static RestoreException Of(string step, RequestFailure failure) =>
         failure is BadRequest or ValueTooLarge
-            ? Refused($"{step}. {failure.Message}", failure.Error)
+            ? Refused($"{step}. {failure.Message}", "KeyRejected")
             : Unavailable($"{step}. {failure.Message}");
 }

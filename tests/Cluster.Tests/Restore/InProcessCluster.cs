@@ -1,0 +1,126 @@
+using System.Text;
+using System.Text.Json;
+using AkkaKv.Cli;
+using AkkaKv.Cli.Tests;
+using AkkaKv.Node;
+using AkkaKv.Protocol;
+using AkkaKv.Testing;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>Nodes that run in the test's process, with a client and the CLI. They start much faster than node processes.</summary>
+internal sealed class InProcessCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly AkkaKvNode?[] _nodes;
+    private readonly int _firstPort;
+    private IAkkaKvClient? _client;
+
+    private InProcessCluster(int nodes) => (_nodes, _firstPort) = (new AkkaKvNode?[nodes], LoopbackPorts.Reserve(2 * nodes));
+
+    /// <summary>The CLI's environment.</summary>
+    public Dictionary<string, string?> Environment { get; } = [];
+
+    /// <summary>Only the first node, so that tests can stop the others.</summary>
+    private string Address => $"http://127.0.0.1:{_firstPort + 1}";
+
+    /// <param name="nodes">The number of nodes.</param>
+    /// <param name="hocon">Additional settings under <c>akkakv</c>.</param>
+    public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "")
+    {
+        var cluster = new InProcessCluster(nodes);
+        await Task.WhenAll(Enumerable.Range(0, nodes).Select(node => cluster.StartNodeAsync(node, hocon)));
+        await cluster.UntilUpAsync(nodes);
+        return cluster;
+    }
+
+    public async Task StartNodeAsync(int node, string hocon = "")
+    {
+        var seeds = Enumerable.Range(0, _nodes.Length).Select(seed => $"\"127.0.0.1:{_firstPort + (2 * seed)}\"");
+        _nodes[node] = await AkkaKvNode.StartAsync(NodeSettings.FromHocon($$"""
+            akkakv {
+              node { name = n{{node}}, data-directory = "{{_folder[$"n{node}"]}}" }
+              remote.port = {{_firstPort + (2 * node)}}
+              http.port = {{_firstPort + (2 * node) + 1}}
+              cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_nodes.Length}}, partitions = 16 }
+              {{(_nodes.Length == 1 ? "cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
+              log-level = error
+              {{hocon}}
+            }
+            akka.stdout-loglevel = OFF
+            akka.cluster { seed-node-timeout = 250ms, gossip-interval = 100ms, leader-actions-interval = 100ms }
+            akka.coordinated-shutdown.phases {
+              cluster-leave.timeout = 300ms
+              cluster-exiting.timeout = 300ms
+              cluster-exiting-done.timeout = 100ms
+              cluster-sharding-shutdown-region.timeout = 300ms
+            }
+            """));
+        await _nodes[node]!.WhenServing.WaitAsync(Limit);
+    }
+
+    public async Task StopNodeAsync(int node)
+    {
+        if (Interlocked.Exchange(ref _nodes[node], null) is { } running) await running.StopAsync();
+    }
+
+    public Task UntilUpAsync(int nodes) => Wait.UntilAsync(
+        Limit,
+        async () => await RunAsync("status", "--json") is { Output.Length: > 0 } status
+            && status.Json.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("state").GetString() == "up") == nodes,
+        $"{nodes} nodes are up");
+
+    public Task<CliRun> RunAsync(params string[] args) =>
+        CliRun.In(new CliRun.Setting { Environment = Environment }, [.. args, "--server", Address]);
+
+    /// <summary>Runs a command that must succeed, and returns its JSON output.</summary>
+    public async Task<JsonElement> JsonAsync(params string[] args)
+    {
+        var run = await RunAsync([.. args, "--json"]);
+        Assert.True(run.ExitCode == ExitCode.Success, $"akkakv {string.Join(' ', args)}: {run.Error}");
+        return run.Json;
+    }
+
+    /// <summary>Sends a request that must have the given type of response.</summary>
+    public async Task<T> SendAsync<T>(IClientRequest request)
+    {
+        var client = LazyInitializer.EnsureInitialized(
+            ref _client, () => AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Address], Timeout = TimeSpan.FromSeconds(30) }));
+        var reply = await client.SendAsync(request);
+        Assert.True(reply is T, $"Expected {typeof(T).Name}, but received {reply}.");
+        return (T)(object)reply;
+    }
+
+    public async Task PutAsync(params (string Key, string Value)[] rows)
+    {
+        foreach (var (key, value) in rows) await SendAsync<Written>(new Put(key, value));
+    }
+
+    /// <summary>Lists every key with its versions: the value, and the content type and expiry time if it has them.</summary>
+    public async Task<Dictionary<string, string>> RowsAsync(Consistency replicas = default)
+    {
+        var (rows, list) = (new Dictionary<string, string>(), new ListKeys { R = replicas });
+        do
+        {
+            var page = await SendAsync<KeyPage>(list);
+            foreach (var (key, row) in page.Rows) rows.Add(Text(key), string.Join(" | ", row.Versions.Select(Describe).Order()));
+            list = list with { From = page.Next };
+        }
+        while (!list.From.IsEmpty);
+        return rows;
+
+        static string Describe(VersionedValue version) =>
+            $"{(version.IsDeleted ? "deleted" : Text(version.Value))} {version.ContentType} {version.ExpiresAtUnixMilliseconds}".TrimEnd();
+
+        static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_client is not null) await _client.DisposeAsync();
+        await Task.WhenAll(Enumerable.Range(0, _nodes.Length).Select(StopNodeAsync));
+        _folder.Dispose();
+    }
+}
