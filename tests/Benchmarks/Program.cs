@@ -4,6 +4,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key | --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
@@ -15,6 +16,7 @@ return args switch
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
     [DistributedDataServers.Verb, .. var rest] => await DistributedDataNode.RunAsync(DistributedDataNode.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
+    ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["planner", .. var rest] => PlannerSuite.Run(rest),
@@ -41,6 +43,7 @@ static int Usage()
     Console.Error.WriteLine(SuiteOptions.Usage);
     Console.Error.WriteLine(ClusterOptions.Usage);
     Console.Error.WriteLine(LargeOptions.Usage);
+    Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(SteadyOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(PlannerSuite.Usage);

@@ -10,8 +10,11 @@ namespace AkkaKv.Benchmarks;
 /// <param name="FirstPort">The first of two consecutive ports per node, or null to choose free ports.</param>
 internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPort = null)
 {
-    /// <summary>The number of nodes that form the cluster. Each of them stores every key.</summary>
+    /// <summary>The number of nodes that store each key.</summary>
     public int Replicas { get; init; } = 3;
+
+    /// <summary>The number of nodes that form the cluster. By default, each of them stores every key.</summary>
+    public int Nodes { get => Math.Max(field, Replicas); init; }
 
     /// <summary>Enables mutual TLS for Akka and lanes. The HTTP listener stays plaintext.</summary>
     public bool UsesTls { get; init; }
@@ -59,7 +62,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     public IEnumerable<ServerProcess> Running => _running.Values;
 
     /// <summary>The founding nodes' Akka addresses, which are the seed nodes and the client's contact points.</summary>
-    public IReadOnlyList<string> Contacts => [.. _nodes.Take(Replicas).Select(node => node.Contact)];
+    public IReadOnlyList<string> Contacts => [.. _nodes.Take(_launch.Nodes).Select(node => node.Contact)];
 
     public IReadOnlyList<Uri> HttpAddresses => [.. _nodes.Select(node => node.HttpAddress)];
 
@@ -185,7 +188,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
 
     private async Task StartNodesAsync(CancellationToken stop)
     {
-        while (_nodes.Count < Replicas)
+        while (_nodes.Count < _launch.Nodes)
             AddNode();
         foreach (var node in _nodes)
             Start(node);
