@@ -150,6 +150,37 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Users_should_be_restored_without_locking_out_the_operator()
+    {
+        await using var source = await InProcessCluster.StartAsync(1);
+        await using var target = await InProcessCluster.StartAsync(1);
+        await source.PutAsync(("app/key", "value"));
+        await AddUserAsync(source, "app", "app password", "read", "app/");
+        await AddUserAsync(source, "root", "old password", "admin");
+        await source.JsonAsync("backup", "create", Target);
+        await AddUserAsync(target, "root", "new password", "admin");
+        (target.Environment["AKKAKV_USER"], target.Environment["AKKAKV_PASSWORD"]) = ("root", "new password");
+        await target.JsonAsync("user", "mode", "permissive");
+        await target.JsonAsync("user", "mode", "enforced");
+
+        var run = await target.RunAsync("backup", "restore", Target);
+
+        Assert.Matches("^Restored 1 key .*\nUsers: app\n$", run.Text);
+        Assert.Contains("not restored, because this cluster has its own: root.", run.Error, StringComparison.Ordinal);
+        Assert.Equal("enforced", (await target.JsonAsync("user", "list")).GetProperty("mode").GetString());
+        (target.Environment["AKKAKV_USER"], target.Environment["AKKAKV_PASSWORD"]) = ("app", "app password");
+        Assert.Equal("value", (await target.JsonAsync("get", "app/key")).GetProperty("value").GetString());
+        var denied = await target.RunAsync("backup", "restore", Target, "--overwrite", "--json");
+        Assert.Contains("Forbidden", denied.Error, StringComparison.Ordinal);
+
+        async Task AddUserAsync(InProcessCluster cluster, string name, string password, params string[] grant)
+        {
+            await cluster.JsonAsync("user", "add", name, "--password-file", _folder.Write("password", password));
+            await cluster.JsonAsync(["user", "grant", name, .. grant]);
+        }
+    }
+
+    [Fact]
     public async Task Damaged_backup_should_change_nothing()
     {
         await using var cluster = await InProcessCluster.StartAsync(1);
