@@ -14,14 +14,18 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     public const string Category = "AkkaKv.Audit";
 
     private readonly Channel _actions = new("admin", LogLevel.Information, new RateLimit(200, 100));
+    private readonly Channel _transfers = new("transfer", LogLevel.Information, new RateLimit(1, 60_000));
     private readonly Channel _denials = new("denied", LogLevel.Warning, new RateLimit(50, 1_000));
     private readonly Channel _failedLogins = new("login-failed", LogLevel.Warning, new RateLimit(50, 1_000));
-    private readonly Channel _policyChanges = new("policy", LogLevel.Information, Limit: null);
+    private readonly Channel _policyChanges = new("policy", LogLevel.Information, limit: null);
 
     /// <summary>The host's logger, which is available only after the node has been opened.</summary>
     public ILogger Logger { get; set; } = NullLogger.Instance;
 
     public void AdminAction(Caller caller, IPAddress? source, string action) => Write(_actions, caller, source, action);
+
+    /// <summary>One of the many requests that carry the data of a backup or restore.</summary>
+    public void Transfer(Caller caller, IPAddress? source, string action) => Write(_transfers, caller, source, action);
 
     public void PolicyChanged(Caller caller, IPAddress? source, string change) => Write(_policyChanges, caller, source, change);
 
@@ -45,7 +49,7 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     {
         if (channel.Admit(Monotonic.Milliseconds(time)) is not { } suppressed)
         {
-            meters.AuditSuppressed.Add(1);
+            if (channel != _transfers) meters.AuditSuppressed.Add(1);
             return;
         }
 
@@ -56,18 +60,22 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
             channel.Name, caller.ToString(), address?.ToString() ?? "unknown", suppressed, detail);
     }
 
-    private sealed record Channel(string Name, LogLevel Level, RateLimit? Limit)
+    private sealed class Channel(string name, LogLevel level, RateLimit? limit)
     {
         private readonly Lock _gate = new();
         private long _fullAt;
         private long _suppressed;
+
+        public string Name => name;
+
+        public LogLevel Level => level;
 
         /// <summary>Returns the number of events suppressed since the last line, or null if this one is suppressed too.</summary>
         public long? Admit(long now)
         {
             lock (_gate)
             {
-                if (Limit?.TryTake(ref _fullAt, now) != false) return Interlocked.Exchange(ref _suppressed, 0);
+                if (limit?.TryTake(ref _fullAt, now) != false) return Interlocked.Exchange(ref _suppressed, 0);
                 _suppressed++;
                 return null;
             }

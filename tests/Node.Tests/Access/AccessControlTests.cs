@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using AkkaKv.Protocol;
 using Microsoft.Extensions.Time.Testing;
@@ -19,10 +20,17 @@ public sealed class AccessControlTests
     [Fact]
     public void Every_client_request_should_have_a_rule_and_other_messages_should_be_denied()
     {
-        var requests = typeof(Get).Assembly.GetTypes().Where(type => type.IsAssignableTo(typeof(IClientRequest)) && !type.IsAbstract).ToList();
-        Assert.Contains(typeof(Acquire), requests);
-        Assert.All(requests, type => Assert.True(AccessRules.Covers(type), $"{type.Name} has no rule"));
-        Assert.IsType<Forbidden>(_access.Check(Caller.AdminToken, new LaneAck(1, 1), null));
+        var types = typeof(Get).Assembly.GetTypes().Where(type => type.IsAssignableTo(typeof(IProtocolMessage)) && !type.IsAbstract).ToList();
+        Assert.Contains(typeof(ReplicaScan), types);
+        Assert.All(types, type =>
+        {
+            var message = type == typeof(MultiGet) ? new MultiGet([])
+                : type == typeof(MultiPut) ? new MultiPut([])
+                : (IProtocolMessage)RuntimeHelpers.GetUninitializedObject(type);
+            var isForClients = message is IClientRequest or ClientRingQuery;
+            Assert.Equal((isForClients, isForClients), (AccessRules.Covers(type), _access.Check(Caller.AdminToken, message, null) is null));
+            Assert.IsType<Unauthorized>(_access.Check(Caller.Anonymous, message, null));
+        });
     }
 
     [Theory]
@@ -112,6 +120,8 @@ public sealed class AccessControlTests
         Assert.Equal(50, log.Lines.Count);
         Assert.Equal("""denied caller=user:app source=unknown suppressed=0 Put "x\x0a\x22\x1b\x5c" """.TrimEnd(), log.Lines.First());
 
+        for (var request = 0; request < 1_000; request++) _access.Audit.Transfer(Caller.AdminToken, null, "export");
+        Assert.Equal(51, log.Lines.Count);
         _access.Audit.AdminAction(Caller.AdminToken, null, "commit");
         Assert.EndsWith("commit", log.Lines.Last(), StringComparison.Ordinal);
         _time.Advance(TimeSpan.FromSeconds(2));

@@ -88,7 +88,8 @@ internal static class AccessGate
         }
         finally
         {
-            audit.AdminAction(caller, source, $"{action} status={status}");
+            if (RouteRules.IsTransfer(http.Request.Path.Value)) audit.Transfer(caller, source, $"{action} status={status}");
+            else audit.AdminAction(caller, source, $"{action} status={status}");
         }
     }
 }
