@@ -8,7 +8,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Access control over HTTP, on one node.</summary>
-public sealed class AccessGateTests : IAsyncLifetime
+public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly (string, string) AdminToken = ("X-AkkaKv-Token", "the-admin-token-of-a-test");
     private static readonly (string, string) ViewerToken = ("X-AkkaKv-Token", "the-viewer-token-of-a-test");
@@ -32,7 +32,9 @@ public sealed class AccessGateTests : IAsyncLifetime
         await ChangeAsync(_ => Enforced);
     }
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task Every_key_route_should_apply_the_users_rights()
