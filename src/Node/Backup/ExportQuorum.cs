@@ -32,7 +32,7 @@ internal static class ExportQuorum
 
         if (ring.MembersAt(entry.Readers).All(owner => unreadable.ContainsKey(owner.ReplicaId)))
             return $"No owner of partition {partition} can be read: {Describe(ring.MembersAt(entry.Readers))}.";
-        return ring.Document.Features.Contains(NodeFeature.StrongKeys)
+        return (ring.Conflicts.HasStrong || ring.Document.Features.Contains(NodeFeature.StrongKeys))
             && ring.MajorityOf(partition).Unreachable(owner => !unreadable.ContainsKey(owner)) is not null
             ? $"The strong keys of partition {partition} need a majority of its owners, but these nodes cannot be read: "
                 + $"{Describe(ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)))}."

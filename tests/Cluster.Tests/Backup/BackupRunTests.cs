@@ -1,0 +1,204 @@
+using AkkaKv.Node;
+using AkkaKv.Testing;
+
+namespace AkkaKv.Cli.Tests;
+
+public sealed class BackupRunTests : IDisposable
+{
+    private readonly TestBackups _cluster = new();
+    private readonly MemoryTarget _target;
+
+    public BackupRunTests() => _target = new MemoryTarget(_cluster.Time);
+
+    public void Dispose() => _target.Dispose();
+
+    [Fact]
+    public Task Every_kept_backup_should_equal_the_cluster_at_its_time() => Seeded.RunAsync(5, async seed =>
+    {
+        var (random, cluster, history) = (new Random(seed), new TestBackups(), new List<(string Id, Dictionary<string, string> Rows)>());
+        using var target = new MemoryTarget(cluster.Time);
+        cluster.Fill(300);
+        for (var round = 0; round < 20; round++)
+        {
+            for (var change = random.Next(20); change > 0; change--)
+            {
+                if (random.Next(3) == 0) cluster.Rows.Remove($"key-{random.Next(400)}");
+                else cluster.Rows[$"key-{random.Next(400)}"] = $"round {round}";
+            }
+
+            history.Add(((await cluster.CreateAsync(target, isFull: random.Next(10) == 0, keep: seed)).Id, new(cluster.Rows)));
+            var ids = await new BackupRepository(target).ListIdsAsync(CancellationToken.None);
+            Assert.Equal(history.TakeLast(ids.Count).Select(backup => backup.Id), ids);
+            Assert.InRange(ids.Count, Math.Min(seed, history.Count), seed + BackupChain.MaximumLength - 1);
+            foreach (var (id, rows) in history.TakeLast(seed)) Assert.Equal(rows, await TestBackups.ReadAsync(target, id));
+            Assert.All(target.Objects.Keys, name => Assert.Contains(name.Split('/')[1], ids));
+        }
+    });
+
+    [Fact]
+    public async Task Incremental_backup_should_store_only_the_changes_until_its_chain_is_full()
+    {
+        _cluster.Fill(2_000);
+        var full = await _cluster.CreateAsync(_target);
+        _cluster.Rows["key-1"] = "changed";
+        _cluster.Rows.Remove("key-2");
+
+        var incremental = await _cluster.CreateAsync(_target);
+
+        Assert.Equal((full.Id, 1_999), (incremental.ParentId, incremental.Keys));
+        Assert.InRange(incremental.StoredBytes, 1, 400);
+        for (var length = 2; length < BackupChain.MaximumLength; length++) Assert.Empty((await _cluster.CreateAsync(_target)).Files);
+        Assert.Null((await _cluster.CreateAsync(_target)).ParentId);
+    }
+
+    [Fact]
+    public async Task Request_should_be_split_if_the_parent_has_too_many_keys_in_its_range()
+    {
+        _cluster.Rows["kept"] = "value";
+        var repository = new BackupRepository(_target);
+        var empty = await new TestBackups().CreateAsync(new MemoryTarget(_cluster.Time));
+        var index = new System.Buffers.ArrayBufferWriter<byte>();
+        for (var token = 0UL; token < 2 * ExportedRange.MaximumKnownDigests + 1; token++) new EntryDigest(token, 1).WriteTo(index);
+        var file = await repository.WriteFileAsync(empty.Id, SegmentFile.EncodeIndex(index.WrittenSpan), CancellationToken.None);
+        var parent = new BackupChain(repository, [empty with { Segments = [empty.Segments[0] with { Data = file, Index = file }] }]);
+        var segments = new List<BackupSegment>();
+
+        await new RangeDownload(_cluster, repository, new BackupPlan(empty, parent, false), new BackupProgress(), _cluster.Time).RunAsync(
+            0, 1 << 20, (segment, _) => Task.Run(() => segments.Add(segment)), CancellationToken.None);
+
+        Assert.Equal(3, _cluster.Exports);
+        var removals = await repository.ReadDataAsync(empty.Id, Assert.Single(segments), CancellationToken.None);
+        Assert.Equal(2 * ExportedRange.MaximumKnownDigests + 1, removals.Count(entry => entry.IsRemoval));
+    }
+
+    [Fact]
+    public async Task Run_that_is_killed_at_any_point_should_leave_only_intact_backups()
+    {
+        for (var survived = 0; ; survived++)
+        {
+            var cluster = new TestBackups();
+            using var target = new MemoryTarget(cluster.Time);
+            cluster.Fill(40, "old");
+            await cluster.CreateAsync(target);
+            await cluster.CreateAsync(target);
+            cluster.Fill(40, "new");
+            target.FailsFrom = target.Changes + survived;
+
+            var failure = await Record.ExceptionAsync(() => cluster.CreateAsync(target, isFull: true, keep: 1));
+
+            var repository = new BackupRepository(target);
+            Assert.NotEmpty(await repository.ListIdsAsync(CancellationToken.None));
+            foreach (var id in await repository.ListIdsAsync(CancellationToken.None))
+                Assert.Single((await TestBackups.ReadAsync(target, id)).Values.Distinct());
+            target.FailsFrom = int.MaxValue;
+            cluster.Time.Advance(LeaseLock.Lease);
+            var next = await cluster.CreateAsync(target, isFull: true, keep: 1);
+            Assert.Equal(cluster.Rows, await TestBackups.ReadAsync(target));
+            Assert.Equal(next.Files.Count() + 1, target.Objects.Count);
+            if (failure is null) return;
+            Assert.IsType<CliException>(failure);
+        }
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(7, false)]
+    public async Task Interrupted_backup_should_resume_with_its_start_time_unless_it_is_stale(int hoursLater, bool resumes)
+    {
+        _cluster.Fill(200);
+        await _cluster.CreateAsync(_target);
+        _cluster.Fill(200, "new");
+        // The last range fails once the others have been stored.
+        const ulong LastQuarter = 3UL << 62;
+        var files = _target.Objects.Count;
+        _cluster.OnExport = first =>
+        {
+            if (first < LastQuarter) return;
+            Assert.True(SpinWait.SpinUntil(() => _target.Objects.Count == files + 8, TimeSpan.FromMinutes(1)));
+            throw new CliException(ExitCode.Unavailable, "Two nodes are down.");
+        };
+        await Assert.ThrowsAsync<CliException>(() => _cluster.CreateAsync(_target));
+        var startedAt = _cluster.Time.GetUtcNow();
+        _cluster.Time.Advance(TimeSpan.FromHours(hoursLater));
+        var isRepeated = false;
+        _cluster.OnExport = first => isRepeated = first < LastQuarter ? true : isRepeated;
+
+        var manifest = await _cluster.CreateAsync(_target);
+
+        Assert.Equal(resumes ? startedAt : _cluster.Time.GetUtcNow(), manifest.StartedAt);
+        if (resumes) Assert.False(isRepeated);
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Fact]
+    public async Task Backup_should_be_full_if_the_previous_one_is_damaged()
+    {
+        _cluster.Fill(100);
+        var damaged = await _cluster.CreateAsync(_target);
+        _target.Objects.TryRemove($"data/{damaged.Id}/{damaged.Segments[0].Data!.Sha256}", out _);
+
+        Assert.Null((await _cluster.CreateAsync(_target)).ParentId);
+
+        Assert.Contains($"Backup {damaged.Id} is damaged", Assert.Single(_cluster.Warnings), StringComparison.Ordinal);
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Fact]
+    public async Task Retention_should_not_delete_backups_of_another_cluster_or_foreign_files()
+    {
+        _cluster.Fill(10);
+        var precious = await _cluster.CreateAsync(_target);
+        _target.Objects["data/notes.txt"] = _target.Objects[$"data/{precious.Id}/notes.txt"] = [1];
+        var replacement = new TestBackups { Time = _cluster.Time };
+
+        Assert.Null((await replacement.CreateAsync(_target, keep: 1)).ParentId);
+        var latest = await replacement.CreateAsync(_target, isFull: true, keep: 1);
+
+        Assert.Equal([precious.Id, latest.Id], await new BackupRepository(_target).ListIdsAsync(CancellationToken.None));
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target, precious.Id));
+        Assert.Equal(2, _target.Objects.Keys.Count(name => name.EndsWith(".txt", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Response_that_is_corrupted_in_transit_should_fail_the_backup(bool dropsEntries)
+    {
+        _cluster.Fill(100);
+        _cluster.Tamper = response => dropsEntries ? response[..ExportedRange.Bytes] : [.. response[..^1], (byte)~response[^1]];
+
+        var failure = await Assert.ThrowsAsync<CliException>(() => _cluster.CreateAsync(_target));
+
+        Assert.Contains("corrupted in transit", failure.Message, StringComparison.Ordinal);
+        Assert.Empty(await new BackupRepository(_target).ListIdsAsync(CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Lease_should_exclude_others_until_it_expires_and_then_stop_its_holder()
+    {
+        await using var first = await _target.LockAsync(CancellationToken.None);
+        Assert.Equal("TargetLocked", (await Assert.ThrowsAsync<CliException>(() => _cluster.CreateAsync(_target))).Error);
+        first.EnsureHeld();
+
+        _target.FailsFrom = 0;
+        _cluster.Time.Advance(LeaseLock.Lease);
+        _target.FailsFrom = int.MaxValue;
+
+        await _cluster.CreateAsync(_target);
+        Assert.Equal("LockLost", Assert.Throws<CliException>(first.EnsureHeld).Error);
+    }
+
+    [Fact]
+    public async Task Lease_should_be_renewed_while_its_holder_runs()
+    {
+        await using var held = await _target.LockAsync(CancellationToken.None);
+        for (var renewal = 0; renewal < 4; renewal++)
+        {
+            var changes = _target.Changes;
+            _cluster.Time.Advance(LeaseLock.Lease / 6);
+            await Cluster.Tests.Wait.UntilAsync(TimeSpan.FromMinutes(1), () => _target.Changes > changes, "the lease is renewed");
+        }
+
+        held.EnsureHeld();
+    }
+}

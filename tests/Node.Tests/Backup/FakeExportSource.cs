@@ -1,0 +1,127 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>
+/// Five members with in-memory rows, for one export at a time. Every request is a step, before which a test can change the cluster.
+/// </summary>
+internal sealed class FakeExportSource : IExportSource
+{
+    private readonly Dictionary<ReplicaId, SortedDictionary<byte[], byte[]>> _rows = [];
+    private readonly Dictionary<int, Action> _events = [];
+
+    public FakeExportSource(Func<RingDocument, RingDocument>? change = null)
+    {
+        var document = Rings.Of([.. Enumerable.Range(1, 5).Select(number => new ReplicaId((ulong)number))]) with
+        {
+            ConflictRules = [new ConflictRule([.. "strong/"u8], ConflictPolicy.Strong)],
+            Partitions = [new Partition([0, 1, 2], ChangedInEpoch: 1)],
+        };
+        Ring = new Ring(change?.Invoke(document) ?? document);
+        foreach (var member in Ring.Members) _rows[member.ReplicaId] = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+    }
+
+    /// <summary>The owners of all keys.</summary>
+    public static ReplicaId A => new(1);
+
+    public static ReplicaId B => new(2);
+
+    public static ReplicaId C => new(3);
+
+    /// <summary>The fallback nodes.</summary>
+    public static ReplicaId D => new(4);
+
+    public static ReplicaId E => new(5);
+
+    public ReplicaId Self { get; set; } = A;
+
+    public Ring Ring { get; set; }
+
+    public LeafShape Shape { get; } = new(10);
+
+    public PurgeTable Purges { get; } = new(_ => { });
+
+    public HashSet<ReplicaId> Down { get; } = [];
+
+    public HashSet<ReplicaId> Rebuilding { get; } = [];
+
+    /// <summary>The epoch of the ring that the other members use, if it is newer than this node's.</summary>
+    public long PeerEpoch { get; set; }
+
+    public bool HasTrees { get; set; } = true;
+
+    /// <summary>The result of a linearizable read; null if none is expected.</summary>
+    public Register? Chosen { get; set; }
+
+    public int Steps { get; private set; }
+
+    public int StreamedRows { get; private set; }
+
+    public void BeforeStep(int step, Action change) => _events[step] = change;
+
+    public void Store(string key, byte[] record, params ReplicaId[] members)
+    {
+        foreach (var member in members) _rows[member][RowKey.Of(Encoding.UTF8.GetBytes(key))] = record;
+    }
+
+    public void Remove(string key, params ReplicaId[] members)
+    {
+        foreach (var member in members) _rows[member].Remove(RowKey.Of(Encoding.UTF8.GetBytes(key)));
+    }
+
+    public bool IsReachable(ReplicaId replica) => !Down.Contains(replica);
+
+    public async IAsyncEnumerable<ReplicaRows> ReadAsync(
+        ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await Task.CompletedTask;
+        if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RepairException(refusal);
+        var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
+        foreach (var frame in rows.Chunk(3))
+        {
+            StreamedRows += frame.Length;
+            yield return new ReplicaRows([.. frame], IsEnd: false);
+        }
+
+        yield return new ReplicaRows([], IsEnd: true);
+    }
+
+    public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
+        Task.FromResult(Step(replica, isGated: request is ReplicaScan) ?? request switch
+        {
+            ReplicaScan when ringEpoch < PeerEpoch => new ReplicaRefusal(RefusalReason.StaleRing, "the partition has moved"),
+            ReplicaScan scan when Scan(replica, scan.From, scan.Until) is var rows =>
+                new ReplicaRows([.. rows.Take(2)], IsEnd: rows.Count <= 2),
+            TreeQuery query when HasTrees => Hashes(replica, query),
+            _ => (ReplicaReply)new ReplicaRefusal(RefusalReason.TreeNotReady, "no tree"),
+        });
+
+    public Task<Register> ReadRegisterAsync(ReadOnlyMemory<byte> key, long ringEpoch, CancellationToken cancellation) =>
+        Task.FromResult(Chosen ?? throw new InvalidOperationException("The export should not have needed consensus."));
+
+    private ReplicaRefusal? Step(ReplicaId member, bool isGated)
+    {
+        _events.GetValueOrDefault(Steps++)?.Invoke();
+        return Down.Contains(member) ? new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost")
+            : isGated && Rebuilding.Contains(member) ? new ReplicaRefusal(RefusalReason.Rebuilding, "rebuilding")
+            : null;
+    }
+
+    private List<ReplicaRow> Scan(ReplicaId member, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
+    [
+        .. _rows[member].Where(row => from.Span.SequenceCompareTo(row.Key) <= 0 && until.Span.SequenceCompareTo(row.Key) > 0)
+            .Select(row => new ReplicaRow(row.Key, row.Value)),
+    ];
+
+    private TreeHashes Hashes(ReplicaId member, TreeQuery query)
+    {
+        var leaves = new ulong[Shape.Leaves];
+        foreach (var (rowKey, record) in _rows[member])
+            leaves[Shape.LeafOf(RowKey.TokenOf(rowKey))] ^= RecordCodec.Decode(record).Hash(RowKey.KeyOf(rowKey).Span);
+        var width = 1 << (2 * (int)query.Level);
+        var hashes = query.Nodes.Select(node => MerkleTree.Fold(leaves.AsSpan((int)node * width, width)));
+        return new TreeHashes([.. hashes.SelectMany(hash => new[] { (uint)hash, (uint)(hash >> 32) })]);
+    }
+}

@@ -1,0 +1,257 @@
+using System.Text;
+using AkkaKv.Protocol;
+using AkkaKv.Testing;
+using static AkkaKv.Node.Tests.FakeExportSource;
+using Record = AkkaKv.Protocol.Record;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class RangeExportTests
+{
+    private static readonly Record Old = Write(null, A, "old");
+    private static readonly Record New = Write(Old, B, "new");
+    private static readonly Record Deleted = Write(Old, B, value: null);
+
+    [Fact]
+    public async Task Rows_should_be_read_once_if_the_owners_agree()
+    {
+        var cluster = new FakeExportSource();
+        for (var key = 0; key < 200; key++) cluster.Store($"k{key}", Bytes(Old), A, B, C);
+        cluster.Store("k7", Bytes(New), C);
+
+        var rows = await ExportAsync(cluster);
+
+        Assert.Equal(200, rows.Count);
+        Assert.Equal("new", rows["k7"]);
+        Assert.InRange(cluster.StreamedRows, 201, 205);
+    }
+
+    [Fact]
+    public async Task Tombstones_and_reserved_keys_should_be_omitted_and_siblings_kept()
+    {
+        var cluster = new FakeExportSource();
+        cluster.Store("deleted", Bytes(Old), A);
+        cluster.Store("deleted", Bytes(Deleted), B, C);
+        cluster.Store("\0akkakv/last-backup", Bytes(Old), A, B, C);
+        cluster.Store("siblings", Bytes(New), A, B);
+        cluster.Store("siblings", Bytes(Write(Old, C, "other")), C, D);
+
+        Assert.Equal(new Dictionary<string, string> { ["siblings"] = "new|other" }, await ExportAsync(cluster));
+    }
+
+    [Fact]
+    public Task Write_should_be_found_whenever_its_only_readable_copy_is_handed_off() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Down.Add(C);
+        cluster.Store("k", Bytes(Old), A, B);
+        cluster.Store("k", Bytes(New), C, D);
+        cluster.BeforeStep(step, () =>
+        {
+            cluster.Store("k", Bytes(New), B);
+            cluster.Remove("k", D);
+        });
+
+        Assert.Equal("new", (await ExportAsync(cluster))["k"]);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Deleted_key_should_not_return_whenever_its_tombstone_is_purged(bool hasPurgeBegun) => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Store("k", Bytes(Deleted), A, B, C);
+        cluster.Store("k", Bytes(Old), D);
+        if (hasPurgeBegun) cluster.Purges.TryRaise(TokenRange.All, number: 1, id: 1);
+        cluster.BeforeStep(step, () =>
+        {
+            if (!hasPurgeBegun) cluster.Purges.TryRaise(TokenRange.All, number: 1, id: 1);
+            cluster.Remove("k", D, A, B, C);
+        });
+
+        Assert.Empty(await ExportAsync(cluster));
+    });
+
+    [Fact]
+    public Task Write_should_be_found_whenever_its_partition_moves_away() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Store("k", Bytes(New), B, C);
+        cluster.BeforeStep(step, () =>
+        {
+            cluster.Store("k", Bytes(New), D, E);
+            cluster.Remove("k", B, C);
+            cluster.Ring = new Ring(cluster.Ring.Document with { Epoch = 4, Partitions = [new Partition([0, 3, 4], ChangedInEpoch: 4)] });
+        });
+
+        Assert.Equal("new", (await ExportAsync(cluster))["k"]);
+    });
+
+    [Fact]
+    public async Task Export_should_fail_while_this_node_has_an_outdated_ring()
+    {
+        var failure = await Assert.ThrowsAsync<ExportException>(() => ExportAsync(new FakeExportSource { PeerEpoch = 4 }));
+
+        Assert.Contains("The ring changed", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task Write_should_be_found_whenever_one_owner_fails() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Self = D;
+        cluster.Store("k", Bytes(New), A, C);
+        cluster.BeforeStep(step, () => cluster.Down.Add(A));
+
+        Assert.Equal("new", (await ExportAsync(cluster))["k"]);
+    });
+
+    [Fact]
+    public Task Export_should_not_omit_rows_that_an_owner_loses_while_another_is_down() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Down.Add(C);
+        cluster.Store("k", Bytes(New), B, C);
+        cluster.BeforeStep(step, () =>
+        {
+            cluster.Rebuilding.Add(B);
+            cluster.Remove("k", B);
+        });
+
+        try
+        {
+            Assert.Equal("new", (await ExportAsync(cluster))["k"]);
+            Assert.Empty(cluster.Rebuilding);
+        }
+        catch (ExportException failure)
+        {
+            Assert.Contains("n2 (rebuilding), n3 (unreachable)", failure.Message, StringComparison.Ordinal);
+        }
+    });
+
+    [Theory]
+    [InlineData(2, new[] { 4, 5 }, "acknowledged by 2 nodes, so some may exist only on nodes that cannot be read: n4 (unreachable), n5")]
+    [InlineData(1, new[] { 3 }, "acknowledged by 1 node,")]
+    [InlineData(3, new[] { 2, 3 }, "strong keys of partition 0 need a majority")]
+    public async Task Export_should_fail_if_the_unreachable_nodes_could_hold_a_write(int writeQuorum, int[] down, string expected)
+    {
+        var cluster = new FakeExportSource(ring => ring with { WriteQuorum = writeQuorum });
+        cluster.Down.UnionWith(down.Select(number => new ReplicaId((ulong)number)));
+
+        Assert.Contains(expected, (await Assert.ThrowsAsync<ExportException>(() => ExportAsync(cluster))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Strong_key_should_have_the_chosen_value_and_not_a_later_proposal()
+    {
+        var cluster = new FakeExportSource();
+        cluster.Store("strong/k", Accepted(round: 1, "chosen"), B, C);
+        cluster.Store("strong/k", Accepted(round: 2, "proposed"), A);
+        Assert.Equal("chosen", (await ExportAsync(cluster))["strong/k"]);
+
+        // Without C, either value may have been chosen, and only consensus can tell.
+        cluster.Down.Add(C);
+        cluster.Chosen = new Register { IsDeleted = false, Value = "decided"u8.ToArray(), Revision = 7 };
+        Assert.Equal("decided", (await ExportAsync(cluster))["strong/k"]);
+        Assert.Equal(7UL, ExportedRange.Read(await ResponseAsync(new RangeExport(cluster), TokenRange.All, [])).HighestRevision);
+    }
+
+    [Fact]
+    public async Task Response_should_contain_only_what_differs_from_the_known_digests()
+    {
+        var cluster = new FakeExportSource();
+        foreach (var key in new[] { "same", "changed", "deleted", "purged" }) cluster.Store(key, Bytes(Old), A, B, C);
+        var known = EntriesOf(await ResponseAsync(new RangeExport(cluster), TokenRange.All, []))
+            .Select(entry => new EntryDigest(entry.Token, entry.Digest)).ToArray();
+        cluster.Store("changed", Bytes(New), A, B);
+        cluster.Store("deleted", Bytes(Deleted), B, C);
+        cluster.Store("added", Bytes(New), B, C);
+        cluster.Remove("purged", A, B, C);
+
+        var response = await ResponseAsync(new RangeExport(cluster), TokenRange.All, known);
+
+        Assert.Equal(3, ExportedRange.Read(response).Keys);
+        (string Key, bool IsRemoval)[] expected = [("changed", false), ("added", false), ("deleted", true), ("purged", true)];
+        Assert.Equal(
+            expected.Select(change => (Token.Of(Encoding.UTF8.GetBytes(change.Key)).Value, change.IsRemoval)).Order(),
+            EntriesOf(response).Select(entry => (entry.Token, entry.IsRemoval)));
+    }
+
+    [Fact]
+    public Task Small_responses_should_add_up_to_the_merge_of_all_copies() => Seeded.RunAsync(40, async seed =>
+    {
+        var random = new Random(seed);
+        var cluster = new FakeExportSource { HasTrees = seed % 4 != 0, Self = seed % 2 == 0 ? B : E };
+        Record[] versions = [Old, New, Deleted, Write(Old, C, "other")];
+        var (expected, divergence) = (new Dictionary<string, string>(), random.NextDouble() * random.NextDouble());
+        for (var key = 0; key < 60; key++)
+        {
+            Record? merged = null;
+            foreach (var member in new[] { A, B, C, D, E })
+            {
+                var record = random.NextDouble() < divergence ? versions.ElementAtOrDefault(random.Next(6)) : member.Value <= 3 ? Old : null;
+                if (record is null) continue;
+                cluster.Store($"k{key}", Bytes(record), member);
+                merged = Record.Merge(merged ?? record, record);
+            }
+
+            if (merged?.IsGone(expiredBy: null) == false) expected[$"k{key}"] = Describe(merged);
+        }
+
+        Assert.Equal(expected, await ExportAsync(cluster, limitBytes: random.Next(1, 2_000)));
+    });
+
+    /// <summary>Repeats a test with a change before each request in turn, until the export makes no further request.</summary>
+    private static async Task AtEveryStepAsync(Func<FakeExportSource, int, Task> test)
+    {
+        for (var step = 0; ; step++)
+        {
+            var cluster = new FakeExportSource();
+            await test(cluster, step);
+            if (cluster.Steps > step) continue;
+            Assert.True(step > 5);
+            return;
+        }
+    }
+
+    private static async Task<Dictionary<string, string>> ExportAsync(FakeExportSource cluster, int limitBytes = ExportedRange.LimitBytes)
+    {
+        var rows = new Dictionary<string, string>();
+        for (var range = TokenRange.All; ;)
+        {
+            var response = await ResponseAsync(new RangeExport(cluster, limitBytes), range, []);
+            foreach (var row in EntriesOf(response).SelectMany(entry => entry.Rows))
+                rows.Add(Encoding.UTF8.GetString(row.Key.Span), Describe(RecordCodec.Decode(row.Record)));
+            var header = ExportedRange.Read(response);
+            Assert.InRange(header.BytesRead, 0, limitBytes + 200L);
+            if (header.Last == ulong.MaxValue) return rows;
+            range = range with { First = new Token(header.Last + 1) };
+        }
+    }
+
+    private static async Task<byte[]> ResponseAsync(RangeExport export, TokenRange range, EntryDigest[] known)
+    {
+        byte[] response = [];
+        await export.RunAsync(range, known, body => Task.FromResult(response = body.ToArray()), CancellationToken.None);
+        return response;
+    }
+
+    private static IEnumerable<BackupEntry> EntriesOf(byte[] response)
+    {
+        for (ReadOnlyMemory<byte> rest = response.AsMemory(ExportedRange.Bytes); !rest.IsEmpty;) yield return BackupEntry.Read(ref rest);
+    }
+
+    private static string Describe(Record record) =>
+        string.Join('|', record.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
+
+    private static byte[] Bytes(Record record) => RecordCodec.Encode(record);
+
+    private static byte[] Accepted(ulong round, string value) => RegisterCodec.Encode(RegisterRecord.Proposed(
+        new Ballot(round, 1), new Register { IsDeleted = false, Value = Encoding.UTF8.GetBytes(value), Revision = round }));
+
+    private static Record Write(Record? before, ReplicaId writer, string? value) => Record.Write(
+        before, before?.Vector ?? VersionVector.Empty, new Sibling
+        {
+            Dot = new Dot(new VersionActor(writer, value is null ? 2u : 1u), 1),
+            WriteId = new WriteId(Guid.NewGuid(), 1),
+            Timestamp = new HybridTimestamp(1),
+            IsTombstone = value is null,
+            Value = Encoding.UTF8.GetBytes(value ?? ""),
+        });
+}
