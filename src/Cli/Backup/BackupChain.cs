@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A backup with the ancestors that it builds on. Reads throw <see cref="CliException"/> if they find damage. Thread-safe.</summary>
+/// <summary>A backup and its ancestors. Reads throw <see cref="CliException"/> if they find damage. Thread-safe.</summary>
 /// <param name="repository">The target that holds the files.</param>
 /// <param name="manifests">The backup first, and its full backup last.</param>
 internal sealed class BackupChain(BackupRepository repository, IReadOnlyList<BackupManifest> manifests)
 {
-    /// <summary>One full backup and 15 incremental ones. This bounds a reader's memory, and the backups that one bad file affects.</summary>
+    /// <summary>One full and 15 incremental backups. This bounds a reader's memory and the effect of a damaged file.</summary>
     public const int MaximumLength = 16;
 
     private const int ParallelReads = 4;

@@ -17,7 +17,9 @@ internal static class BackupCleanup
     {
         held.EnsureHeld();
         await repository.DeleteCheckpointAsync(cancellation);
-        var expired = keep is null ? [] : Retention.Expired(await BackupSummary.ListAsync(repository, cancellation), latest.ClusterId, keep.Value);
+        var expired = keep is { } count
+            ? Retention.Expired(await BackupSummary.ListAsync(repository, cancellation), latest.ClusterId, count)
+            : [];
         foreach (var id in expired)
         {
             held.EnsureHeld();

@@ -15,7 +15,8 @@ internal interface IBackupSource
     Task<ClusterMetadata> DescribeAsync(Guid? cluster, CancellationToken cancellation);
 
     /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries that differ from the encoded digests.</summary>
-    Task<ReadOnlyMemory<byte>> ExportAsync(Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
+    Task<ReadOnlyMemory<byte>> ExportAsync(
+        Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
     /// <summary>Updates the cluster's status and metrics.</summary>
     Task RecordAsync(BackupManifest manifest, CancellationToken cancellation);

@@ -28,7 +28,9 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
                 ? found
                 : null;
-        var parent = isFull || checkpoint is { ParentId: null } ? null : await FindParentAsync(repository, ids, cluster, warn, cancellation);
+        var parent = isFull || checkpoint is { ParentId: null }
+            ? null
+            : await FindParentAsync(repository, ids, cluster, warn, cancellation);
         if (checkpoint is not null && checkpoint.ParentId == parent?.Manifest.Id)
         {
             var incomplete = await repository.FindIncompleteAsync(checkpoint, cancellation);
@@ -48,7 +50,7 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
         return new BackupPlan(backup, parent, IsResumed: false);
     }
 
-    /// <summary>The inclusive token ranges that remain, split at the boundaries of equal slices so that they can be read in parallel.</summary>
+    /// <summary>The inclusive token ranges that remain, split into equal slices for parallel downloads.</summary>
     public IEnumerable<(ulong First, ulong Last)> Remaining(int slices)
     {
         var (end, next) = (UInt128.One << 64, UInt128.Zero);
@@ -66,9 +68,10 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
         }
     }
 
-    /// <summary>Returns the cluster's latest backup, unless its chain is damaged, too long, or larger than a new full backup.</summary>
+    /// <summary>Returns the cluster's latest backup, unless its chain is damaged, too long, or twice the size of its full backup.</summary>
     private static async Task<BackupChain?> FindParentAsync(
-        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, Action<string> warn, CancellationToken cancellation)
+        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, Action<string> warn,
+        CancellationToken cancellation)
     {
         try
         {
@@ -76,7 +79,8 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             {
                 if ((await repository.ReadManifestAsync(id, cancellation))?.ClusterId != cluster.Ring.ClusterId) continue;
                 var chain = await repository.OpenAsync(id, cancellation);
-                if (chain.Manifests.Count == BackupChain.MaximumLength || chain.StoredBytes > 2 * chain.Manifests[^1].StoredBytes) return null;
+                if (chain.Manifests.Count == BackupChain.MaximumLength || chain.StoredBytes > 2 * chain.Manifests[^1].StoredBytes)
+                    return null;
                 foreach (var manifest in chain.Manifests)
                 {
                     if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])

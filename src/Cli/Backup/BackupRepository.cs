@@ -113,7 +113,9 @@ internal sealed class BackupRepository(IBackupTarget target)
     public async Task<IReadOnlyList<BackupSegment>> FindIncompleteAsync(BackupManifest manifest, CancellationToken cancellation)
     {
         var sizes = (await target.ListAsync(FolderOf(manifest.Id), cancellation)).ToDictionary(file => file.Name, file => file.Bytes);
-        return [.. manifest.Segments.Where(segment => segment.Files.Any(file => sizes.GetValueOrDefault(FileName(manifest.Id, file)) != file.Bytes))];
+        return [.. manifest.Segments.Where(segment => !segment.Files.All(IsStored))];
+
+        bool IsStored(StoredFile file) => sizes.GetValueOrDefault(FileName(manifest.Id, file)) == file.Bytes;
     }
 
     /// <summary>
@@ -128,7 +130,8 @@ internal sealed class BackupRepository(IBackupTarget target)
 
         bool IsUnused(string name) => name.Split('/') is [_, var id, var file]
             && BackupId.IsValid(id)
-            && StoredFile.IsChecksum(file.EndsWith(DirectoryTarget.TemporarySuffix, StringComparison.Ordinal) ? file[..^DirectoryTarget.TemporarySuffix.Length] : file)
+            && StoredFile.IsChecksum(Path.ChangeExtension(file, null))
+            && Path.GetExtension(file) is "" or DirectoryTarget.TemporarySuffix
             && !others.Contains(id)
             && !used.Contains(name);
     }

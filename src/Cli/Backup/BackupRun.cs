@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>Executes a <see cref="BackupPlan"/>: downloads the remaining ranges, checkpoints the progress and commits the manifest.</summary>
+/// <summary>Executes a plan: downloads the remaining ranges, checkpoints the progress and commits the manifest.</summary>
 /// <remarks>
 /// Files are durable before a checkpoint or manifest lists them, and are named after their content, so rewriting one is harmless. A backup
 /// exists only once its manifest does, so a run can be killed at any point.
@@ -88,6 +88,7 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
 
     private BackupManifest Current()
     {
-        lock (_gate) return plan.Checkpoint with { Segments = [.. _segments.OrderBy(segment => segment.First)], HighestRevision = _highestRevision };
+        lock (_gate)
+            return plan.Checkpoint with { Segments = [.. _segments.OrderBy(done => done.First)], HighestRevision = _highestRevision };
     }
 }

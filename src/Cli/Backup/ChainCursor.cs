@@ -18,7 +18,8 @@ internal sealed class ChainCursor<T>(
     private readonly Position[] _positions =
     [
         .. chain.Select(manifest => new Position(
-            manifest.Id, new(manifest.Segments.Where(segment => segment.Data is not null && segment.Last >= first && segment.First <= last)))),
+            manifest.Id,
+            new(manifest.Segments.Where(segment => segment.Data is not null && segment.Last >= first && segment.First <= last)))),
     ];
 
     /// <summary>Returns the next entry, which may be a removal; null at the end.</summary>

@@ -4,7 +4,7 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Downloads a token range from the cluster, one export after another, and stores it as segments. Each instance runs once.</summary>
+/// <summary>Downloads a token range, one export after another, and stores it as segments. Each instance runs once.</summary>
 /// <param name="source">The cluster.</param>
 /// <param name="repository">The target.</param>
 /// <param name="plan">The backup that is being created.</param>

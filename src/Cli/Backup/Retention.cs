@@ -4,8 +4,8 @@ namespace AkkaKv.Cli;
 internal static class Retention
 {
     /// <summary>
-    /// Keeps the newest intact backups and everything that they build on. Backups of other clusters are never deleted, so a new, empty cluster
-    /// cannot displace the backups from which it should be restored.
+    /// Keeps the newest intact backups and everything that they build on. Backups of other clusters are never deleted, so a new, empty
+    /// cluster cannot displace the backups from which it should be restored.
     /// </summary>
     /// <param name="backups">All backups, oldest first.</param>
     /// <param name="cluster">The cluster whose backups expire.</param>

@@ -16,7 +16,8 @@ internal static class BackupCommand
 
     public static Argument<string> TargetArgument() => new("TARGET")
     {
-        Description = "A directory, or s3://BUCKET/PREFIX with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL",
+        Description = "A directory, or s3://BUCKET/PREFIX with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, "
+            + "and AWS_REGION or AWS_ENDPOINT_URL",
     };
 
     /// <summary>Writes a backup's properties into a JSON object.</summary>

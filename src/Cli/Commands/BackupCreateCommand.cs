@@ -11,7 +11,7 @@ internal static class BackupCreateCommand
     public static Command Create(Terminal terminal)
     {
         var location = BackupCommand.TargetArgument();
-        var keep = IntegerOption.Create("--keep", "Delete all but this many backups and those they build on [default: keep all]", 1, 100_000, 0);
+        var keep = IntegerOption.Create("--keep", "Delete older backups, except this many and those they build on", 1, 100_000, 0);
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
         var command = new Command("create", Description) { location, keep, full };
@@ -26,16 +26,19 @@ internal static class BackupCreateCommand
 
             var cluster = await source.DescribeAsync(cluster: null, cancellation);
             await using var held = await target.LockAsync(cancellation);
-            var plan = await BackupPlan.ChooseAsync(repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
+            var plan = await BackupPlan.ChooseAsync(
+                repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
             report.Starting(plan);
             var run = new BackupRun(source, repository, held, plan, terminal.Time);
             var running = run.RunAsync(cancellation);
-            await BackupDisplay.FollowAsync(terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
+            await BackupDisplay.FollowAsync(
+                terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
             var manifest = await running;
 
             // The backup exists now, so later failures must not hide that.
             IReadOnlyList<string> deleted = [];
-            var isRecorded = await report.TryAsync("the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
+            var isRecorded = await report.TryAsync(
+                "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
             var isClean = await report.TryAsync("old files were not deleted", async () => deleted = await BackupCleanup.RunAsync(
                 repository, held, manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
             report.Finished(manifest, plan.IsResumed, deleted, target.Location);
@@ -57,8 +60,8 @@ internal static class BackupCreateCommand
 
         public void Starting(BackupPlan plan)
         {
-            if (plan.IsResumed && !isJson)
-                terminal.Error.WriteLine($"Resuming backup {plan.Checkpoint.Id}, which began at {Units.Moment(plan.Checkpoint.StartedAt)}.");
+            if (isJson || plan is not { IsResumed: true, Checkpoint: var backup }) return;
+            terminal.Error.WriteLine($"Resuming backup {backup.Id}, which began at {Units.Moment(backup.StartedAt)}.");
         }
 
         public async Task<bool> TryAsync(string consequence, Func<Task> step)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -17,7 +18,7 @@ internal static class BackupListCommand
             var backups = await BackupSummary.ListAsync(repository, cancellation);
             var unfinished = (await repository.ReadCheckpointAsync(cancellation))?.Id;
             if (backups.Any(backup => backup.Id == unfinished)) unfinished = null;
-            if (parsed.GetValue(json)) PrintJson(backups, unfinished, terminal);
+            if (parsed.GetValue(json)) terminal.WriteJsonLine(writer => WriteJson(writer, backups, unfinished));
             else Print(backups, unfinished, target.Location, terminal);
             return (int)ExitCode.Success;
         });
@@ -39,19 +40,15 @@ internal static class BackupListCommand
         foreach (var backup in backups)
         {
             var type = backup.Problem is not null ? "[red]damaged[/]" : backup.ParentId is null ? "full" : "incremental";
+            var duration = Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds));
             if (backup.ClusterId is not { } cluster) table.AddRow(backup.Id, type);
-            else
-            {
-                table.AddRow(
-                    backup.Id, type, cluster.ToString()[..8], Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds)),
-                    $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));
-            }
+            else table.AddRow(backup.Id, type, cluster.ToString()[..8], duration, $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));
         }
 
         return table;
     }
 
-    private static void PrintJson(IReadOnlyList<BackupSummary> backups, string? unfinished, Terminal terminal) => terminal.WriteJsonLine(writer =>
+    private static void WriteJson(Utf8JsonWriter writer, IReadOnlyList<BackupSummary> backups, string? unfinished)
     {
         writer.WriteStartObject();
         BackupCommand.WriteArray(writer, "backups", backups, backup =>
@@ -62,5 +59,5 @@ internal static class BackupListCommand
         });
         if (unfinished is not null) writer.WriteString("unfinished", unfinished);
         writer.WriteEndObject();
-    });
+    }
 }

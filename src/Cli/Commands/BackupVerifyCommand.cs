@@ -10,7 +10,7 @@ internal static class BackupVerifyCommand
     public static Command Create(Terminal terminal)
     {
         var location = BackupCommand.TargetArgument();
-        var id = new Option<string?>("--id") { Description = "Check only this backup and those it builds on [default: all]", HelpName = "ID" };
+        var id = new Option<string?>("--id") { Description = "Check only this backup and those it builds on", HelpName = "ID" };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new Command("verify", Description) { location, id, json };
         command.SetAction(async (parsed, cancellation) =>
@@ -28,7 +28,7 @@ internal static class BackupVerifyCommand
                 terminal, parsed.GetValue(json), verifying, () => ((double)done / total, $"{Units.Bytes(done)} checked"));
             var results = await verifying;
             if (parsed.GetValue(json)) PrintJson(results, terminal);
-            else foreach (var backup in results) terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is intact: {backup.Keys:N0} keys.");
+            else results.ForEach(backup => terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is intact."));
             return (int)(results.All(backup => backup.Problem is null) ? ExitCode.Success : ExitCode.Failed);
         });
         return command;

@@ -53,7 +53,8 @@ internal static class CopyMerge
         Record? merged = null;
         foreach (var (_, row) in heads)
         {
-            if (!IsSameVersion(first, row)) merged = Record.Merge(merged ?? RecordCodec.Decode(first.Record), RecordCodec.Decode(row.Record));
+            if (IsSameVersion(first, row)) continue;
+            merged = Record.Merge(merged ?? RecordCodec.Decode(first.Record), RecordCodec.Decode(row.Record));
         }
 
         return merged is null ? first : first with { Record = RecordCodec.Encode(merged) };

@@ -29,8 +29,8 @@ internal static class ExportEncoder
                 var row = new BackupRow(RowKey.KeyOf(rows[next].RowKey), rows[next].Record);
                 var outline = RecordOutline.Of(row.Record.Span);
                 if (outline.Siblings == 0) throw new InvalidDataException($"The record with the token {token:x16} is malformed.");
-                if (outline.IsRegister)
-                    header = header with { HighestRevision = Math.Max(header.HighestRevision, RegisterCodec.Decode(row.Record).Register.Revision) };
+                if (outline.IsRegister && RegisterCodec.Decode(row.Record).Register.Revision is var revision)
+                    header = header with { HighestRevision = Math.Max(header.HighestRevision, revision) };
                 if (outline.Values == 0) continue;
                 live.Add(row);
                 header = header with { Keys = header.Keys + 1, KeyBytes = header.KeyBytes + row.Key.Length + row.Record.Length };

@@ -17,7 +17,8 @@ internal static class ExportQuorum
     public static string? WhyIncomplete(Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable)
     {
         var entry = ring.PartitionAt(partition);
-        foreach (var dataCenter in ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)).GroupBy(ring.DataCenterOf))
+        var missing = ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)).ToList();
+        foreach (var dataCenter in missing.GroupBy(ring.DataCenterOf))
         {
             var owners = Math.Min(OwnersIn(entry.Owners, dataCenter.Key), OwnersIn(entry.Target, dataCenter.Key));
             // A data center that is being added or removed has no quorum of its own.
@@ -35,7 +36,7 @@ internal static class ExportQuorum
         return (ring.Conflicts.HasStrong || ring.Document.Features.Contains(NodeFeature.StrongKeys))
             && ring.MajorityOf(partition).Unreachable(owner => !unreadable.ContainsKey(owner)) is not null
             ? $"The strong keys of partition {partition} need a majority of its owners, but these nodes cannot be read: "
-                + $"{Describe(ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)))}."
+                + $"{Describe(missing)}."
             : null;
 
         int OwnersIn(IEnumerable<int> members, string dataCenter) =>

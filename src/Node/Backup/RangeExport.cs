@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Exports token ranges for backups: reads the members' copies, merges them, and encodes what has changed. It keeps no state between ranges,
-/// so any node can export the next one. Thread-safe.
+/// Exports token ranges for backups: reads the members' copies, merges them, and encodes what has changed. It keeps no state between
+/// ranges, so any node can export the next one. Thread-safe.
 /// </summary>
 /// <param name="source">The cluster.</param>
 /// <param name="limitBytes">A range ends early once this much has been read from one replica.</param>
@@ -48,7 +48,8 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
         var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
         foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
         {
-            var chosen = await Task.WhenAll(batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation))).ConfigureAwait(false);
+            var reads = batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation));
+            var chosen = await Task.WhenAll(reads).ConfigureAwait(false);
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = chosen[i];
         }
 

@@ -54,10 +54,11 @@ internal sealed class RangeHashes
 
     /// <summary>Requests the same nodes from a replica; null if the range is too narrow to contain any.</summary>
     public TreeQuery? QueryFor(RepairRange partition) => _hashes.Length == 0 ? null : new TreeQuery(
-        partition, (uint)_level, [.. Enumerable.Range(_firstNode, _hashes.Length).Select(node => (uint)node)], Depth: 0, IsUpperHalf: false);
+        partition, (uint)_level, [.. Enumerable.Range(_firstNode, _hashes.Length).Select(node => (uint)node)],
+        Depth: 0, IsUpperHalf: false);
 
     /// <summary>The parts of the range in which a replica may hold other rows, in order.</summary>
-    /// <param name="reply">The replica's response. Anything but its hashes, such as a tree that is being rebuilt, rules out nothing.</param>
+    /// <param name="reply">The replica's response. Unless it contains the hashes, the whole range may differ.</param>
     public IReadOnlyList<TokenRange> Differences(ReplicaReply? reply)
     {
         if (reply is not TreeHashes { Hashes: var halves } || halves.Length != 2 * _hashes.Length) return [_range];

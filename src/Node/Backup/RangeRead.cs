@@ -66,7 +66,8 @@ internal sealed class RangeRead
 
         var owners = Ring.MembersAt(entry.Readers).Select(owner => owner.ReplicaId).ToList();
         var others = Ring.Members.Select(member => member.ReplicaId).Except(owners).ToList();
-        var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation)).ConfigureAwait(false);
+        var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation))
+            .ConfigureAwait(false);
         await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
         var owned = await ReadOwnersAsync(owners, cancellation).ConfigureAwait(false);
 
@@ -96,11 +97,13 @@ internal sealed class RangeRead
         if (remaining.All(_unreadable.ContainsKey)) return primary;
         var rows = primary[0].Rows;
         var hashes = new RangeHashes(_source.Shape, Range, rows);
-        return [.. primary, .. await ReadEachAsync(remaining, owner => CompareAsync(owner, rows, hashes, cancellation)).ConfigureAwait(false)];
+        var compared = await ReadEachAsync(remaining, owner => CompareAsync(owner, rows, hashes, cancellation)).ConfigureAwait(false);
+        return [.. primary, .. compared];
     }
 
     /// <summary>Builds an owner's copy from the first owner's rows where their hashes match, and from a stream elsewhere.</summary>
-    private async Task<ReplicaCopy?> CompareAsync(ReplicaId owner, List<ReplicaRow> same, RangeHashes hashes, CancellationToken cancellation)
+    private async Task<ReplicaCopy?> CompareAsync(
+        ReplicaId owner, List<ReplicaRow> same, RangeHashes hashes, CancellationToken cancellation)
     {
         var reply = hashes.QueryFor(_leaves) is { } query
             ? await _source.AskAsync(owner, query, Ring.Epoch, cancellation).ConfigureAwait(false)
@@ -157,7 +160,7 @@ internal sealed class RangeRead
         return null;
     }
 
-    /// <summary>A scan is rejected if rows of the range have been lost, or if the owner has a ring in which the partition has moved.</summary>
+    /// <summary>A scan is rejected if rows of the range have been lost, or if the partition has moved in the owner's ring.</summary>
     private async Task<ReplicaCopy?> CheckStillOwnerAsync(ReplicaId owner, CancellationToken cancellation)
     {
         var scan = new ReplicaScan(RowKey.First(Range.First), RowKey.EndOf(Range.Last), LimitRows: 1, LimitBytes: 1) { OmitsValues = true };
@@ -166,16 +169,18 @@ internal sealed class RangeRead
     }
 
     /// <summary>
-    /// A purge that was already open may have waited for these stray copies to be handed off, and then removed the tombstones that supersede
-    /// them. It cannot have done so while they still exist.
+    /// A purge that was already open may have waited for these stray copies to be handed off, and then removed the tombstones that
+    /// supersede them. It cannot have done so while they still exist.
     /// </summary>
     private async Task RequireStillHeldAsync(List<ReplicaCopy> strays, CancellationToken cancellation)
     {
         foreach (var before in strays.Where(copy => copy.Rows.Count > 0))
         {
-            var now = await ReadEachAsync([before.Source], member => ScanAsync(member, (int)before.Bytes, cancellation)).ConfigureAwait(false);
+            var now = await ReadEachAsync([before.Source], member => ScanAsync(member, (int)before.Bytes, cancellation))
+                .ConfigureAwait(false);
             var held = now.SelectMany(copy => copy.Rows).Select(row => row.RowKey.ToArray()).ToHashSet(RowKeyComparer.Instance);
-            if (before.Rows.Any(row => RowKey.TokenOf(row.RowKey.Span) <= Range.Last && !held.Contains(row.RowKey.ToArray()))) throw Purged();
+            if (before.Rows.Any(row => RowKey.TokenOf(row.RowKey.Span) <= Range.Last && !held.Contains(row.RowKey.ToArray())))
+                throw Purged();
         }
     }
 
@@ -199,10 +204,11 @@ internal sealed class RangeRead
     private async Task<ReplicaRows> PageAsync(ReplicaId member, ReplicaScan scan, CancellationToken cancellation)
     {
         var reply = await _source.AskAsync(member, scan, Ring.Epoch, cancellation).ConfigureAwait(false);
-        return reply is ReplicaRefusal { Reason: RefusalReason.StaleRing } ? throw RingChanged() : PartitionExchange.Expect<ReplicaRows>(reply);
+        if (reply is ReplicaRefusal { Reason: RefusalReason.StaleRing }) throw RingChanged();
+        return PartitionExchange.Expect<ReplicaRows>(reply);
     }
 
-    /// <summary>Runs a step on those members that are still readable, and then shrinks the range to what all of their copies cover.</summary>
+    /// <summary>Runs a step on the members that are still readable, and shrinks the range to what all of their copies cover.</summary>
     private async Task<List<ReplicaCopy>> ReadEachAsync(IEnumerable<ReplicaId> members, Func<ReplicaId, Task<ReplicaCopy?>> read)
     {
         var results = await Task.WhenAll(members.Where(member => !_unreadable.ContainsKey(member)).Select(async member =>

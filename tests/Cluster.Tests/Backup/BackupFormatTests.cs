@@ -22,7 +22,7 @@ public sealed class BackupFormatTests
             ["deleted"] = "gone",
             ["page"] = "<p> text/html",
             ["session"] = "token  expires",
-            ["strong/visits"] = "5 text/plain",
+            ["strong/visits"] = "5",
         };
         Assert.Equal(expected, await TestBackups.ReadAsync(target, ids[0]));
 

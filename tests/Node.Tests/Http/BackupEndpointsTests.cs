@@ -31,8 +31,8 @@ public sealed class BackupEndpointsTests
         Assert.Contains("n2 (unreachable), n3 (unreachable)", refused.Message, StringComparison.Ordinal);
 
         // The export runs while n1 hands off its hints, and n4's hints stay undelivered.
-        await Task.WhenAll(cluster[1].StartAndServeAsync(), cluster[2].StartAndServeAsync());
         await cluster[3].StopAsync();
+        await Task.WhenAll(cluster[1].StartAndServeAsync(), cluster[2].StartAndServeAsync());
         var rows = await ExportAsync(cluster[1]);
         Assert.Equal(400, rows.Count);
         Assert.All(Enumerable.Range(0, 200), key => Assert.Equal("new", rows[$"sloppy-{key}"]));
@@ -44,7 +44,7 @@ public sealed class BackupEndpointsTests
         const string Admin = "admin-token-for-tests", Viewer = "viewer-token-for-tests";
         await using var cluster = new TestCluster(1, $$"""
             akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }
-            akkakv.security { admin-token = {{Admin}}, viewer-token = {{Viewer}} }
+            akkakv.http { admin-token = {{Admin}}, viewer-token = {{Viewer}} }
             """);
         await cluster[0].StartAndServeAsync();
         foreach (var route in new[] { "metadata", "export?first=0&last=1", "record" })

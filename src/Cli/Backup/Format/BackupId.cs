@@ -14,9 +14,11 @@ internal static class BackupId
         SequenceOf(left).CompareTo(SequenceOf(right)) is not 0 and var order ? order : string.CompareOrdinal(left, right));
 
     /// <summary>Returns an ID that sorts after all of the given ones.</summary>
-    public static string After(IEnumerable<string> ids, DateTimeOffset startedAt) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{ids.Select(SequenceOf).DefaultIfEmpty().Max() + 1:D6}-{startedAt.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}");
+    public static string After(IEnumerable<string> ids, DateTimeOffset startedAt)
+    {
+        var sequence = (ids.Select(SequenceOf).DefaultIfEmpty().Max() + 1).ToString("D6", CultureInfo.InvariantCulture);
+        return $"{sequence}-{startedAt.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}";
+    }
 
     /// <summary>A valid ID is also a safe file name.</summary>
     public static bool IsValid(string id) =>

@@ -23,8 +23,7 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
     {
         try
         {
-            return (IReadOnlyList<StoredObject>)[.. new DirectoryInfo(PathOf(folder)).EnumerateFiles("*", WithoutLinks).Select(file =>
-                new StoredObject(Path.GetRelativePath(_root, file.FullName).Replace(Path.DirectorySeparatorChar, '/'), file.Length, file.LastWriteTimeUtc))];
+            return (IReadOnlyList<StoredObject>)[.. new DirectoryInfo(PathOf(folder)).EnumerateFiles("*", WithoutLinks).Select(Describe)];
         }
         catch (DirectoryNotFoundException)
         {
@@ -114,6 +113,9 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
         PrivateFile.CreateFolder(folder);
         LocalFileSystem.Instance.SyncDirectory(parent);
     }
+
+    private StoredObject Describe(FileInfo file) =>
+        new(Path.GetRelativePath(_root, file.FullName).Replace(Path.DirectorySeparatorChar, '/'), file.Length, file.LastWriteTimeUtc);
 
     private string PathOf(string name) => name.Split('/').Any(part => part is "" or "." or ".." || part.AsSpan().ContainsAny('\\', ':'))
         ? throw new ArgumentException($"{name} is not a name inside the target.", nameof(name))

@@ -71,8 +71,9 @@ internal sealed class LeaseLock : IBackupLock
                 "Use a storage service with strongly consistent listings.", "TargetFailed");
         }
 
-        foreach (var other in locks.Where(listed => listed.Name != _name && Guid.TryParseExact(listed.Name[(Folder.Length + 1)..], "N", out _)))
+        foreach (var other in locks)
         {
+            if (other.Name == _name || !Guid.TryParseExact(other.Name[(Folder.Length + 1)..], "N", out _)) continue;
             var left = Lease - (own.Modified - other.Modified);
             if (left > TimeSpan.Zero)
             {
@@ -104,7 +105,7 @@ internal sealed class LeaseLock : IBackupLock
         }
     }
 
-    private Task WriteAsync(CancellationToken cancellation) => _target.WriteAsync(_name, "akkakv backup create\n"u8.ToArray(), cancellation);
+    private Task WriteAsync(CancellationToken cancellation) => _target.WriteAsync(_name, "akkakv\n"u8.ToArray(), cancellation);
 
     /// <summary>Uses both clocks, because the monotonic one stops while a machine is suspended.</summary>
     private sealed record Moment(long Timestamp, DateTimeOffset Time)

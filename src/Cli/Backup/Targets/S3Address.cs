@@ -19,7 +19,7 @@ internal sealed record S3Address(string Bucket, string Prefix, string Region, Ur
     public static S3Address Parse(string location, Func<string, string?> environment)
     {
         var parts = location[Scheme.Length..].TrimEnd('/').Split('/');
-        if (parts[0].Length == 0 || !parts[0].All(IsNameCharacter) || parts.Any(part => part is "" or "." or ".." || part.Any(char.IsControl)))
+        if (!parts[0].All(IsNameCharacter) || parts.Any(part => part is "" or "." or ".." || part.Any(char.IsControl)))
             throw CliException.Usage("The S3 target is invalid.", "Use s3://BUCKET/PREFIX, without credentials or empty path segments.");
         if (Variable("AWS_ACCESS_KEY_ID") is not { } key || Variable("AWS_SECRET_ACCESS_KEY") is not { } secret)
             throw CliException.Usage("An S3 target requires credentials.", "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");

@@ -50,7 +50,8 @@ internal sealed class S3Target : IBackupTarget
         {
             var page = await RunAsync("list", folder, token => _client.ListObjectsV2Async(request, token), cancellation);
             objects.AddRange((page.S3Objects ?? []).Select(listed => new StoredObject(
-                listed.Key[_address.Prefix.Length..], listed.Size ?? 0, listed.LastModified?.ToUniversalTime() ?? DateTimeOffset.MinValue)));
+                listed.Key[_address.Prefix.Length..], listed.Size ?? 0,
+                listed.LastModified?.ToUniversalTime() ?? DateTimeOffset.MinValue)));
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (request.ContinuationToken is not null);
@@ -119,7 +120,7 @@ internal sealed class S3Target : IBackupTarget
             {
                 AmazonS3Exception { ErrorCode: "NoSuchBucket" } => "Create the bucket first.",
                 AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } =>
-                    "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and that they permit listing, reading, writing and deleting objects.",
+                    "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and their rights to list, read, write and delete objects.",
                 _ => "Check AWS_ENDPOINT_URL and AWS_REGION, and that the service is running.",
             };
             var cause = e is OperationCanceledException ? "the request timed out" : e.Message.TrimEnd('.');

@@ -31,7 +31,9 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
     public async IAsyncEnumerable<ReplicaRows> ReadAsync(
         ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var frames = source == Self ? streams.Server.ReadLocally(request).ToAsyncEnumerable() : streams.ReadAsync(source, request, cancellation);
+        var frames = source == Self
+            ? streams.Server.ReadLocally(request).ToAsyncEnumerable()
+            : streams.ReadAsync(source, request, cancellation);
         await foreach (var frame in frames.ConfigureAwait(false))
         {
             yield return frame;
@@ -48,7 +50,7 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
 
     public async Task<Register> ReadRegisterAsync(ReadOnlyMemory<byte> key, long ringEpoch, CancellationToken cancellation)
     {
-        var read = new TaskCompletionSource<(Register? Register, RequestFailure? Failure)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var read = new TaskCompletionSource<(Register?, RequestFailure?)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new ReadRegister(key, ringEpoch, (register, failure) => read.SetResult((register, failure)));
         path.CoordinatorOf(Token.Of(key.Span)).Tell(request, ActorRefs.NoSender);
         try

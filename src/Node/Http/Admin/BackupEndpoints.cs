@@ -29,9 +29,10 @@ internal static class BackupEndpoints
         }
 
         // A client that fails over between servers must not mix the keys of two clusters.
-        return http.Request.Query["cluster"].ToString() is { Length: > 0 } id && !(Guid.TryParse(id, out var guid) && guid == ring.Document.ClusterId)
+        var expected = http.Request.Query["cluster"].ToString();
+        return expected.Length > 0 && !(Guid.TryParse(expected, out var id) && id == ring.Document.ClusterId)
             ? HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(
-                "WrongCluster", $"The backup is of another cluster than {node.Context.Settings.Name}. Use the servers of one cluster only."))
+                "WrongCluster", $"{node.Context.Settings.Name} belongs to another cluster. Use the servers of one cluster only."))
             : handle(http, node, ring);
     });
 
@@ -94,14 +95,15 @@ internal static class BackupEndpoints
 
     private static async Task RecordAsync(HttpContext http, NodeParts node, Ring ring)
     {
-        var body = await RequestBody.ReadAsync(http.Request, RecordLimitBytes, (_, limit) => new BadRequest($"The body exceeds {limit} bytes."))
+        var body = await RequestBody.ReadAsync(http.Request, RecordLimitBytes, (_, _) => new BadRequest("The body is too large."))
             .ConfigureAwait(false);
         var backup = ReadBackup(body, node.Context.Time.GetUtcNow());
         // Under a keep-concurrent rule, a put without the current context would add a sibling each time.
         var reply = await HttpDoor.AskAsync(http, new Get(LastBackup.Key) { IsFromNode = true }, null).ConfigureAwait(false);
         if (reply is not RequestFailure)
         {
-            var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = (reply as Found)?.Context ?? default };
+            var context = (reply as Found)?.Context ?? default;
+            var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = context };
             reply = await HttpDoor.AskAsync(http, put, null).ConfigureAwait(false);
         }
 
@@ -115,7 +117,8 @@ internal static class BackupEndpoints
         try
         {
             var backup = ApiJson.Deserialize<LastBackupInfo>(body);
-            if (backup is not { Id.Length: > 0 and <= 64, Keys: >= 0, Bytes: >= 0 } || !backup.Id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+            if (backup is not { Id.Length: > 0 and <= 64, Keys: >= 0, Bytes: >= 0 }
+                || !backup.Id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
                 throw new BadHttpInput("'id' must be 1 to 64 letters, digits and hyphens, and 'keys' and 'bytes' must not be negative.");
             // A time in the future would silence the alert.
             return backup.StartedAt > DateTimeOffset.UnixEpoch && backup.StartedAt <= now.AddMinutes(1)

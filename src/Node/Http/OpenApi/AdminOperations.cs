@@ -7,7 +7,7 @@ internal static class AdminOperations
 {
     private const string Binary = "application/octet-stream";
 
-    private static readonly ApiParameter ClusterId = new("cluster", "The expected cluster ID. A node of another cluster responds with 409.");
+    private static readonly ApiParameter ClusterId = new("cluster", "The expected cluster ID. Other clusters respond with 409.");
     private static readonly ApiParameter MemberName = Required("node", "The member's name.");
     private static readonly ApiResult Rejected = ApiResult.Error(409, "The change is not possible, or no majority accepted it in time.");
 

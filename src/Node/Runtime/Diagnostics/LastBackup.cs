@@ -7,8 +7,8 @@ namespace AkkaKv.Node;
 /// after a restart. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The key is read only on demand, so an idle node does no work. The reads go directly to its owners: they need no quorum, and do not appear
-/// in the statistics of client requests.
+/// The key is read only on demand, so an idle node does no work. The reads go directly to its owners: they need no quorum, and do not
+/// appear in the statistics of client requests.
 /// </remarks>
 /// <param name="node">This node.</param>
 /// <param name="send">Sends requests to replicas.</param>
