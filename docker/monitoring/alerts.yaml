@@ -64,6 +64,15 @@ groups:
           summary: "Anti-entropy on {{ $labels.instance }} has not checked some partitions for {{ $value | humanizeDuration }}"
           description: "Run `akkakv repair` to see what is blocking it."
 
+      # Assumes daily backups. The metric is absent until the first backup has succeeded.
+      - alert: AkkaKvBackupIsOld
+        expr: min by (job) (akkakv_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The latest successful backup began {{ $value | humanizeDuration }} ago"
+          description: "Check the output of the job that runs `akkakv backup create`."
+
       - alert: AkkaKvClockIsOff
         expr: abs(akkakv_clock_lead_milliseconds) > 500
         for: 5m
