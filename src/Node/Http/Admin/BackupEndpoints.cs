@@ -14,12 +14,12 @@ internal static class BackupEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         var slots = new SemaphoreSlim(ExportLimit);
-        routes.MapPost("/cluster/backup:metadata", http => HandleAsync(http, DescribeAsync));
-        routes.MapPost("/cluster/backup:export", http => HandleAsync(http, (_, node, ring) => ExportAsync(http, node, ring, slots)));
-        routes.MapPost("/cluster/backup:record", http => HandleAsync(http, RecordAsync));
+        routes.MapPost("/cluster/backup:metadata", http => HandleAsync(http, node => DescribeAsync(http, node)));
+        routes.MapPost("/cluster/backup:export", http => HandleAsync(http, node => ExportAsync(http, node, slots)));
+        routes.MapPost("/cluster/backup:record", http => HandleAsync(http, node => RecordAsync(http, node)));
     }
 
-    private static Task HandleAsync(HttpContext http, Func<HttpContext, NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, () =>
+    private static Task HandleAsync(HttpContext http, Func<NodeParts, Task> handle) => HttpDoor.GuardAsync(http, () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         if (node is not { Context.Ring: { } ring, Administration: { Export: not null, LastBackup: not null } }
@@ -33,17 +33,19 @@ internal static class BackupEndpoints
         return expected.Length > 0 && !(Guid.TryParse(expected, out var id) && id == ring.Document.ClusterId)
             ? HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(
                 "WrongCluster", $"{node.Context.Settings.Name} belongs to another cluster. Use the servers of one cluster only."))
-            : handle(http, node, ring);
+            : handle(node);
     });
 
-    private static Task DescribeAsync(HttpContext http, NodeParts node, Ring ring) => HttpDoor.OkAsync(http, new BackupMetadataResponse
+    private static Task DescribeAsync(HttpContext http, NodeParts node) => HttpDoor.OkAsync(http, new BackupMetadataResponse
     {
         Time = node.Context.Time.GetUtcNow(),
-        Ring = Convert.ToBase64String(RingCodec.Encode(ring.Document with { ContextKey = [.. new byte[ring.Document.ContextKey.Length]] })),
+        Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(node.Context.Ring!.Document))),
         MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
     });
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, Ring ring, SemaphoreSlim slots)
+    private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
+
+    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
@@ -93,7 +95,7 @@ internal static class BackupEndpoints
         }
     }
 
-    private static async Task RecordAsync(HttpContext http, NodeParts node, Ring ring)
+    private static async Task RecordAsync(HttpContext http, NodeParts node)
     {
         var body = await RequestBody.ReadAsync(http.Request, RecordLimitBytes, (_, _) => new BadRequest("The body is too large."))
             .ConfigureAwait(false);
