@@ -59,8 +59,12 @@ internal static class ScriptedCluster
                 clock = new { leadMilliseconds = 1 },
                 process = node % Racks > 0 ? null : new
                 {
-                    version = "0.2.0+0123456789abcdef", uptimeSeconds = 12 * 86_400, cpuCores = 1.25, cpuCount = 8,
-                    memoryBytes = 3L << 30, memoryLimitBytes = 4L << 30,
+                    version = "0.2.0+0123456789abcdef",
+                    uptimeSeconds = 12 * 86_400,
+                    cpuCores = 1.25,
+                    cpuCount = 8,
+                    memoryBytes = 3L << 30,
+                    memoryLimitBytes = 4L << 30,
                 },
                 security = node % Racks > 0 ? null : new { certificates = new[] { new { notAfter = "2026-03-01T08:00:00+00:00" } } },
                 hints = new { targets = Array.Empty<string>() },
