@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Akka.Actor;
 using AkkaKv.Protocol;
-using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
