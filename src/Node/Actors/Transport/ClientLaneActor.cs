@@ -217,7 +217,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (StopIfUnverifiable()) return;
         (_lastReceivedAt, _hasReceivedFrame) = (Now, true);
-        // The first chunk of a message reserves memory for all of it, which a caller without a valid login must not be able to do.
+        // A partly received message can hold megabytes, which a caller without a valid login must not be able to occupy.
         var loginFailure = frame.Contents.HasChunks ? _login.CheckLogin() : null;
         if (_inbox.TryAccept(frame, out var messages, assemblesChunks: loginFailure is null) && frame.NeedsAck)
             _heldAck = new LaneAck(frame.Session, frame.Sequence);
