@@ -46,7 +46,7 @@ public sealed class ClientLoginTests
                 [$"127.0.0.1:{node.Port}"], new AkkaKvClientOptions { User = user, Password = password, Timeout = Eventually.Limit })
             : AkkaKvCluster.Connect(new AkkaKvOptions
             {
-                Endpoints = [(route.EndsWith("credentials", StringComparison.Ordinal) ? "proxy:secret@" : "") + node.Running.HttpAddress.Authority],
+                Endpoints = [(route == "HTTP with proxy credentials" ? "proxy:secret@" : "") + node.Running.HttpAddress.Authority],
                 User = user,
                 Password = password,
                 Timeout = Eventually.Limit,

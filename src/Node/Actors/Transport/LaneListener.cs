@@ -147,7 +147,8 @@ internal sealed class LaneListener : IDisposable
         var options = _tls?.ToAccept();
         if (options is null || _access.Mode == AccessMode.Off) return options;
         var isTrusted = options.RemoteCertificateValidationCallback!;
-        options.RemoteCertificateValidationCallback = (sender, peer, chain, errors) => peer is null || isTrusted(sender, peer, chain, errors);
+        options.RemoteCertificateValidationCallback = (sender, peer, chain, errors) =>
+            peer is null || isTrusted(sender, peer, chain, errors);
         return options;
     }
 

@@ -31,8 +31,9 @@ internal sealed class ClusterUsers
         async Task PostAsync(string route, HttpContent? body = null)
         {
             using var response = await http.PostAsync(new Uri($"/cluster/{route}", UriKind.Relative), body, stop);
+            var text = await response.Content.ReadAsStringAsync(stop);
             if (!response.IsSuccessStatusCode)
-                throw new HttpRequestException($"{route} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(stop)}");
+                throw new HttpRequestException($"{route} returned {(int)response.StatusCode}: {text}");
         }
     }
 }
