@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;
@@ -10,8 +11,8 @@ namespace AkkaKv.Deployment.Tests;
 /// </remarks>
 internal sealed class ClusterDns
 {
-    /// <summary>The default TTL of the records that CoreDNS serves for a cluster.</summary>
-    private static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Delay = TimeSpan.FromSeconds(
+        int.Parse(Environment.GetEnvironmentVariable("AKKAKV_KUBERNETES_DNS_SECONDS") ?? "5", CultureInfo.InvariantCulture));
 
     private readonly Lock _lock = new();
     private readonly Queue<(long At, string Records)> _pending = [];

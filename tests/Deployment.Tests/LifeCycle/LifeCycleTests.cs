@@ -82,8 +82,10 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
 
         await load.StopAndVerifyAsync();
         cluster.Log.Write($"All {load.Writes} acknowledged writes were read back");
-        // No container crashed or outlasted its grace period. Only a node that has left the ring may exit by itself.
-        Assert.DoesNotContain(cluster.Context.Exits, exit => exit.Code != 0 || (!exit.WasDeleted && Pods.Contains(exit.Pod)));
+        // The permanent nodes stop only when asked, and within the grace period.
+        Assert.All(cluster.Context.Exits.Where(exit => Pods.Contains(exit.Pod)), exit => Assert.Equal((true, 0), (exit.WasDeleted, exit.Code)));
+        // The others exit when they have left the ring. They are restarted, and may be deleted before they can handle SIGTERM.
+        Assert.All(cluster.Context.Exits.Where(exit => !exit.WasDeleted), exit => Assert.Equal(0, exit.Code));
     }
 
     /// <summary>Registers the previous release's image, and returns an overlay of that release's own manifests.</summary>
