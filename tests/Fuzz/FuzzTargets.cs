@@ -21,6 +21,7 @@ internal static class FuzzTargets
         ["settings"] = () => new SettingsTarget(),
         ["backup-manifest"] = () => new BackupManifestTarget(),
         ["backup-data"] = () => new BackupDataTarget(),
+        ["restore"] = () => new RestoreTarget(),
     };
 
     public static IEnumerable<string> Names => All.Keys;

@@ -26,7 +26,7 @@ internal sealed class RecordTarget : FuzzTarget
         var shape = RecordOutline.Of(input);
         RecordExpiry.EarliestOf(input);
 
-        TryParse(() => RecordCodec.Decode(input), out var record);
+        _ = TryParse(() => RecordCodec.Decode(input), out var record);
         // The generated parser has no limit on pasts. It also validates a strong key's state, which RecordCodec leaves to RegisterCodec.
         if ((long)shape.Siblings * shape.VectorEntries <= RecordCodec.MaximumPastEntries && !RegisterCodec.IsRegister(input))
             MessageTarget.AssertAgrees(record, () => GeneratedRecords.Decode(input), RecordCodec.Encode);

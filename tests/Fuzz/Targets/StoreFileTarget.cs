@@ -59,7 +59,7 @@ internal sealed class StoreFileTarget(FileKind kind) : FuzzTarget
         }
     }
 
-    private (string Path, ulong Number) NewestIn(IFileSystem store)
+    private (string Path, ulong Number) NewestIn(FaultInjectionFileSystem store)
     {
         var newest = store.ListFiles(Folder).Max(name => FileNames.TryParse(name, out var found, out var number) && found == kind ? number : 0);
         return (Path.Combine(Folder, FileNames.Of(kind, newest)), newest);
