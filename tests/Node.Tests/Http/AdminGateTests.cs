@@ -44,7 +44,10 @@ public sealed class AdminGateTests
         foreach (var path in reads)
         {
             Assert.Equal(HttpStatusCode.Unauthorized, (await http.HeadAsync(path)).Status);
-            Assert.DoesNotContain((await http.HeadAsync(path, viewer)).Status, new[] { HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden });
+            var status = (await http.HeadAsync(path, viewer)).Status;
+            Assert.NotEqual(HttpStatusCode.Unauthorized, status);
+            // Backups and restores need an administrator for every method.
+            Assert.Equal((path, path.StartsWith("/cluster/backup", StringComparison.Ordinal) || path == "/cluster/restore"), (path, status == HttpStatusCode.Forbidden));
         }
 
         foreach (var path in changes)
