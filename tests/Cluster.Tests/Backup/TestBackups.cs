@@ -61,7 +61,14 @@ internal sealed class TestBackups : IBackupSource
     {
         var ring = new RingDocument
         {
-            ClusterId = ClusterId, Epoch = 1, Members = [], Partitions = [], Replicas = 3, WriteQuorum = 2, ReadQuorum = 2, ContextKey = [],
+            ClusterId = ClusterId,
+            Epoch = 1,
+            Members = [],
+            Partitions = [],
+            Replicas = 3,
+            WriteQuorum = 2,
+            ReadQuorum = 2,
+            ContextKey = [],
         };
         return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1));
     }
