@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using k8s;
 using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;
@@ -72,7 +71,8 @@ internal sealed class PodWorker
         using var polls = new PeriodicTimer(PollInterval);
         for (var restarts = 0; ; restarts++)
         {
-            using var container = _container = new Container(plan, sandbox, _agent.Log.FileOf(Name));
+            using var container = new Container(plan, sandbox, _agent.Log.FileOf(Name));
+            _container = container;
             await status.RunningAsync(container, restarts, isReady: false);
             await SuperviseAsync(container, sandbox, address, status, restarts);
             if (_hasLostPower) return;

@@ -71,7 +71,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
             ["new-address"] = () => ReturnWithNewAddressAsync(cluster, installation),
             ["lost-volume"] = () => LoseEveryVolumeInTurnAsync(cluster, installation),
             ["eviction"] = () => EvictAsync(cluster, installation),
-            ["autoscale"] = () => AutoscaleAsync(cluster, installation, load),
+            ["autoscale"] = () => AutoscaleAsync(installation, load),
         };
         foreach (var name in selected ?? [.. phases.Keys])
         {
@@ -163,7 +163,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
     }
 
     /// <summary>Grows twice, because the second time the new pods get the retained volumes of nodes that have left the ring.</summary>
-    private static async Task AutoscaleAsync(TestCluster cluster, Installation installation, ServiceLoad load)
+    private static async Task AutoscaleAsync(Installation installation, ServiceLoad load)
     {
         foreach (var (rate, nodes) in new[] { (HighRate, 5), (LowRate, 3), (HighRate, 5) })
         {
