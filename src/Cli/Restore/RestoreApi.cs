@@ -12,11 +12,18 @@ internal sealed class RestoreApi(KvClient client, RestoreBody body, TimeSpan tim
     /// <summary>Longer than a node waits for the owners of a chunk.</summary>
     private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(90);
 
+    private static readonly TimeSpan CheckRetryLimit = TimeSpan.FromSeconds(10);
+
     private readonly byte[] _body = ApiJson.Serialize(body);
 
-    /// <summary>Fails if the restore cannot begin. Unlike the other steps, it does not wait for a cluster that is down.</summary>
-    public async Task CheckAsync(CancellationToken cancellation) =>
-        Read<RestoreResponse>(await client.TryEachServerAsync(Post("check", _body), timeout, cancellation));
+    /// <summary>Fails if the restore cannot begin. A cluster that is unavailable from the start is retried only briefly.</summary>
+    public async Task CheckAsync(CancellationToken cancellation)
+    {
+        // The check itself can be slow if the cluster has many tombstones, so its first attempt gets the whole timeout.
+        var request = Post("check", _body);
+        var response = await client.TryEachServerAsync(request, timeout, cancellation);
+        Read<RestoreResponse>(response.IsWorthRetrying ? await client.SendAsync(request, CheckRetryLimit, cancellation) : response);
+    }
 
     public Task<RestoreResponse> BeginAsync(CancellationToken cancellation) =>
         SendAsync<RestoreResponse>(Post("begin", _body), cancellation);

@@ -27,7 +27,7 @@ internal static class RestoredRecord
             // The common case copies the value once and decodes nothing else.
             _ = backup.Span.Overlaps(plain.Value, out var offset);
             var content = new VersionContent(
-                plain.WriteId.AsFirst(), plain.Timestamp, plain.ExpiresAtUnixMilliseconds, Encoding.UTF8.GetString(plain.ContentType),
+                WriteIdOf(new Dot(actor, 1)), plain.Timestamp, plain.ExpiresAtUnixMilliseconds, Encoding.UTF8.GetString(plain.ContentType),
                 plain.IsTombstone, backup.Slice(offset, plain.Value.Length));
             return RecordCodec.EncodePlain([new VectorEntry(actor, 1)], writer: 0, content);
         }
@@ -36,9 +36,12 @@ internal static class RestoredRecord
         if (past.CounterOf(actor) > 0) return null;
         // The versions keep their order, which breaks ties between equal timestamps under last-write-wins.
         var versions = RecordCodec.Decode(backup).Versions
-            .Select((version, index) =>
-                version with { Dot = new Dot(actor, (ulong)index + 1), Past = past, WriteId = version.WriteId.AsFirst() })
+            .Select((version, index) => version with { Dot = new Dot(actor, (ulong)index + 1), Past = past })
+            .Select(version => version with { WriteId = WriteIdOf(version.Dot) })
             .ToList();
         return RecordCodec.Encode(new Record(past.With(versions[^1].Dot), versions));
     }
+
+    /// <summary>The original write ID would hide the version wherever the record remembers that write as a superseded retry.</summary>
+    private static WriteId WriteIdOf(Dot dot) => new(new Guid((int)dot.Actor.Epoch, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), dot.Counter);
 }

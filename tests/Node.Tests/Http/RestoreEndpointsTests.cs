@@ -134,7 +134,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
 
             Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
             Assert.StartsWith("n3 did not store", ApiJson.Deserialize<ErrorResponse>(body).Message, StringComparison.Ordinal);
-            Assert.Contains("are down: n3.", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("are down or read-only: n3.", refused.Message, StringComparison.Ordinal);
         }
         finally
         {

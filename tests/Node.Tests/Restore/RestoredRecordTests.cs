@@ -21,7 +21,7 @@ public sealed class RestoredRecordTests
         Assert.Equal([new VectorEntry(new VersionActor(VersionActor.Restore, 5), (ulong)values.Length)], restored.Vector.Entries.ToArray());
         Assert.Equal(backup.Versions.Select(Content), restored.Versions.Select(Content));
 
-        static Sibling Content(Sibling version) => version with { Dot = default };
+        static Sibling Content(Sibling version) => version with { Dot = default, WriteId = default };
     }
 
     [Fact]
@@ -42,6 +42,15 @@ public sealed class RestoredRecordTests
         var stored = Record.Write(backup, backup.Vector, RecordOf(10, "new").Siblings[0]);
 
         Assert.Equal(["old"], ValuesOf(Record.Merge(stored, Restore(backup, stored, restoreId: 5)!)));
+    }
+
+    [Fact]
+    public void Sibling_that_was_written_by_a_retry_should_stay_visible_in_the_original_cluster()
+    {
+        var written = RecordOf("retried", "other");
+        var backup = new Record(written.Vector, [written.Siblings[0] with { WriteId = written.Siblings[0].WriteId.AsRetry() }, written.Siblings[1]]);
+
+        Assert.Equal(["retried", "other"], ValuesOf(Record.Merge(backup, Restore(backup, stored: backup, restoreId: 5)!)));
     }
 
     [Fact]

@@ -46,8 +46,8 @@ internal sealed class RestoreCoordinator
         var ring = _node.Ring!;
         if (ring.Members.Where(member => !_peers.IsReachable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
         {
-            throw RestoreException.Refused(
-                $"A restore writes to every replica, but these nodes are down: {string.Join(", ", down)}. Start them or remove them.");
+            throw RestoreException.Unavailable(
+                $"A restore writes to every replica, but these nodes are down or read-only: {string.Join(", ", down)}.");
         }
 
         var latest = await ReadAsync().ConfigureAwait(false);
