@@ -4,7 +4,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key | --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]

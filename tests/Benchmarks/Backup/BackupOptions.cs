@@ -6,10 +6,11 @@ namespace AkkaKv.Benchmarks;
 internal sealed record BackupOptions
 {
     public const string Usage = """
-        backup [--rows N] [--value-bytes N] [--rate N] [--json FILE] [--directory DIR]
+        backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE] [--directory DIR]
           --rows         Number of keys (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
           --rate         Client requests per second during the backups, half of them writes (default 2,000)
+          --unthrottled  Turn off akkakv.transfer.adaptive, so that the backups do not slow down for the clients
           --json         Also write the results to a JSON file
           --directory    Holds the nodes' data and the backups (default: the temporary directory)
         """;
@@ -19,6 +20,8 @@ internal sealed record BackupOptions
     public int ValueBytes { get; init; } = 1_000;
 
     public int RequestsPerSecond { get; init; } = 2_000;
+
+    public bool IsUnthrottled { get; init; }
 
     public string? JsonFile { get; init; }
 
@@ -39,6 +42,7 @@ internal sealed record BackupOptions
                 "--rows" => options with { Rows = Integer(10_000, 1_000_000_000) },
                 "--value-bytes" => options with { ValueBytes = Integer(LargeRows.MinimumValueBytes, 1 << 20) },
                 "--rate" => options with { RequestsPerSecond = Integer(1, 1_000_000) },
+                "--unthrottled" => options with { IsUnthrottled = true },
                 "--json" => options with { JsonFile = Path.GetFullPath(Next()) },
                 "--directory" => options with { Directory = Path.GetFullPath(Next()) },
                 _ => throw new ArgumentException($"Unknown option {option}.\n{Usage}"),

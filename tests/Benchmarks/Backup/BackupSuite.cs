@@ -55,7 +55,13 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
 
     private async Task<Expected> BackUpAsync()
     {
-        var large = new LargeOptions { Rows = options.Rows, ValueBytes = options.ValueBytes, Concurrency = Concurrency };
+        var large = new LargeOptions
+        {
+            Rows = options.Rows,
+            ValueBytes = options.ValueBytes,
+            Concurrency = Concurrency,
+            Settings = options.IsUnthrottled ? ["transfer.adaptive = off"] : [],
+        };
         await using var cluster =
             await LargeCluster.StartAsync(large.Systems[0], Path.Combine(folder, "source"), large, log, options.Rows, stop);
         log.Progress("loading");
