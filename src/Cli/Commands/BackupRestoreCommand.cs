@@ -14,7 +14,7 @@ internal static class BackupRestoreCommand
     {
         var location = BackupCommand.TargetArgument();
         var id = new Option<string?>("--id") { Description = "The backup to restore [default: the latest]", HelpName = "ID" };
-        var prefix = new Option<string?>("--prefix") { Description = "Restore only keys with this prefix, and no users", HelpName = "TEXT" };
+        var prefix = new Option<string?>("--prefix") { Description = "Restore only keys with this prefix", HelpName = "TEXT" };
         var overwrite = new Option<bool>("--overwrite")
         {
             Description = "Restore even if the cluster has keys: replace those that are in the backup, and keep the others",

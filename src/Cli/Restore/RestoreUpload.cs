@@ -71,7 +71,8 @@ internal sealed class RestoreUpload(BackupChain chain, RestoreApi api, long id, 
         finally
         {
             await stop.CancelAsync();
-            foreach (Task stored in _inFlight.Select(sent => sent.Stored)) await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (Task stored in _inFlight.Select(sent => sent.Stored))
+                await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

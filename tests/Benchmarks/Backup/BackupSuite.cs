@@ -28,7 +28,7 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
         {
             options = BackupOptions.Parse(args);
             if (new DriveInfo(options.Directory).AvailableFreeSpace < options.RequiredDiskBytes)
-                throw new ArgumentException($"This run needs {options.RequiredDiskBytes / 1e9:0.0} GB of free space in {options.Directory}.");
+                throw new ArgumentException($"This run needs {options.RequiredDiskBytes / 1e9:0.0} GB free in {options.Directory}.");
         }
         catch (Exception invalid) when (invalid is ArgumentException or IOException)
         {
@@ -130,7 +130,8 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
 
         async ValueTask<string?> CompareRowAsync(int row)
         {
-            var reply = await driver.SendAsync(0, new Get(LargeRows.Key(row)) { R = Consistency.All, IsStrict = true }).ConfigureAwait(false);
+            var get = new Get(LargeRows.Key(row)) { R = Consistency.All, IsStrict = true };
+            var reply = await driver.SendAsync(0, get).ConfigureAwait(false);
             var wrong = reply switch
             {
                 Found { IsAgreed: false } => "different versions on its replicas",

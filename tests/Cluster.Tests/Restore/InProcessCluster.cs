@@ -69,7 +69,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
     public Task UntilUpAsync(int nodes) => Wait.UntilAsync(
         Limit,
         async () => await RunAsync("status", "--json") is { Output.Length: > 0 } status
-            && status.Json.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("state").GetString() == "up") == nodes,
+            && status.Json.GetProperty("members").EnumerateArray()
+                .Count(member => member.GetProperty("state").GetString() == "up") == nodes,
         $"{nodes} nodes are up");
 
     public Task<CliRun> RunAsync(params string[] args) =>

@@ -77,7 +77,8 @@ public sealed class RestoreTests : IDisposable
         await source.SendAsync<Deleted>(new Delete("row/1"));
         await source.SendAsync<Deleted>(new Delete("row/2"));
         await source.PutAsync(("row/3", "second"));
-        var (secondId, second) = ((await source.JsonAsync("backup", "create", Target)).GetProperty("id").GetString()!, await source.RowsAsync());
+        var secondId = (await source.JsonAsync("backup", "create", Target)).GetProperty("id").GetString()!;
+        var second = await source.RowsAsync();
         await source.SendAsync<Deleted>(new Delete("row/3"));
         await source.PutAsync(("row/2", "third"));
         await source.JsonAsync("backup", "create", Target);
@@ -178,6 +179,23 @@ public sealed class RestoreTests : IDisposable
             await cluster.JsonAsync("user", "add", name, "--password-file", _folder.Write("password", password));
             await cluster.JsonAsync(["user", "grant", name, .. grant]);
         }
+    }
+
+    [ProgramFact(SeaweedServer.Program)]
+    public async Task Backup_in_a_bucket_should_restore()
+    {
+        const string Bucket = $"s3://{SeaweedServer.Bucket}/cluster";
+        await using var server = await SeaweedServer.StartAsync();
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        foreach (var (name, value) in server.Environment) cluster.Environment[name] = value;
+        await FillAsync(cluster, first: 0, hasRules: false);
+        var rows = await cluster.RowsAsync();
+        await cluster.JsonAsync("backup", "create", Bucket);
+        await cluster.JsonAsync("delete", "--all", "--yes");
+
+        await cluster.JsonAsync("backup", "restore", Bucket);
+
+        Assert.Equal(rows, await cluster.RowsAsync());
     }
 
     [Fact]

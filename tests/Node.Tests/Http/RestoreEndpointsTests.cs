@@ -110,7 +110,8 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=20", "");
         await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=10", "");
 
-        var resumed = ApiJson.Deserialize<RestoreResponse>((await _cluster[2].Http.PostAsync("/cluster/restore:begin", BodyOf(request))).Body);
+        var resumed = ApiJson.Deserialize<RestoreResponse>(
+            (await _cluster[2].Http.PostAsync("/cluster/restore:begin", BodyOf(request))).Body);
         var other = await Http.PostAsync("/cluster/restore:begin", BodyOf(request with { BackupId = "000002-20260102T000000Z" }));
         await BeginAsync(request with { Overwrite = true });
 
@@ -157,7 +158,8 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     {
         (HttpStatusCode Status, byte[] Body) response = default;
         await Eventually.HoldsAsync(
-            async () => (response = await PostChunkAsync(id, entries, node)).Status != HttpStatusCode.ServiceUnavailable, "a chunk is stored");
+            async () => (response = await PostChunkAsync(id, entries, node)).Status != HttpStatusCode.ServiceUnavailable,
+            "a chunk is stored");
         Assert.Equal(HttpStatusCode.OK, response.Status);
         return ApiJson.Deserialize<RestoreChunkResponse>(response.Body);
     }

@@ -30,7 +30,8 @@ public sealed class RestoredRecordTests
         var backup = RecordOf("backup");
         Record?[] before = [RecordOf(10, "a"), RecordOf(20, "b", "c"), null];
 
-        var merged = before.Select(stored => Restore(backup, stored, restoreId: 5)!).Concat(before.OfType<Record>()).Aggregate(Record.Merge);
+        var merged = before.Select(stored => Restore(backup, stored, restoreId: 5)!).Concat(before.OfType<Record>())
+            .Aggregate(Record.Merge);
 
         Assert.Equal(["backup"], ValuesOf(merged));
     }
@@ -48,7 +49,8 @@ public sealed class RestoredRecordTests
     public void Sibling_that_was_written_by_a_retry_should_stay_visible_in_the_original_cluster()
     {
         var written = RecordOf("retried", "other");
-        var backup = new Record(written.Vector, [written.Siblings[0] with { WriteId = written.Siblings[0].WriteId.AsRetry() }, written.Siblings[1]]);
+        var retried = written.Siblings[0] with { WriteId = written.Siblings[0].WriteId.AsRetry() };
+        var backup = new Record(written.Vector, [retried, written.Siblings[1]]);
 
         Assert.Equal(["retried", "other"], ValuesOf(Record.Merge(backup, Restore(backup, stored: backup, restoreId: 5)!)));
     }

@@ -40,7 +40,7 @@ internal static class RestoreEndpoints
         return Describe(node, await restores.BeginAsync(request, http.RequestAborted).ConfigureAwait(false));
     }
 
-    /// <summary>Does not use <see cref="RequestBody"/>: slow chunks would make admission control reject the clients' large values.</summary>
+    /// <summary>Bypasses <see cref="RequestBody"/>: slow chunks would make admission control reject clients' large values.</summary>
     private static async Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var id = IdOf(http);
