@@ -19,7 +19,7 @@ internal static class BackupRestoreCommand
         {
             Description = "Restore even if the cluster has keys: replace those that are in the backup, and keep the others",
         };
-        var command = new Command("restore", "Verify a backup and load it into a cluster, or resume an interrupted restore.")
+        var command = new Command("restore", "Restore a backup into a cluster. Verifies it first, and resumes an interrupted restore.")
         {
             location, id, prefix, overwrite,
         };
