@@ -265,6 +265,8 @@ internal static class RegisterCodec
             }
         }
 
+        // Dots count from 1, so such a register could not be encoded again.
+        if (accepted != default && CounterOf(accepted) == 0) throw new InvalidDataException("A strong key's accepted ballot is invalid.");
         var version = plainVersion.GetValueOrDefault();
         return new RegisterRecord(promised, accepted, new Register
         {

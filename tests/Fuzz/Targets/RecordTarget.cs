@@ -23,13 +23,10 @@ internal sealed class RecordTarget : FuzzTarget
     public override bool Run(byte[] input)
     {
         // These two never throw, but only their results for the writer's own encoding are specified.
-        var shape = RecordOutline.Of(input);
+        RecordOutline.Of(input);
         RecordExpiry.EarliestOf(input);
 
-        _ = TryParse(() => RecordCodec.Decode(input), out var record);
-        // The generated parser has no limit on pasts. It also validates a strong key's state, which RecordCodec leaves to RegisterCodec.
-        if ((long)shape.Siblings * shape.VectorEntries <= RecordCodec.MaximumPastEntries && !RegisterCodec.IsRegister(input))
-            MessageTarget.AssertAgrees(record, () => GeneratedRecords.Decode(input), RecordCodec.Encode);
+        var record = DecodeAndCompare(input);
         AssertPlainAgrees(input, record);
         var hasHash = TryParse(() => RecordHashReader.Hash(input, Key), out var hash);
         if (record is null) return false;
@@ -43,6 +40,25 @@ internal sealed class RecordTarget : FuzzTarget
         var outline = RecordOutline.Of(encoded);
         Assert.Equal((record.Vector.Entries.Length, record.Siblings.Length), (outline.VectorEntries, outline.Siblings));
         return true;
+    }
+
+    private static Record? DecodeAndCompare(byte[] input)
+    {
+        Record? record = null;
+        try
+        {
+            record = RecordCodec.Decode(input);
+        }
+        catch (InvalidDataException e)
+        {
+            // The generated parser has no limit on pasts, and reads a packed list with a negative length as empty.
+            if (e.Message.Contains("siblings are too many", StringComparison.Ordinal)) return null;
+            if (e.Message.Contains("a length is negative", StringComparison.Ordinal)) return null;
+        }
+
+        // It also validates a strong key's state, which RecordCodec leaves to RegisterCodec.
+        if (!RegisterCodec.IsRegister(input)) MessageTarget.AssertAgrees(record, () => GeneratedRecords.Decode(input), RecordCodec.Encode);
+        return record;
     }
 
     private static void AssertPlainAgrees(byte[] input, Record? record)

@@ -45,6 +45,16 @@ public sealed class RegisterCodecTests
         Assert.Equal(Count, record.Register.Remembered.Count);
     }
 
+    [Fact]
+    public void Accepted_ballot_without_a_round_should_be_rejected()
+    {
+        var valid = new RegisterRecord(new Ballot(5, 0x1122), new Ballot(4, 0x1122), Written);
+        var wire = Protocol.Wire.Record.Parser.ParseFrom(RegisterCodec.Encode(valid));
+        wire.Register.Accepted.Round = 0;
+
+        Assert.Throws<InvalidDataException>(() => RegisterCodec.Decode(Google.Protobuf.MessageExtensions.ToByteArray(wire)));
+    }
+
     private static void Check(string name, RegisterRecord record, [CallerFilePath] string here = "")
     {
         var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "testdata", name + ".hex");
