@@ -17,7 +17,7 @@ public sealed class ClientCredentialsTests
     public void Password_should_go_only_to_nodes_of_the_configured_cluster(string contact)
     {
         var nodes = new FakeNodes(Ann, contact);
-        var ring = FakeNodes.RingOf(1, A, B, C);
+        var ring = FakeNodes.RingOf(1, A, B, C, "10.0.0.4:4063");
         if (contact == A)
         {
             nodes.Welcome(A);

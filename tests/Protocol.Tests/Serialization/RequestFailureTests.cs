@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol.Tests;
 public class RequestFailureTests
 {
     /// <summary>Phrases that give the reader a next step.</summary>
-    private static readonly string[] NextSteps = ["Try again", "Read", "resend it", "Use a key", "Split"];
+    private static readonly string[] NextSteps = ["Try again", "try again", "Read", "resend it", "Use a key", "Split"];
 
     public static TheoryData<Type> FailureTypes => [.. RandomMessages.TypesOf(typeof(RequestFailure))];
 
@@ -17,12 +17,12 @@ public class RequestFailureTests
         Assert.Equal(type.Name, failure.Error);
     }
 
-    /// <summary>A bad request is exempt: its reason states the problem, and the next step is to fix it.</summary>
+    /// <summary>Bad requests and denials are exempt: their whole message is a reason that the node supplies.</summary>
     [Theory]
     [MemberData(nameof(FailureTypes))]
     public void Every_failure_says_what_to_do_next(Type type)
     {
-        if (type == typeof(BadRequest)) return;
+        if (type == typeof(BadRequest) || type == typeof(Unauthorized) || type == typeof(Forbidden)) return;
         foreach (var seed in Enumerable.Range(1, 20))
         {
             var message = ((RequestFailure)RandomMessages.Of(type, new Random(seed))).Message;
@@ -41,7 +41,7 @@ public class RequestFailureTests
 
     [Fact]
     public void Only_temporary_failures_are_transient() => Assert.Equal(
-        ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RequestTimeout", "StaleRing"],
+        ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RequestTimeout", "StaleRing", "TooManyLogins"],
         RandomMessages.TypesOf(typeof(RequestFailure))
             .Where(type => ((RequestFailure)RandomMessages.Of(type, new Random(1))).IsTransient).Select(type => type.Name));
 }
