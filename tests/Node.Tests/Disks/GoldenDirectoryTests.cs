@@ -23,6 +23,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("3e6d0d7")]
     [InlineData("4834dae")]
     [InlineData("a532346")]
+    [InlineData("a0ebcf6")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -30,8 +31,7 @@ public sealed class GoldenDirectoryTests
         var port = LoopbackPorts.Reserve();
         await using var node = new TestNode("n1", directory.Path, port, [port], SingleNode);
         await node.StartAndServeAsync();
-        await using var kv = AkkaKvCluster.Connect(
-            new AkkaKvOptions { Endpoints = [node.Http.Address.ToString()], Timeout = Eventually.Limit });
+        await using var kv = Connect(node, commit == "a0ebcf6" ? "root" : null);
 
         await CheckOrdinaryKeysAsync(kv);
         switch (commit)
@@ -47,9 +47,37 @@ public sealed class GoldenDirectoryTests
             case "a532346":
                 Assert.Equal(43, await kv.AddAsync("strong/counter"));
                 break;
+            case "a0ebcf6":
+                await CheckUsersAsync(node);
+                await CheckRestoredKeysAsync(kv);
+                break;
         }
 
         await CheckKeyIndexAsync(kv, node);
+    }
+
+    private static IAkkaKvClient Connect(TestNode node, string? user) => AkkaKvCluster.Connect(new AkkaKvOptions
+    {
+        Endpoints = [node.Http.Address.ToString()],
+        Timeout = Eventually.Limit,
+        User = user,
+        Password = user is null ? null : $"golden-{user}",
+    });
+
+    private static async Task CheckUsersAsync(TestNode node)
+    {
+        Assert.Equal(HttpStatusCode.Unauthorized, (await node.Http.GetAsync("/kv/user/1")).Status);
+        await using var reader = Connect(node, "reader");
+        Assert.Equal("name-1", await reader.GetAsync<string>("user/1"));
+        await Assert.ThrowsAsync<AkkaKvAccessException>(() => reader.PutAsync("user/1", "changed"));
+    }
+
+    /// <summary>The counter and the first 50 users were restored from a backup.</summary>
+    private static async Task CheckRestoredKeysAsync(IAkkaKvClient kv)
+    {
+        Assert.Equal(43, await kv.AddAsync("strong/counter"));
+        await kv.PutAsync("user/0", "renamed");
+        Assert.Equal("renamed", await kv.GetAsync<string>("user/0"));
     }
 
     private static async Task CheckKeyIndexAsync(IAkkaKvClient kv, TestNode node)
