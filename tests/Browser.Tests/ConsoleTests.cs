@@ -290,7 +290,8 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await using var cluster = new TestCluster(
             1, $"{OneNode.Hocon}akkakv.http {{ admin-token = a-token-of-a-test, viewer-token = a-token-to-look-with }}");
         await cluster[0].StartAndServeAsync();
-        await cluster.Http.PutAsync("/kv/seen", "by all");
+        var put = await cluster.Http.PutAsync("/kv/seen", "by all");
+        Assert.True(put.Status == HttpStatusCode.NoContent, put.Text);
         await using var page = await browser.OpenAsync(cluster[0], "changes?node=n1");
         await page.Tab.GetByLabel("Token").FillAsync("a-token-to-look-with");
         await page.Button("Sign in").ClickAsync();

@@ -212,6 +212,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         }
 
         foreach (var sender in _path.Senders) sender.Tell(changed);
+        _parts.Life.EndRingDelivery();
         foreach (var subscriber in _ringSubscribers) subscriber.Tell(changed);
         StartRepairJobs();
     }

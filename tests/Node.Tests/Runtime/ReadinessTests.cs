@@ -32,6 +32,19 @@ public sealed class ReadinessTests : IDisposable
     }
 
     [Fact]
+    public void Node_should_not_serve_until_its_actors_have_the_first_ring()
+    {
+        using var node = new LoneNode(hasRing: false);
+        var life = node.Parts.Life;
+        life.BeginRingDelivery();
+        life.Use(node.Ring);
+        life.CheckIdentity();
+        Assert.Equal((NodePhase.Forming, false), (life.Phase, life.WhenServing.IsCompleted));
+        life.EndRingDelivery();
+        Assert.Equal((NodePhase.Serving, true), (life.Phase, life.WhenServing.IsCompleted));
+    }
+
+    [Fact]
     public void Node_should_wait_for_peers_that_still_suspect_it()
     {
         Lane(LoneNode.Second, isOpenFromThere: true);

@@ -300,6 +300,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void Publish(Ring ring)
     {
+        if (_node.Ring is null) _life.BeginRingDelivery();
         _life.Use(ring);
         Context.Parent.Tell(new RingChanged(ring));
     }

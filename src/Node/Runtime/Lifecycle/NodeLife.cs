@@ -33,6 +33,7 @@ internal sealed class NodeLife
     private volatile string _waitingFor = "its actor system to start";
     private volatile bool _isStopping;
     private volatile bool _isDraining;
+    private volatile bool _isDeliveringFirstRing;
     private volatile TaskCompletionSource<NodeDowned> _downed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public NodeLife(NodeContext context, NodeDisk disk, PeerTable peers)
@@ -46,9 +47,12 @@ internal sealed class NodeLife
     public NodePhase Phase =>
         _isStopping ? NodePhase.Stopping
         : PublicPort == 0 ? NodePhase.Starting
-        : _context.Ring is null ? NodePhase.Forming
+        : !CanRoute ? NodePhase.Forming
         : !_disk.Identity.IsConfirmed ? NodePhase.Confirming
         : NodePhase.Serving;
+
+    /// <summary>True if a request that is sent now reaches a router and a coordinator that have a ring.</summary>
+    private bool CanRoute => _context.Ring is not null && !_isDeliveringFirstRing;
 
     /// <summary>Describes what a node without a ring is waiting for.</summary>
     public string WaitingFor
@@ -108,6 +112,19 @@ internal sealed class NodeLife
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
         _disk.Identity.Use(others);
+        ServeIfConfirmed();
+    }
+
+    /// <summary>
+    /// Call before <see cref="Use"/> if the actors have started without a ring. They reject requests until they receive it, so the node
+    /// does not report that it serves until <see cref="EndRingDelivery"/>.
+    /// </summary>
+    public void BeginRingDelivery() => _isDeliveringFirstRing = true;
+
+    /// <summary>Call once the ring is in the mailboxes of the actors that handle requests.</summary>
+    public void EndRingDelivery()
+    {
+        _isDeliveringFirstRing = false;
         ServeIfConfirmed();
     }
 
@@ -181,6 +198,6 @@ internal sealed class NodeLife
 
     private void ServeIfConfirmed()
     {
-        if (_disk.Identity.IsConfirmed && _context.Ring is not null) _serving.TrySetResult();
+        if (_disk.Identity.IsConfirmed && CanRoute) _serving.TrySetResult();
     }
 }
