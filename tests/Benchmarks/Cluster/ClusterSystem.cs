@@ -20,6 +20,7 @@ internal sealed record ClusterSystem(
         Variant("AkkaKv TLS", ServerKind.AkkaKvWithTls, ConnectAkkaKvAsync, "AkkaKvClient; mutual TLS between nodes and with the client"),
         Variant("AkkaKv users", ServerKind.AkkaKvWithUsers, ConnectAkkaKvAsync,
             "AkkaKvClient; access control is enforced, and the client logs in as a user with ten grants"),
+        Variant("AkkaKv users HTTP", ServerKind.AkkaKvWithUsers, ConnectHttpAsync, $"{HttpDescription}, with Basic authentication"),
         Variant("AkkaKv no repair", ServerKind.AkkaKvWithoutRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.enabled = off"),
         Variant("AkkaKv fast repair", ServerKind.AkkaKvWithFastRepair, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.repair.interval = 5s"),
         Variant("AkkaKv two loops", ServerKind.AkkaKvWithTwoLoops, ConnectAkkaKvAsync, "AkkaKvClient; akkakv.loops = 2"),

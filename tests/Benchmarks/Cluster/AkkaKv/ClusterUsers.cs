@@ -15,7 +15,9 @@ internal sealed class ClusterUsers
 
     public string Password { get; } = RandomNumberGenerator.GetHexString(32);
 
-    public AuthenticationHeaderValue AdminLogin => new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Admin}:{Password}")));
+    public AuthenticationHeaderValue AdminLogin => LoginOf(Admin);
+
+    public AuthenticationHeaderValue ClientLogin => LoginOf(Client);
 
     /// <summary>Creates the users and enforces access control.</summary>
     public async Task EnforceAsync(NodeSlot node, CancellationToken stop)
@@ -36,4 +38,7 @@ internal sealed class ClusterUsers
                 throw new HttpRequestException($"{route} returned {(int)response.StatusCode}: {text}");
         }
     }
+
+    private AuthenticationHeaderValue LoginOf(string user) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
 }

@@ -9,7 +9,9 @@ namespace AkkaKv.Benchmarks;
 /// The HTTP API through a minimal HTTP/1.1 client, with persistent connections spread across the nodes and no pipelining. The client shares
 /// its cores with the nodes, so the CPU time of <see cref="HttpClient"/> would hide differences between the servers.
 /// </summary>
-internal sealed class HttpDriver(ConnectionPool pool) : IClusterDriver
+/// <param name="pool">The connections.</param>
+/// <param name="loginHeader">The Authorization header with its line ending; empty if access control is off.</param>
+internal sealed class HttpDriver(ConnectionPool pool, byte[] loginHeader) : IClusterDriver
 {
     private const int ConnectionsLimit = 512;
 
@@ -20,7 +22,8 @@ internal sealed class HttpDriver(ConnectionPool pool) : IClusterDriver
     {
         var connections = concurrencies.Where(many => many <= ConnectionsLimit).Append(ClusterWorkloads.PlainConnections).Max();
         var addresses = servers.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.HttpPort)).ToList();
-        return new HttpDriver(await ConnectionPool.ConnectAsync(addresses, connections));
+        var login = servers.Users is { } users ? $"Authorization: {users.ClientLogin}\r\n" : "";
+        return new HttpDriver(await ConnectionPool.ConnectAsync(addresses, connections), Encoding.ASCII.GetBytes(login));
     }
 
     public async ValueTask<Answer> PutAsync(int lane, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, int w)
@@ -74,7 +77,7 @@ internal sealed class HttpDriver(ConnectionPool pool) : IClusterDriver
     }
 
     /// <summary>Writes the request line and the common headers. The benchmark's keys are digits, so they need no escaping.</summary>
-    private static void WriteStart(
+    private void WriteStart(
         IBufferWriter<byte> request, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key, ReadOnlySpan<byte> parameter, int quorum)
     {
         request.Write(prefix);
@@ -82,5 +85,6 @@ internal sealed class HttpDriver(ConnectionPool pool) : IClusterDriver
         request.Write(parameter);
         request.WriteNumber(quorum);
         request.Write(" HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: application/octet-stream\r\n"u8);
+        request.Write(loginHeader);
     }
 }
