@@ -119,8 +119,7 @@ internal static class BackupEndpoints
         try
         {
             var backup = ApiJson.Deserialize<LastBackupInfo>(body);
-            if (backup is not { Id.Length: > 0 and <= 64, Keys: >= 0, Bytes: >= 0 }
-                || !backup.Id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+            if (backup is not { Keys: >= 0, Bytes: >= 0 } || !BackupIdText.IsValid(backup.Id))
                 throw new BadHttpInput("'id' must be 1 to 64 letters, digits and hyphens, and 'keys' and 'bytes' must not be negative.");
             // A time in the future would silence the alert.
             return backup.StartedAt > DateTimeOffset.UnixEpoch && backup.StartedAt <= now.AddMinutes(1)

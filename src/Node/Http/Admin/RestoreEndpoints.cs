@@ -13,8 +13,6 @@ internal static class RestoreEndpoints
     /// <summary>Holds the largest ring in base64.</summary>
     private const int BodyLimitBytes = 16 << 20;
 
-    private const int BackupIdLimit = 64;
-
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/cluster/restore", http => HandleAsync(http, GetAsync));
@@ -133,13 +131,13 @@ internal static class RestoreEndpoints
         try
         {
             var body = ApiJson.Deserialize<RestoreBody>(json);
-            if (body.BackupId is not { Length: > 0 and <= BackupIdLimit } id || !id.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
-                throw new FormatException($"'backupId' must have 1 to {BackupIdLimit} letters, digits and hyphens");
+            if (!BackupIdText.IsValid(body.BackupId))
+                throw new FormatException($"'backupId' must have 1 to {BackupIdText.MaximumLength} letters, digits and hyphens");
             var prefix = Convert.FromBase64String(body.Prefix64 ?? "");
             if (prefix.Length > KeyLimits.MaximumBytes) throw new FormatException($"the prefix exceeds {KeyLimits.MaximumBytes} bytes");
             // This also rejects a ring that needs features of a later release, whose records this one might misread.
             var source = new Ring(RingCodec.Decode(Convert.FromBase64String(body.Ring64 ?? ""))).Document;
-            return new RestoreRequest(id, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite);
+            return new RestoreRequest(body.BackupId, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite);
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException)
         {
