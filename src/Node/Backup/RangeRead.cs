@@ -39,7 +39,7 @@ internal sealed class RangeRead
         Partition = Ring.PartitionOf(requested.First);
         Range = requested with { Last = new Token(Math.Min(requested.Last.Value, Ring.RangeOf(Partition).Last.Value)) };
         var leaves = source.Shape.RangeOf(Partition, Ring.Document.Partitions.Length);
-        _leaves = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)source.Shape.LeafBits);
+        _leaves = source.Shape.RepairRangeOf(leaves);
     }
 
     public Ring Ring { get; }

@@ -91,7 +91,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
         foreach (var partition in index.PartitionsOf(target, partitions))
         {
             var leaves = shape.RangeOf(partition, partitions);
-            var range = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits);
+            var range = shape.RepairRangeOf(leaves);
             var recipients = HintRecipients.Of(ring, partition, target, self);
             ReadOnlyMemory<byte> from = HintRow.First(target, ring.StartOf(partition));
             var last = partition == partitions - 1 ? new Token(ulong.MaxValue) : new Token(ring.StartOf(partition + 1).Value - 1);

@@ -54,6 +54,9 @@ internal readonly record struct LeafShape(int LeafBits)
         return new LeafRange(partition * each, (partition + 1) * each);
     }
 
+    /// <summary>A range of leaves in the form that messages between nodes use.</summary>
+    public RepairRange RepairRangeOf(LeafRange leaves) => new((uint)leaves.From, (uint)leaves.Until, (uint)LeafBits);
+
     /// <summary>The highest nodes that cover exactly a range: one node, or two if the range's size is not a power of four.</summary>
     public static (int Level, uint[] Nodes) TopOf(LeafRange range)
     {

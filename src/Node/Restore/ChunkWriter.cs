@@ -46,7 +46,7 @@ internal sealed class ChunkWriter(
     private Task LoadAsync(int partition, List<ReplicaRow> rows, uint restoreId, Ring ring, CancellationToken cancellation)
     {
         var (tokens, leaves) = (ring.RangeOf(partition), shape.RangeOf(partition, ring.Document.Partitions.Length));
-        var load = new RestoreLoad(restoreId, new(new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits))
+        var load = new RestoreLoad(restoreId, new(shape.RepairRangeOf(leaves))
         {
             From = RowKey.First(RowKey.TokenOf(rows[0].RowKey.Span)),
             Until = RowKey.EndOf(RowKey.TokenOf(rows[^1].RowKey.Span)),

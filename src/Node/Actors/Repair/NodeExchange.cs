@@ -71,7 +71,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     {
         var shape = new LeafShape(node.Settings.Repair.LeafBits);
         var leaves = shape.RangeOf(partition, ring.Document.Partitions.Length);
-        return new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits);
+        return shape.RepairRangeOf(leaves);
     }
 
     private static ExchangeReport Failed(RefusalReason reason, string detail) =>
