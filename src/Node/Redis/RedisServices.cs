@@ -1,0 +1,38 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The cluster as Redis commands see it.</summary>
+internal interface IRedisCluster
+{
+    /// <summary>The current ring; null until the node has one.</summary>
+    Ring? Ring { get; }
+
+    /// <summary>The maximum size of a value.</summary>
+    int ValueBytesLimit { get; }
+
+    /// <summary>The default request timeout.</summary>
+    TimeSpan RequestTimeout { get; }
+
+    TimeProvider Time { get; }
+
+    /// <summary>Whether every member supports a feature.</summary>
+    bool AllNodesSupport(NodeFeature feature);
+
+    /// <summary>
+    /// Sends a request to this node's router, and completes on the calling event loop. It never throws, and it does not check access
+    /// rights.
+    /// </summary>
+    ValueTask<ClientReply> SendAsync(IProtocolMessage request);
+}
+
+/// <summary>The state that the connections of one event loop share. Used only on that loop.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="prefixes">The key prefix of each database.</param>
+internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
+{
+    public IRedisCluster Cluster => cluster;
+
+    /// <summary>The key prefix of each database.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
+}
