@@ -52,6 +52,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>The recent CPU use of the process.</summary>
     public CpuMeter Cpu { get; }
 
+    /// <summary>Opens watches for clients.</summary>
+    public WatchHandle Watches { get; } = new();
+
     /// <summary>Opens the data directory and its stores.</summary>
     /// <exception cref="NodeStartException">The directory cannot be used.</exception>
     public static NodeParts Open(NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null)
