@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>A key as a command sees it. Commands change this copy, and the caller then commits it. Not thread-safe.</summary>
@@ -20,6 +22,9 @@ internal sealed class KeyState(long now, int valueBytesLimit)
     public ReadOnlyMemory<byte> Value { get; private set; }
 
     public string ContentType { get; private set; } = "";
+
+    /// <summary>True if the key holds a hash. Any other value is a string.</summary>
+    public bool IsHash => HashValue.IsHash(ContentType);
 
     /// <summary>Unix time in milliseconds; null if the value does not expire.</summary>
     public long? ExpiresAt { get; private set; }
