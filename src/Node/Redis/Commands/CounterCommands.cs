@@ -13,6 +13,7 @@ internal static class CounterCommands
         new("decr", 2, CommandTraits.Write, (key, _) => Add(key, -1)),
         new("incrby", 3, CommandTraits.Write, IncrementBy),
         new("decrby", 3, CommandTraits.Write, DecrementBy),
+        new("incrbyfloat", 3, CommandTraits.Write, IncrementByFloat),
     ];
 
     /// <summary>Returns false if the sum overflows.</summary>
@@ -43,6 +44,17 @@ internal static class CounterCommands
         var current = 0L;
         if (key.Exists && !CommandArguments.TryParseInteger(key.Value.Span, out current)) return RedisErrors.NotAnInteger;
         return TryAdd(current, amount, out var sum) ? Store(key, Format(sum), RespValue.Integer(sum)) : ValueErrors.Overflow;
+    }
+
+    private static RespValue IncrementByFloat(KeyState key, CommandArguments arguments)
+    {
+        if (key.IsHash) return RedisErrors.WrongType;
+        var current = default(LongDouble);
+        if ((key.Exists && !LongDouble.TryParse(key.Value.Span, out current)) || !LongDouble.TryParse(arguments[2].Span, out var amount))
+            return ValueErrors.NotAFloat;
+        if (current + amount is not { IsFinite: true } sum) return ValueErrors.NotFinite;
+        var text = sum.Format();
+        return Store(key, text, RespValue.Bulk(text));
     }
 
     private static RespValue Store(KeyState key, byte[] value, RespValue reply)

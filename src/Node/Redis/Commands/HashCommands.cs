@@ -8,7 +8,7 @@ internal static class HashCommands
     public static IReadOnlyList<KeyCommand> All { get; } =
     [
         Reader("hget", 3, (hash, arguments) => ValueOf(hash, arguments[2])),
-        Reader("hmget", -3, (hash, arguments) => ValuesOf(hash, arguments, 2)),
+        Reader("hmget", -3, (hash, arguments) => ValuesOf(hash, arguments, 2, arguments.Count)),
         Reader("hgetall", 2, (hash, _) => RespValue.Map(NamesAndValues(hash.Fields))),
         Reader("hkeys", 2, (hash, _) => RespValue.Array(Names(hash.Fields))),
         Reader("hvals", 2, (hash, _) => RespValue.Array([.. hash.Fields.Select(entry => RespValue.Bulk(entry.Value))])),
@@ -20,15 +20,16 @@ internal static class HashCommands
         new("hsetnx", 4, CommandTraits.Write, SetIfMissing),
         new("hdel", -3, CommandTraits.Write, Delete),
         new("hincrby", 4, CommandTraits.Write, IncrementBy),
+        new("hincrbyfloat", 4, CommandTraits.Write, IncrementByFloat),
     ];
 
     public static RespValue ValueOf(HashValue hash, ReadOnlyMemory<byte> name) =>
         hash.TryGet(name, out var value) ? RespValue.Bulk(value) : RespValue.Null;
 
-    /// <summary>The values of the fields that are named from an index on. They are not copied, however often a name is repeated.</summary>
-    public static RespValue ValuesOf(HashValue hash, CommandArguments arguments, int first)
+    /// <summary>The values of the fields that a range of arguments names. They are not copied, so a repeated name is cheap.</summary>
+    public static RespValue ValuesOf(HashValue hash, CommandArguments arguments, int first, int end)
     {
-        var values = new RespValue[arguments.Count - first];
+        var values = new RespValue[end - first];
         for (var index = 0; index < values.Length; index++) values[index] = ValueOf(hash, arguments[first + index]);
         return RespValue.Array(values);
     }
@@ -83,5 +84,19 @@ internal static class HashCommands
         if (!CounterCommands.TryAdd(current, amount, out var sum)) return ValueErrors.Overflow;
         hash.Set(arguments[2], CounterCommands.Format(sum));
         return StoredHash.Store(key, hash) ?? RespValue.Integer(sum);
+    }
+
+    private static RespValue IncrementByFloat(KeyState key, CommandArguments arguments)
+    {
+        if (!LongDouble.TryParse(arguments[3].Span, out var amount)) return ValueErrors.NotAFloat;
+        if (!amount.IsFinite) return RespValue.Error("ERR value is NaN or Infinity");
+        if (StoredHash.Load(key, out var hash) is { } error) return error;
+        var current = default(LongDouble);
+        if (hash.TryGet(arguments[2], out var text) && !LongDouble.TryParse(text.Span, out current))
+            return RespValue.Error("ERR hash value is not a float");
+        if (current + amount is not { IsFinite: true } sum) return ValueErrors.NotFinite;
+        text = sum.Format();
+        hash.Set(arguments[2], text);
+        return StoredHash.Store(key, hash) ?? RespValue.Bulk(text);
     }
 }

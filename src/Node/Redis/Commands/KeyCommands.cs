@@ -10,7 +10,11 @@ internal static class KeyCommands
     [
         .. StringCommands.All,
         .. CounterCommands.All,
+        .. BitCommands.All,
         .. ExpiryCommands.All,
+        .. InspectionCommands.All,
         .. HashCommands.All,
+        .. HashFieldListCommands.All,
+        .. HashSelectionCommands.All,
     ];
 }
