@@ -63,4 +63,7 @@ public enum NodeFeature
     /// control is enforced.
     /// </summary>
     ProtectedAkkaPort = 16,
+
+    /// <summary>A node reserves strong keys for a writer (<see cref="MessageKind.Reserve"/>). No ring requires this feature.</summary>
+    Reservations = 18,
 }

@@ -61,6 +61,12 @@ internal static class ClientCodec
     public static Release FromWire(Wire.Release wire) =>
         WithHeads(wire.Head, wire.Write, key => new Release(key, new Guid(wire.Holder.Span)));
 
+    public static Wire.Reserve ToWire(Reserve reserve) =>
+        new() { Head = Head(reserve), Write = WriteHead(reserve), DurationMilliseconds = Milliseconds(reserve.Duration) };
+
+    public static Reserve FromWire(Wire.Reserve wire) =>
+        WithHeads(wire.Head, wire.Write, key => new Reserve(key, Time(wire.DurationMilliseconds)));
+
     public static Wire.Get ToWire(Get get) => new() { Head = Head(get), R = get.R.Code, IsStrict = get.IsStrict };
 
     public static Get FromWire(Wire.Get wire)

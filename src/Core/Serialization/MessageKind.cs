@@ -196,4 +196,10 @@ public enum MessageKind
 
     /// <summary><see cref="Protocol.KeyPage"/>.</summary>
     KeyPage = 111,
+
+    /// <summary>A node's read of a strong key that delays other writers.</summary>
+    Reserve = 170,
+
+    /// <summary>The response to <see cref="Reserve"/> for a key without a value.</summary>
+    NoValue = 171,
 }

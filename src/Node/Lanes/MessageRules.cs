@@ -32,6 +32,9 @@ internal static class MessageRules
             or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
             or MessageKind.Acquired or MessageKind.LaneWelcome or MessageKind.LaneRefused => MessageRule.NodesOnly,
 
+        // Reservations of strong keys
+        MessageKind.Reserve or MessageKind.NoValue => MessageRule.NodesOnly,
+
         // Replication and heartbeats
         MessageKind.ReplicaRead or MessageKind.ReplicaStore or MessageKind.ReplicaScan or MessageKind.ReplicaKeyScan
             or MessageKind.ReplicaRecord or MessageKind.ReplicaStored or MessageKind.ReplicaRows or MessageKind.ReplicaKeys

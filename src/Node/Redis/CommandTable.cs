@@ -12,6 +12,8 @@ internal static class CommandTable
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
         .. KeyCommands.All,
+        .. MultiKeyCommands.All,
+        .. TransactionCommands.All,
     ];
 
     private static readonly FrozenDictionary<string, RedisCommand>.AlternateLookup<ReadOnlySpan<char>> _byName =

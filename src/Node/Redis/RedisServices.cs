@@ -16,6 +16,12 @@ internal interface IRedisCluster
 
     TimeProvider Time { get; }
 
+    /// <summary>The error to return while this node's clock is too inaccurate to set expiry times; otherwise null.</summary>
+    ClockOff? ClockFault { get; }
+
+    /// <summary>Completes on the calling event loop after a delay.</summary>
+    ValueTask DelayAsync(int milliseconds);
+
     /// <summary>Whether every member supports a feature.</summary>
     bool AllNodesSupport(NodeFeature feature);
 
@@ -32,6 +38,8 @@ internal interface IRedisCluster
 internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
 {
     public IRedisCluster Cluster => cluster;
+
+    public KeyQueues Keys { get; } = new(cluster);
 
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;

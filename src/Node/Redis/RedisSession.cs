@@ -24,6 +24,8 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public int Database { get; set; }
 
+    public PendingTransaction Transaction { get; } = new();
+
     /// <summary>The prefix of the selected database's stored keys.</summary>
     public ReadOnlyMemory<byte> Prefix => services.Prefixes[Database];
 

@@ -30,6 +30,9 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>True once a write may have taken effect: it is a client retry, or replicas were asked to accept it.</summary>
     public bool IsRepeated { get; private set; } = request is WriteRequest { WriteId.IsRetry: true };
 
+    /// <summary>The writer of a write or a reservation; null for a read.</summary>
+    public Guid? Writer => (Request as WriteRequest)?.WriteId?.Source;
+
     /// <summary>Records that replicas are being asked to accept this request's result.</summary>
     public void MayTakeEffect() => IsRepeated = Request is WriteRequest;
 
@@ -47,7 +50,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <param name="terms">What the coordinator knows about the lease, for an <see cref="Acquire"/>.</param>
     public (Register Next, ClientReply Answer) Apply(Register held, long now, LeaseTerms terms = default)
     {
-        if (Request is not WriteRequest write)
+        if (Request is Reserve || Request is not WriteRequest write)
         {
             var read = held.At(now);
             return (read, Shown(read, now));
@@ -77,7 +80,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>Builds the response to a read.</summary>
     public ClientReply Shown(Register register, long now)
     {
-        if (register.IsDeleted) return new NotFound(ContextOf(register));
+        if (register.IsDeleted) return Request is Reserve ? new NoValue(register.Revision) : new NotFound(ContextOf(register));
         var omitsMetadata = Request.OmitsMetadata && register.Before is null;
         var version = omitsMetadata ? "" : register.Version;
         ImmutableArray<VersionedValue> versions = register.Before is { } before

@@ -17,6 +17,8 @@ namespace AkkaKv.Node;
 /// </code>
 /// <para>If a round fails, the requests that may have taken effect join the next round after a randomized backoff. That round discovers
 /// their outcome, because the register remembers recent writes.</para>
+/// <para>A <see cref="Reserve"/> ends its batch. The proposer then pauses until that writer's next request arrives or the reservation
+/// expires. This only changes the order of requests, so safety does not depend on it.</para>
 /// </remarks>
 /// <param name="coordinator">Sends requests to the replicas.</param>
 internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroadcastListener
@@ -53,6 +55,9 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     /// <summary>The duration of the last successful phase; at least 1 ms.</summary>
     private long _roundTripMilliseconds = 1;
 
+    /// <summary>The reservation that has paused the proposer; null while it runs.</summary>
+    private RegisterCall? _reservation;
+
     public byte[] RowKey { get; private set; } = [];
 
     private ReadOnlyMemory<byte> Key => Node.RowKey.KeyOf(RowKey);
@@ -69,7 +74,18 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     }
 
     /// <summary>Queues a request for this round or the next.</summary>
-    public void Enqueue(RegisterCall call) => _waiting.Add(call);
+    public void Enqueue(RegisterCall call)
+    {
+        if (_reservation is null || call.Writer != _reservation.Writer)
+        {
+            _waiting.Add(call);
+            return;
+        }
+
+        // Only the write goes first. A second reservation waits for its turn, so that no writer can keep the key.
+        _waiting.Insert(call.Request is Reserve ? _waiting.Count : 0, call);
+        Resume();
+    }
 
     void IBroadcastListener.OnMajority(RegisterTally tally)
     {
@@ -89,7 +105,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
 
     private void Start()
     {
-        Invariant.Assert(_batch.Count == 0 && _proposed is null);
+        Invariant.Assert(_batch.Count == 0 && _proposed is null && _reservation is null);
         RemoveEnded();
         if (_waiting.Count == 0)
         {
@@ -157,6 +173,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
 
         // Batch no more writes than the register remembers, so that each one can be deduplicated after a failure.
         var count = Math.Min(_waiting.Count, Register.RememberedLimit);
+        if (_waiting.FindIndex(0, count, static call => ReservedFor(call) > 0) is >= 0 and var reserving) count = reserving + 1;
         var (next, wallTime, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds, coordinator.Now);
         for (var i = 0; i < count; i++)
         {
@@ -188,6 +205,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         _failures = 0;
         if (record is not null) coordinator.Promises.Keep(RowKey, new RegisterPromise(_ring!.Epoch, promised, record));
         var now = coordinator.Now;
+        var reservation = _batch is [.., { IsOver: false } last] && ReservedFor(last) > 0 ? last : null;
         for (var i = 0; i < _batch.Count; i++)
         {
             coordinator.Leases.Decided(RowKey, _batch[i].Request, _replies[i], now);
@@ -195,6 +213,26 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         }
 
         ClearBatch();
+        if (reservation is null) Start();
+        else Pause(reservation);
+    }
+
+    /// <summary>How many milliseconds a request asks the other writers to wait.</summary>
+    private static long ReservedFor(RegisterCall call) =>
+        call.Request is Reserve reserve ? (long)Math.Min(reserve.Duration.TotalMilliseconds, Reserve.MaximumDuration.TotalMilliseconds) : 0;
+
+    private void Pause(RegisterCall reservation)
+    {
+        _reservation = reservation;
+        coordinator.After(ReservedFor(reservation), () =>
+        {
+            if (_reservation == reservation) Resume();
+        });
+    }
+
+    private void Resume()
+    {
+        _reservation = null;
         Start();
     }
 

@@ -80,6 +80,8 @@ internal static class Samples
         ["acquire-v1"] = new Acquire("lock", Cluster, TimeSpan.FromSeconds(30)) { Name = "web/7", FencingToken = 42, WriteId = Write },
         ["release-v1"] = new Release("lock", Cluster) { WriteId = Write },
         ["acquired-v1"] = new Acquired(42, Bytes("context"), "000000000000002c", "44"),
+        ["reserve-v1"] = new Reserve(Bytes("key"), TimeSpan.FromMilliseconds(100)),
+        ["no-value-v1"] = new NoValue(42),
         ["failure-stale-write-v1"] = new StaleWrite(0x0123_4567_89AB_CDEF),
         ["failure-lease-held-v1"] = new LeaseHeld("web/7", TimeSpan.FromMilliseconds(12_500)),
         ["client-ring-query-v1"] = new ClientRingQuery(),

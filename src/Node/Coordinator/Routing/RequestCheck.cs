@@ -34,11 +34,12 @@ internal static class RequestCheck
         return majority.TimedOut(majority.Weakest(_ => 0));
     }
 
-    /// <summary>Rejects a counter or lock request for an ordinary key.</summary>
+    /// <summary>Rejects a counter, lock or reservation request for an ordinary key.</summary>
     public static RequestFailure? ValidateRule(IProtocolMessage request, Ring ring)
     {
-        if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release))) return null;
+        if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release or Reserve))) return null;
         if (ring.Conflicts.IsStrong(key.Span)) return null;
+        if (request is Reserve) return new NotReady("the consistency of the keys with this prefix is changing");
         return ring.Conflicts.IsBecomingStrong(key.Span)
             ? new NotReady("the keys with this prefix are still becoming strong")
             : new BadRequest(

@@ -1,0 +1,45 @@
+namespace AkkaKv.Node;
+
+/// <summary>Bounds the commands that a transaction keeps in memory.</summary>
+internal struct CommandBudget
+{
+    public const int CommandLimit = 10_000;
+    public const int BytesLimit = 8 * 1024 * 1024;
+
+    /// <summary>The limits, for an error message.</summary>
+    public const string Limits = "10,000 commands or 8 MiB";
+
+    /// <summary>The memory that an argument takes besides its bytes.</summary>
+    private const int ArgumentOverheadBytes = 16;
+
+    private int _count;
+    private long _bytes;
+
+    /// <summary>Counts a command. Returns false if a limit has been exceeded.</summary>
+    public bool TryAdd(CommandArguments arguments)
+    {
+        for (var i = 0; i < arguments.Count; i++) _bytes += arguments[i].Length + ArgumentOverheadBytes;
+        return ++_count <= CommandLimit && _bytes <= BytesLimit;
+    }
+}
+
+/// <summary>Bounds the values that one reply collects.</summary>
+internal struct ReplyBudget
+{
+    public const int BytesLimit = 64 * 1024 * 1024;
+
+    private const int ItemOverheadBytes = 40;
+
+    private long _bytes;
+
+    public static RespValue Exceeded { get; } =
+        RespValue.Error("ERR The command reads more than 64 MiB. Nothing was changed. Split it into several commands.");
+
+    /// <summary>Counts a reply. Returns false if the limit has been exceeded.</summary>
+    public bool TryAdd(RespValue reply)
+    {
+        _bytes += reply.Bytes.Length + ItemOverheadBytes;
+        foreach (var item in reply.Items) TryAdd(item);
+        return _bytes <= BytesLimit;
+    }
+}

@@ -1,0 +1,214 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Runs the operations that wait for one key, in order and in batches. It exists only while it has operations.</summary>
+/// <remarks>
+/// <code>
+/// Read     the key, unless the first operation overwrites it
+///   |
+/// Apply    the waiting operations to a copy; those before the first change are answered at once
+///   |
+/// Commit   the last state in one write, on the condition that the key is as it was read; then answer the batch
+/// </code>
+/// <para>An operation is linearized at the read or at the commit. Replies are computed on this node, and sent only once the write that they
+/// depend on is known to have been chosen. The register remembers that for each write ID, so a failover loses no reply.</para>
+/// <para>After a conflict, the batch is applied again. The read is then a <see cref="Reserve"/>, which delays the other writers until the
+/// commit, so a batch cannot starve on a busy key.</para>
+/// </remarks>
+internal sealed class KeyQueue(KeyQueues queues, byte[] key)
+{
+    private const int BatchLimit = 1_024;
+
+    /// <summary>How many batches reserve the key after a conflict, before a plain read is tried again.</summary>
+    private const int ReservingBatches = 32;
+
+    private const int ShortestReservationMilliseconds = 100;
+
+    /// <summary>A batch takes no further operations after this time, which keeps the event loop responsive.</summary>
+    private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(5);
+
+    private KeyOperation? _first;
+    private KeyOperation? _last;
+
+    /// <summary>The number of consecutive attempts that answered no operation.</summary>
+    private int _failures;
+
+    /// <summary>The timestamp at which the first of those attempts began.</summary>
+    private long _failingSince;
+
+    private int _reservingBatches;
+    private int _reservationMilliseconds = ShortestReservationMilliseconds;
+
+    /// <summary>The operations at the front of the queue that wait for one write.</summary>
+    private readonly record struct Batch(int Count, KeySnapshot Result, WriteCondition Condition);
+
+    private IRedisCluster Cluster => queues.Cluster;
+
+    private bool CanReserve => Cluster.AllNodesSupport(NodeFeature.Reservations);
+
+    private long UnixMilliseconds => Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public void Add(KeyOperation operation)
+    {
+        if (_last is null) _first = operation;
+        else _last.Next = operation;
+        _last = operation;
+        queues.OperationCount++;
+    }
+
+    public void Start() => _ = RunAsync();
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            while (_first is not null)
+            {
+                if (_failures == 0) _failingSince = Cluster.Time.GetTimestamp();
+                if (await AttemptAsync().ConfigureAwait(false) is not { } failure)
+                    _failures = 0;
+                else if (!failure.IsTransient && failure is not (PreconditionFailed or StaleWrite))
+                    Fail(1, failure, isSent: false);
+                else if (Cluster.Time.GetElapsedTime(_failingSince) >= Cluster.RequestTimeout)
+                    Fail(CountWaiting(), failure, isSent: false);
+                else if (failure is PreconditionFailed)
+                    _failures++;
+                else
+                    await Cluster.BackOffAsync(++_failures).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            queues.Remove(key);
+        }
+    }
+
+    /// <summary>Runs one batch. Returns a failure if the operations that still wait had no effect because of it.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RequestFailure?> AttemptAsync()
+    {
+        var isStrong = Cluster.Ring?.Conflicts.IsStrong(key) == true;
+        if (!isStrong && NeedsStrongKey(_first!))
+            return new NotReady(Cluster.Ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing");
+
+        var (read, readers) = _first!.Access == KeyAccess.Overwrite ? (null, 1) : PlanRead(isStrong);
+        var response = read is null ? null : await Cluster.SendAsync(read).ConfigureAwait(false);
+        if (response is RequestFailure unread) return unread;
+
+        var batch = await ApplyAsync(response, readers, isStrong).ConfigureAwait(false);
+        if (batch.Count == 0)
+        {
+            _reservingBatches = 0;
+            if (read is Reserve { Duration.Ticks: > 0 }) await Cluster.SendAsync(Reservation(0)).ConfigureAwait(false);
+            return null;
+        }
+
+        // Expiry times come from this node's clock, which the coordinator does not check.
+        if (batch.Result.ExpiresAt is not null && Cluster.ClockFault is { } off) return off;
+        var write = batch.Result.ToWrite(key, batch.Condition, isStrong ? queues.NextWriteId() : null, UnixMilliseconds);
+        var sentAt = Cluster.Time.GetTimestamp();
+        var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
+        if (outcome is RequestTimeout && isStrong) outcome = await Cluster.ResolveAsync(write, sentAt).ConfigureAwait(false);
+        return Finish(batch, outcome, wasReserved: read is Reserve { Duration.Ticks: > 0 });
+    }
+
+    /// <summary>Chooses the cheapest read that serves the waiting operations, and counts them.</summary>
+    private (ClientRequest? Read, int Readers) PlanRead(bool isStrong)
+    {
+        var (level, mayWrite, count) = (ReadLevel.Value, false, 0);
+        for (var operation = _first; operation is not null && count < BatchLimit; operation = operation.Next, count++)
+        {
+            level = (ReadLevel)Math.Max((int)level, (int)operation.ReadLevel);
+            mayWrite |= operation.Access is KeyAccess.Update or KeyAccess.Delete;
+        }
+
+        var wantsReservation = level == ReadLevel.Revision || (mayWrite && _reservingBatches > 0);
+        return isStrong && wantsReservation && CanReserve
+            ? (Reservation(mayWrite ? _reservationMilliseconds : 0), count)
+            : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong }, count);
+    }
+
+    /// <summary>Applies operations from the front of the queue, and returns those that must wait for a commit.</summary>
+    /// <param name="response">The response to the read; null if the key was not read.</param>
+    /// <param name="readers">The number of operations that arrived before the read was sent. For later ones, it may be stale.</param>
+    /// <param name="isStrong">Whether the key is strong.</param>
+    private async ValueTask<Batch> ApplyAsync(ClientReply? response, int readers, bool isStrong)
+    {
+        var (value, version) = response is null ? (KeySnapshot.Unread, default) : (KeySnapshot.Of(response), KeyVersion.Of(response));
+        var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, Cluster.Time.GetTimestamp(), Cluster.ValueBytesLimit);
+        var (count, condition, operation) = (0, default(WriteCondition), _first!);
+        while (true)
+        {
+            var state = value.ToState(now, valueBytesLimit);
+            var isChanged = await operation.ApplyAsync(state, version).ConfigureAwait(false);
+            if (isChanged) value = KeySnapshot.Of(state);
+            if (isChanged && count == 0 && isStrong && operation.Access != KeyAccess.Overwrite) condition = version.Condition;
+            if (isChanged || count > 0) count++;
+            else Dequeue().Complete();
+
+            var next = count == 0 ? (--readers > 0 ? _first : null) : operation.Next is { UsesVersion: false } later ? later : null;
+            if (next is null || count == BatchLimit || (!isStrong && NeedsStrongKey(next))
+                || Cluster.Time.GetElapsedTime(startedAt) >= ApplyTimeLimit)
+                return new Batch(count, value, condition);
+            operation = next;
+        }
+    }
+
+    private RequestFailure? Finish(Batch batch, ClientReply outcome, bool wasReserved)
+    {
+        switch (outcome)
+        {
+            case WriteDone:
+                if (_reservingBatches > 0) _reservingBatches--;
+                for (var i = 0; i < batch.Count; i++) Dequeue().Complete();
+                return null;
+            case RequestTimeout timeout:
+                Fail(batch.Count, timeout, isSent: true);
+                return null;
+            case PreconditionFailed:
+                _reservingBatches = ReservingBatches;
+                // The reservation has probably expired, because the network or a script is slow.
+                if (wasReserved)
+                    _reservationMilliseconds = Math.Min(2 * _reservationMilliseconds, (int)Reserve.MaximumDuration.TotalMilliseconds);
+                break;
+            case StaleWrite stale:
+                queues.Advance(stale);
+                break;
+        }
+
+        return (RequestFailure)outcome;
+    }
+
+    /// <summary>Answers operations at the front of the queue with an error.</summary>
+    private void Fail(int count, RequestFailure failure, bool isSent)
+    {
+        _failures = 0;
+        for (var i = 0; i < count; i++)
+        {
+            var operation = Dequeue();
+            operation.Fail(RedisFailures.ToError(failure, isWrite: isSent && operation.Access != KeyAccess.Read));
+        }
+    }
+
+    private static bool NeedsStrongKey(KeyOperation operation) => operation.Access == KeyAccess.Update || operation.UsesVersion;
+
+    private Reserve Reservation(int milliseconds) => new(key, TimeSpan.FromMilliseconds(milliseconds)) { WriteId = queues.NextWriteId() };
+
+    private int CountWaiting()
+    {
+        var count = 0;
+        for (var operation = _first; operation is not null; operation = operation.Next) count++;
+        return count;
+    }
+
+    private KeyOperation Dequeue()
+    {
+        var operation = _first!;
+        (_first, operation.Next) = (operation.Next, null);
+        if (_first is null) _last = null;
+        queues.OperationCount--;
+        return operation;
+    }
+}

@@ -1,0 +1,67 @@
+using System.Runtime.InteropServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The queues of all keys that have operations in progress on one event loop. Used only on that loop.</summary>
+internal sealed class KeyQueues(IRedisCluster cluster)
+{
+    /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
+    public const int OperationLimit = 1 << 19;
+
+    private static readonly RespValue _full =
+        RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
+
+    private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
+    private readonly WriteIdSource _writeIds = new() { Time = cluster.Time };
+
+    public IRedisCluster Cluster => cluster;
+
+    /// <summary>The number of keys with operations in progress.</summary>
+    public int Count => _queues.Count;
+
+    /// <summary>The number of operations in all queues.</summary>
+    public int OperationCount { get; set; }
+
+    /// <summary>Queues an operation behind the others on its stored key.</summary>
+    public ValueTask<RespValue> RunAsync(byte[] key, KeyOperation operation)
+    {
+        if (OperationCount >= OperationLimit)
+        {
+            operation.Fail(_full);
+            return operation.Completion;
+        }
+
+        ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, key, out var isRunning);
+        var queue = slot ??= new KeyQueue(this, key);
+        queue.Add(operation);
+        if (!isRunning) queue.Start();
+        return operation.Completion;
+    }
+
+    /// <summary>
+    /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
+    /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.
+    /// </summary>
+    public WriteId NextWriteId() => _writeIds.NextStamp().StoredForm;
+
+    /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
+    public void Advance(StaleWrite stale) => _writeIds.NextStamp(stale.Stamp);
+
+    public void Remove(byte[] key) => _queues.Remove(key);
+
+    /// <summary>The hash is randomized per process, because clients choose the keys.</summary>
+    private sealed class KeyComparer : IEqualityComparer<byte[]>
+    {
+        public static readonly KeyComparer Instance = new();
+
+        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
+
+        public int GetHashCode(byte[] key)
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(key);
+            return hash.ToHashCode();
+        }
+    }
+}

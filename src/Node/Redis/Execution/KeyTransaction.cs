@@ -1,0 +1,154 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// One run of a transaction or script, against a copy of one key. Nothing leaves this object until the copy has been committed, so a run
+/// can be dropped and repeated. Not thread-safe, but <see cref="TryCall"/> may be used away from the event loop.
+/// </summary>
+/// <param name="plan">The transaction.</param>
+/// <param name="loaded">The key that has been read; null if the transaction's key is not known yet.</param>
+/// <param name="state">The copy of that key.</param>
+/// <param name="writeError">Why that key cannot be changed atomically; null if it can.</param>
+internal sealed class KeyTransaction(
+    TransactionPlan plan, TransactionKey? loaded = null, KeyState? state = null, RespValue? writeError = null) : IKeyScope
+{
+    private static readonly RespValue _unknown = RespValue.Error("ERR Unknown Redis command called from script");
+    private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
+    private static readonly RespValue _notAllowed = RespValue.Error("ERR This Redis command is not allowed from script");
+    private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
+
+    /// <summary>The commands that run after the commit, each with its place in the reply of <c>EXEC</c>, or with -1.</summary>
+    private List<(SessionCommand Command, CommandArguments Arguments, int Place)>? _deferred;
+
+    /// <summary>Bounds the messages that scripts publish.</summary>
+    private CommandBudget _published;
+
+    public RedisSession Session => plan.Session;
+
+    public int Database { get; private set; } = plan.Database;
+
+    /// <summary>True while a script that may only read is running.</summary>
+    public bool IsReadOnly { get; set; }
+
+    /// <summary>True if the transaction watches its key or a command has used it.</summary>
+    public bool HasKey { get; private set; } = plan.Watched is not null;
+
+    /// <summary>The reply of an aborted run.</summary>
+    public RespValue? Error { get; private set; }
+
+    /// <summary>True if nothing will be committed. The body should stop, because its result is ignored.</summary>
+    public bool IsAborted => Error is not null;
+
+    /// <summary>The first key that a command used, if it was not loaded. The transaction must then run again with that key.</summary>
+    public TransactionKey? WantedKey { get; private set; }
+
+    /// <summary>Discards all changes. The client gets the error of the first call.</summary>
+    public RespValue Abort(RespValue error) => Error ??= error;
+
+    /// <summary>Runs a script's command, whose name is at index 0. Must be called on the event loop.</summary>
+    public ValueTask<RespValue> CallAsync(CommandArguments arguments)
+    {
+        if (TryCall(arguments, out var reply)) return new(reply);
+        return new(_published.TryAdd(arguments)
+            ? Defer((SessionCommand)CommandTable.Find(arguments[0].Span)!, arguments, place: -1)
+            : Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed.")));
+    }
+
+    /// <summary>Like <see cref="CallAsync"/>, on any thread. Returns false, with no effect, if the command needs the event loop.</summary>
+    public bool TryCall(CommandArguments arguments, out RespValue reply)
+    {
+        var command = arguments.Count == 0 ? null : CommandTable.Find(arguments[0].Span);
+        RespValue? result = command switch
+        {
+            _ when Error is { } error => error,
+            null => _unknown,
+            _ when !command.AcceptsCount(arguments.Count) => _wrongArity,
+            KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
+            KeyCommand or MultiKeyCommand => Run(command, arguments),
+            SessionCommand { Name: "ping" or "echo" or "time" } keyless => ResultOf(keyless.Run(Session, arguments)),
+            SessionCommand { Name: "select" } => Select(arguments),
+            SessionCommand { Name: "publish" or "spublish" } => IsReadOnly ? _readOnly : null,
+            _ => _notAllowed,
+        };
+        reply = result.GetValueOrDefault();
+        return result is not null;
+    }
+
+    /// <summary>Runs a <see cref="KeyCommand"/> or a <see cref="MultiKeyCommand"/>.</summary>
+    public RespValue Run(RedisCommand command, CommandArguments arguments) => command is KeyCommand single
+        ? Run(Database, arguments[single.Keys.First].Span, KeyAccessRules.Of(single, arguments), single.Apply, arguments)
+        : ResultOf(((MultiKeyCommand)command).Run(this, arguments));
+
+    /// <summary>Runs a script. The database that it selects does not outlast it.</summary>
+    public async ValueTask<RespValue> RunScriptAsync(ScriptCommand script, CommandArguments arguments)
+    {
+        var database = Database;
+        IsReadOnly = (script.Traits & CommandTraits.Write) == 0;
+        var reply = await script.Run(this, arguments).ConfigureAwait(false);
+        (Database, IsReadOnly) = (database, false);
+        return reply;
+    }
+
+    /// <summary>Selects the database of the following commands, without changing the connection's.</summary>
+    public RespValue Select(CommandArguments arguments)
+    {
+        if (!arguments.TryGetInteger(1, out var number)) return RedisErrors.NotAnInteger;
+        if (number < 0 || number >= Session.Services.Prefixes.Count) return RedisErrors.DatabaseOutOfRange;
+        Database = (int)number;
+        return RespValue.Ok;
+    }
+
+    /// <summary>Schedules a command for after the commit, and returns a placeholder for its reply.</summary>
+    public RespValue Defer(SessionCommand command, CommandArguments arguments, int place)
+    {
+        (_deferred ??= []).Add((command, arguments, place));
+        return RespValue.Integer(0);
+    }
+
+    /// <summary>Runs the deferred commands in order, and puts their replies into the transaction's.</summary>
+    public async ValueTask<RespValue> RunDeferredAsync(RespValue reply)
+    {
+        RespValue[]? replies = null;
+        foreach (var (command, arguments, place) in _deferred ?? [])
+        {
+            var result = await command.Run(Session, arguments).ConfigureAwait(false);
+            if (place >= 0) (replies ??= reply.Items.ToArray())[place] = result;
+        }
+
+        return replies is null ? reply : RespValue.Array(replies);
+    }
+
+    RespValue? IKeyScope.Check(int database, ReadOnlyMemory<byte> key, KeyAccess access) => Touch(database, key.Span, access);
+
+    ValueTask<RespValue> IKeyScope.RunAsync(
+        int database, ReadOnlyMemory<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
+        CommandArguments arguments) => new(Run(database, key.Span, access, apply, arguments));
+
+    /// <summary>Commands do not wait for anything once their key is loaded.</summary>
+    private static RespValue ResultOf(ValueTask<RespValue> command)
+    {
+        Invariant.Assert(command.IsCompleted);
+        return command.Result;
+    }
+
+    private RespValue Run(
+        int database, ReadOnlySpan<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
+        CommandArguments arguments) => Touch(database, key, access) ?? apply(state!, arguments);
+
+    /// <summary>Aborts the run unless a key is the loaded one. The user's right to that key has been checked.</summary>
+    private RespValue? Touch(int database, ReadOnlySpan<byte> key, KeyAccess access)
+    {
+        if (Error is not null) return Error;
+        var prefix = Session.Services.Prefixes[database].Span;
+        if (loaded?.Database != database || !key.SequenceEqual(loaded.Stored.AsSpan(prefix.Length)))
+        {
+            if (!HasKey) WantedKey = new TransactionKey(database, [.. prefix, .. key]);
+            return Abort(RedisFailures.CrossSlot);
+        }
+
+        HasKey = true;
+        Invariant.Assert(access == KeyAccess.Read || plan.MayWrite);
+        return access != KeyAccess.Read && writeError is { } error ? Abort(error) : null;
+    }
+}

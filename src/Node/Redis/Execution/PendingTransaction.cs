@@ -1,0 +1,68 @@
+namespace AkkaKv.Node;
+
+internal readonly record struct QueuedCommand(RedisCommand Command, CommandArguments Arguments);
+
+/// <summary>A connection's watched key, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>
+internal sealed class PendingTransaction
+{
+    private static readonly RespValue _queued = RespValue.Status("QUEUED");
+
+    private CommandBudget _budget;
+
+    /// <summary>The queued commands; null outside <c>MULTI</c>.</summary>
+    public List<QueuedCommand>? Commands { get; private set; }
+
+    public (TransactionKey Key, KeyVersion Version)? Watched { get; set; }
+
+    /// <summary>
+    /// True if <c>WATCH</c> has failed. A pipelining client has sent <c>EXEC</c> before it learns that, so <c>EXEC</c> must fail too.
+    /// </summary>
+    public bool HasWatchFailed { get; set; }
+
+    /// <summary>True if a command could not be queued.</summary>
+    public bool HasFailed { get; private set; }
+
+    public bool IsOpen => Commands is not null;
+
+    public int Count => Commands?.Count ?? 0;
+
+    /// <summary>True if <c>EXEC</c> finds its key at once, and neither needs nor changes the connection's state afterward.</summary>
+    public bool CanOverlap { get; private set; } = true;
+
+    public void Open() => Commands = [];
+
+    public RespValue Queue(RedisSession session, RedisCommand command, CommandArguments arguments)
+    {
+        // These change how the connection's replies are written, or who it is logged in as.
+        if (command.Name is "hello" or "auth" || command.Name.EndsWith("subscribe", StringComparison.Ordinal))
+            return Reject("ERR Command not allowed inside a transaction");
+        if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
+        if (HasFailed) return _queued;
+        (command as ScriptCommand)?.Prepare(session, arguments);
+        CanOverlap &= command is KeyCommand or MultiKeyCommand;
+        Commands!.Add(new QueuedCommand(command, arguments));
+        return _queued;
+    }
+
+    /// <summary>Makes <c>EXEC</c> fail, because a command was rejected. Does nothing outside <c>MULTI</c>.</summary>
+    public void Fail()
+    {
+        HasFailed = IsOpen;
+        Commands?.Clear();
+    }
+
+    public void Unwatch() => (Watched, HasWatchFailed) = (null, false);
+
+    /// <summary>Leaves <c>MULTI</c>, and forgets the watched key.</summary>
+    public void Reset()
+    {
+        (Commands, HasFailed, CanOverlap, _budget) = (null, false, true, default);
+        Unwatch();
+    }
+
+    private RespValue Reject(string error)
+    {
+        Fail();
+        return RespValue.Error(error);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Converts the cluster's failures to Redis errors.</summary>
+/// <remarks>
+/// Clients decide by an error's first word whether to resend the command. They do not know <c>UNCERTAIN</c>, so they pass it on to the
+/// application. Every other error means that nothing was changed.
+/// </remarks>
+internal static class RedisFailures
+{
+    public static RespValue CrossSlot { get; } =
+        RespValue.Error("CROSSSLOT Only operations on one key are atomic, but this one uses several keys. Nothing was changed.");
+
+    /// <param name="failure">The failure.</param>
+    /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>
+    public static RespValue ToError(RequestFailure failure, bool isWrite) => RespValue.Error(failure switch
+    {
+        RequestTimeout when isWrite =>
+            "UNCERTAIN The write was not confirmed in time, and may or may not take effect. Read the key before you repeat the command.",
+        RequestTimeout => "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes.",
+        NotEnoughReplicas few =>
+            $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
+            + "Use another node, or run `akkakv status` to check the nodes.",
+        PreconditionFailed or StaleWrite => "TRYAGAIN Other clients kept changing the key. Nothing was changed. Try again.",
+        Forbidden => $"NOPERM {failure.Message}",
+        Unauthorized => $"NOAUTH {failure.Message}",
+        { IsTransient: true } => $"TRYAGAIN {failure.Message}",
+        _ => $"ERR {failure.Message}",
+    });
+
+    /// <summary>The error of a command that changed some of its keys before another one failed.</summary>
+    public static RespValue PartlyApplied(RespValue cause) => RespValue.Error(
+        $"UNCERTAIN The command may have changed only some of its keys. One key failed with: {Encoding.UTF8.GetString(cause.Bytes.Span)}");
+
+    public static bool IsUncertain(RespValue reply) => reply.IsError && reply.Bytes.Span.StartsWith("UNCERTAIN "u8);
+
+    /// <summary>The error for a read-modify-write operation on an ordinary key. It names the prefix whose rule must change.</summary>
+    public static RespValue NeedsStrongKey(Ring ring, ReadOnlySpan<byte> key, ReadOnlySpan<byte> databasePrefix)
+    {
+        // The rule with the longest prefix decides, so a rule within the database would override one for the database.
+        var length = databasePrefix.Length;
+        foreach (var rule in ring.Document.ConflictRules)
+        {
+            if (key.StartsWith(rule.Prefix.AsSpan())) length = Math.Max(length, rule.Prefix.Length);
+        }
+
+        var prefix = Encoding.UTF8.GetString(key[..length]);
+        if (prefix.Length == 0 || !prefix.All(character => char.IsAsciiLetterOrDigit(character) || "/:._-".Contains(character)))
+            prefix = $"'{prefix.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        return RespValue.Error(
+            "ERR This command needs a strong key, but the key is eventually consistent. "
+            + $"Run `akkakv cluster rule {prefix} strong`, then `akkakv cluster commit`.");
+    }
+}

@@ -1,0 +1,114 @@
+namespace AkkaKv.Node;
+
+/// <summary><c>MULTI</c>, <c>EXEC</c>, <c>DISCARD</c>, <c>WATCH</c> and <c>UNWATCH</c>.</summary>
+internal static class TransactionCommands
+{
+    private const CommandTraits Control = CommandTraits.ControlsTransaction;
+
+    /// <summary>A long transaction lets the event loop serve other clients at this interval.</summary>
+    private static readonly TimeSpan YieldInterval = TimeSpan.FromMilliseconds(5);
+
+    public static IReadOnlyList<RedisCommand> All { get; } =
+    [
+        new SessionCommand("multi", 1, Control | CommandTraits.Concurrent, (session, _) => new(Multi(session.Transaction))),
+        new SessionCommand("exec", 1, Control, (session, _) => ExecAsync(session)),
+        new SessionCommand("discard", 1, Control | CommandTraits.Concurrent, (session, _) => new(Discard(session.Transaction))),
+        new SessionCommand("watch", -2, Control, WatchAsync) { Keys = new KeyPositions(1, -1) },
+        new SessionCommand("unwatch", 1, CommandTraits.Concurrent, (session, _) => new(Unwatch(session.Transaction))),
+    ];
+
+    private static RespValue Multi(PendingTransaction transaction)
+    {
+        if (transaction.IsOpen) return RespValue.Error("ERR MULTI calls can not be nested");
+        transaction.Open();
+        return RespValue.Ok;
+    }
+
+    private static RespValue Discard(PendingTransaction transaction)
+    {
+        if (!transaction.IsOpen) return RespValue.Error("ERR DISCARD without MULTI");
+        transaction.Reset();
+        return RespValue.Ok;
+    }
+
+    private static RespValue Unwatch(PendingTransaction transaction)
+    {
+        transaction.Unwatch();
+        return RespValue.Ok;
+    }
+
+    private static async ValueTask<RespValue> WatchAsync(RedisSession session, CommandArguments arguments)
+    {
+        var transaction = session.Transaction;
+        if (transaction.IsOpen) return RespValue.Error("ERR WATCH inside MULTI is not allowed");
+        var reply = RespValue.Ok;
+        for (var i = 1; i < arguments.Count && !reply.IsError; i++)
+        {
+            var key = new TransactionKey(session.Database, session.StoredKey(arguments[i].Span));
+            if (transaction.Watched is not var (watched, _)) reply = await WatchKeyAsync(session, key).ConfigureAwait(false);
+            else if (!watched.Stored.AsSpan().SequenceEqual(key.Stored)) reply = RedisFailures.CrossSlot;
+        }
+
+        transaction.HasWatchFailed |= reply.IsError;
+        return reply;
+    }
+
+    private static async ValueTask<RespValue> WatchKeyAsync(RedisSession session, TransactionKey key)
+    {
+        var error = KeyAccessRules.Check(session, key.Database, key.Stored, KeyAccess.Read)
+            ?? KeyAccessRules.CheckStrong(session, key.Database, key.Stored);
+        if (error is not null) return error.Value;
+        var read = new VersionOperation(ReadLevel.ETag);
+        var reply = await session.Services.Keys.RunAsync(key.Stored, read).ConfigureAwait(false);
+        // A missing key has no ETag, so only its revision reveals a value that is written and deleted again.
+        if (!reply.IsError && read.Version == default)
+            reply = await session.Services.Keys.RunAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
+        if (!reply.IsError) session.Transaction.Watched = (key, read.Version);
+        return reply;
+    }
+
+    private static ValueTask<RespValue> ExecAsync(RedisSession session)
+    {
+        var transaction = session.Transaction;
+        if (transaction.Commands is not { } commands) return new(RespValue.Error("ERR EXEC without MULTI"));
+        var (watched, hasFailed) = (transaction.Watched, transaction.HasFailed || transaction.HasWatchFailed);
+        transaction.Reset();
+        if (hasFailed) return new(RespValue.Error("EXECABORT Transaction discarded because of previous errors."));
+        var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
+        var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands)) { Watched = watched?.Version };
+        return TransactionOperation.RunAsync(plan, watched?.Key);
+    }
+
+    private static async ValueTask<RespValue> RunAsync(KeyTransaction run, List<QueuedCommand> commands)
+    {
+        var (cluster, replies, budget) = (run.Session.Services.Cluster, new RespValue[commands.Count], default(ReplyBudget));
+        var yieldedAt = cluster.Time.GetTimestamp();
+        for (var i = 0; i < replies.Length && !run.IsAborted; i++)
+        {
+            if (run.HasKey && cluster.Time.GetElapsedTime(yieldedAt) >= YieldInterval)
+            {
+                await cluster.DelayAsync(0).ConfigureAwait(false);
+                yieldedAt = cluster.Time.GetTimestamp();
+            }
+
+            var (command, arguments) = commands[i];
+            if (command.Name == "select") run.Select(arguments);
+            replies[i] = command switch
+            {
+                ScriptCommand script => await run.RunScriptAsync(script, arguments).ConfigureAwait(false),
+                // A later command of this transaction may need the script.
+                SessionCommand { Name: "script" } load when arguments.Is(1, "LOAD"u8) =>
+                    await load.Run(run.Session, arguments).ConfigureAwait(false),
+                SessionCommand keyless => run.Defer(keyless, arguments, place: i),
+                _ => run.Run(command, arguments),
+            };
+            if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
+        }
+
+        if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
+        return RespValue.Array(replies);
+    }
+
+    private static bool UsesAllKeys(RedisCommand command) =>
+        command.Name is "scan" or "keys" or "dbsize" or "randomkey" or "flushdb" or "flushall";
+}
