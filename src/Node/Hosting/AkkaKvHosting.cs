@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
@@ -8,6 +9,7 @@ using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Node;
 
@@ -27,6 +29,9 @@ public static class AkkaKvHosting
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
+    /// <summary>Shorter than Akka's default timeout for a phase of the shutdown.</summary>
+    private static readonly TimeSpan RedisDrainLimit = TimeSpan.FromSeconds(4);
+
     /// <summary>
     /// Adds a node to a host. The node opens its data directory and starts its actor system when the host starts, and closes both when the
     /// host stops. Send <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> to
@@ -38,7 +43,7 @@ public static class AkkaKvHosting
         AddNode(services, settings);
         services.AddSingleton(provider => new AkkaKvMembership(provider.GetRequiredService<NodeParts>()));
         return services.AddAkka(
-            SystemName, (builder, provider) => Configure(builder, provider.GetRequiredService<NodeParts>(), SeedsOf(settings)));
+            SystemName, (builder, provider) => ConfigureEmbedded(builder, provider.GetRequiredService<NodeParts>()));
     }
 
     /// <summary>
@@ -79,8 +84,26 @@ public static class AkkaKvHosting
                     + $"each other. Call AddAkka(\"{SystemName}\", ...).");
             }
         });
-        Configure(builder, node, SeedsOf(settings));
+        ConfigureEmbedded(builder, node);
         return builder;
+    }
+
+    /// <summary>An embedded node has only one actor system, so its Redis listener starts and stops with that system.</summary>
+    private static void ConfigureEmbedded(AkkaConfigurationBuilder builder, NodeParts node)
+    {
+        Configure(builder, node, SeedsOf(node.Context.Settings));
+        builder.AddStartup(async (system, _) =>
+        {
+            var setup = system.Settings.Setup.Get<LoggerFactorySetup>();
+            var loggers = setup.HasValue ? setup.Value.LoggerFactory : NullLoggerFactory.Instance;
+            if (await RedisListener.StartAsync(node, loggers).ConfigureAwait(false) is not { } redis) return;
+            system.RegisterOnTermination(redis.Abort);
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-redis", async () =>
+            {
+                await redis.StopAsync(RedisDrainLimit).ConfigureAwait(false);
+                return Done.Instance;
+            });
+        });
     }
 
     private static NodeSettings SettingsOf(Action<AkkaKvNodeOptions> configure)

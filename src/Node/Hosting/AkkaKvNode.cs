@@ -22,14 +22,16 @@ public sealed class AkkaKvNode : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly NodeParts _node;
     private readonly NodeSystems _systems;
+    private readonly RedisListener? _redis;
     private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _stopped;
 
-    private AkkaKvNode(NodeSettings settings, WebApplication app, NodeSystems systems)
+    private AkkaKvNode(NodeSettings settings, WebApplication app, NodeSystems systems, RedisListener? redis)
     {
         Settings = settings;
         _app = app;
         _systems = systems;
+        _redis = redis;
         _node = app.Services.GetRequiredService<NodeParts>();
         var listening = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
         HttpAddress = new Uri(listening);
@@ -41,11 +43,16 @@ public sealed class AkkaKvNode : IAsyncDisposable
 
     internal NodeParts Parts => _node;
 
+    internal RedisListener? Redis => _redis;
+
     /// <summary>The settings that the node was started with.</summary>
     public NodeSettings Settings { get; }
 
     /// <summary>The address of the HTTP API, with the port that was actually bound.</summary>
     public Uri HttpAddress { get; }
+
+    /// <summary>The address of the Redis listener, with the port that was actually bound; null if the listener is off.</summary>
+    public IPEndPoint? RedisEndPoint => _redis?.EndPoint;
 
     /// <summary>The address for other nodes and for Akka clients, such as <c>akka.tcp://akkakv@127.0.0.1:4053</c>.</summary>
     public string AkkaAddress { get; }
@@ -113,6 +120,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
 
         var app = builder.Build();
         NodeSystems? systems = null;
+        RedisListener? redis = null;
         try
         {
             app.Use(next => http => ServerErrors.InvokeAsync(http, next));
@@ -125,13 +133,15 @@ public sealed class AkkaKvNode : IAsyncDisposable
             // Start the HTTP server before opening the stores, so that health checks get a response during log replay after a crash.
             await app.StartAsync(cancellationToken).ConfigureAwait(false);
             node = app.Services.GetRequiredService<NodeParts>();
-            systems = await NodeSystems.StartAsync(node, app.Services.GetRequiredService<ILoggerFactory>(), cancellationToken)
-                .ConfigureAwait(false);
+            var loggers = app.Services.GetRequiredService<ILoggerFactory>();
+            redis = await RedisListener.StartAsync(node, loggers).ConfigureAwait(false);
+            systems = await NodeSystems.StartAsync(node, loggers, cancellationToken).ConfigureAwait(false);
             early.Open();
-            return new AkkaKvNode(settings, app, systems);
+            return new AkkaKvNode(settings, app, systems, redis);
         }
         catch (Exception e)
         {
+            if (redis is not null) await redis.StopAsync(TimeSpan.Zero).ConfigureAwait(false);
             if (systems is not null) await systems.DisposeAsync().ConfigureAwait(false);
             await app.DisposeAsync().ConfigureAwait(false);
             if (e is OperationCanceledException && cancellationToken.IsCancellationRequested) throw;
@@ -154,7 +164,8 @@ public sealed class AkkaKvNode : IAsyncDisposable
         await Task.WhenAny(_stopping.Task, _node.Life.WhenRefused, _systems.WhenEnded).ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
         _node.Life.BeginStop();
-        await Task.WhenAll(_node.Traffic.Router.CloseAsync(RequestLimit), _app.StopAsync()).ConfigureAwait(false);
+        var redis = _redis?.StopAsync(RequestLimit + ConnectionLimit) ?? Task.CompletedTask;
+        await Task.WhenAll(_node.Traffic.Router.CloseAsync(RequestLimit), _app.StopAsync(), redis).ConfigureAwait(false);
         await _systems.DisposeAsync().ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
         if (_node.Life.WhenRefused.IsCompletedSuccessfully)

@@ -14,10 +14,14 @@ internal static class HttpAddresses
     /// <param name="resolve">Resolves a host name.</param>
     /// <param name="isOwn">Tells whether an address belongs to this machine (<see cref="IsOwn"/>).</param>
     /// <exception cref="NodeStartException">The host does not resolve to a local address.</exception>
+    public static Task<IReadOnlyList<IPAddress>> OfAsync(
+        NodeSettings settings, Func<string, Task<IPAddress[]>> resolve, Func<IPAddress, bool> isOwn) =>
+        OfAsync(settings.Name, "akkakv.http.host", settings.HttpHost, settings.HttpPort, resolve, isOwn);
+
+    /// <summary>The addresses for another listener, whose host is configured by the setting <paramref name="key"/>.</summary>
     public static async Task<IReadOnlyList<IPAddress>> OfAsync(
-        NodeSettings settings, Func<string, Task<IPAddress[]>> resolve, Func<IPAddress, bool> isOwn)
+        string node, string key, string host, int port, Func<string, Task<IPAddress[]>> resolve, Func<IPAddress, bool> isOwn)
     {
-        var host = settings.HttpHost;
         if (host == Any) return [];
         if (IPAddress.TryParse(host, out var address)) return [address];
         var (found, reason) = (Array.Empty<IPAddress>(), "none of its addresses belongs to this machine");
@@ -33,12 +37,12 @@ internal static class HttpAddresses
         if (found.Length == 0)
         {
             throw new NodeStartException(
-                $"The node '{settings.Name}' cannot start: akkakv.http.host is '{host}', which is not a local host name ({reason}). "
+                $"The node '{node}' cannot start: {key} is '{host}', which is not a local host name ({reason}). "
                 + "Use a local address, or 0.0.0.0 to listen on all interfaces.");
         }
 
         // With port 0, the operating system picks a different port for each address. A node has one port, so use only one address.
-        return settings.HttpPort == 0 ? found[..1] : found;
+        return port == 0 ? found[..1] : found;
     }
 
     /// <summary>The URL to advertise for an HTTP server. A wildcard address is replaced with the node's public host.</summary>

@@ -44,7 +44,7 @@ internal static class HttpServer
         }
     }
 
-    private static void Present(HttpsConnectionAdapterOptions https, HttpsCertificate certificate)
+    private static void Present(HttpsConnectionAdapterOptions https, ServerCertificate certificate)
     {
         https.ServerCertificate = certificate.Current;
         https.ServerCertificateChain = PeerTls.IntermediatesOf(https.ServerCertificate);

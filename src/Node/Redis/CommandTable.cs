@@ -11,6 +11,7 @@ internal static class CommandTable
     /// <summary>Each group of commands adds one line.</summary>
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
+        .. ConnectionCommands.All,
         .. KeyCommands.All,
         .. MultiKeyCommands.All,
         .. TransactionCommands.All,

@@ -23,6 +23,12 @@ internal enum CommandTraits
     /// yields, which keeps the order on each key. Any other command runs alone on its connection.
     /// </summary>
     Concurrent = 16,
+
+    /// <summary>Waits for all earlier commands except those that also have this trait. Later concurrent commands do not wait for it.</summary>
+    Pipelined = 32,
+
+    /// <summary>Allowed before the node has a ring.</summary>
+    WhileLoading = 64,
 }
 
 /// <summary>The indexes of a command's keys. A negative last index counts from the end.</summary>

@@ -22,6 +22,9 @@ internal interface IRedisCluster
     /// <summary>Completes on the calling event loop after a delay.</summary>
     ValueTask DelayAsync(int milliseconds);
 
+    /// <summary>The event loop on which all connections and commands run (<see cref="LoopAwaiters"/>).</summary>
+    EventLoop Loop { get; }
+
     /// <summary>Whether every member supports a feature.</summary>
     bool AllNodesSupport(NodeFeature feature);
 
@@ -32,7 +35,7 @@ internal interface IRedisCluster
     ValueTask<ClientReply> SendAsync(IProtocolMessage request);
 }
 
-/// <summary>The state that the connections of one event loop share. Used only on that loop.</summary>
+/// <summary>The state that a node's connections share. Used only on their event loop.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="prefixes">The key prefix of each database.</param>
 internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
@@ -40,6 +43,10 @@ internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnl
     public IRedisCluster Cluster => cluster;
 
     public KeyQueues Keys { get; } = new(cluster);
+
+    public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
+
+    public RedisServer Server { get => field ?? throw new InvalidOperationException("There is no listener."); init; }
 
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;

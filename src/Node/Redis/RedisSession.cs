@@ -8,16 +8,52 @@ internal interface IRedisConnection
     /// <summary>Checks the logged-in user's right to a stored key. Returns null if it is granted.</summary>
     RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right);
 
-    /// <summary>Sends an out-of-band message. A client that does not read its messages is disconnected.</summary>
+    /// <summary>Checks the logged-in user's right to a request, such as a listing. Returns null if it is granted.</summary>
+    RequestFailure? Check(IProtocolMessage request);
+
+    /// <summary>True if the logged-in user may read a stored key. Nothing is audited.</summary>
+    bool MayRead(ReadOnlySpan<byte> key);
+
+    /// <summary>
+    /// Sends an out-of-band message after the replies to all commands that have started. A client that does not read its messages is
+    /// disconnected.
+    /// </summary>
     void Push(RespValue message);
+
+    /// <summary>Starts no more commands, and closes the connection after the pending replies and an optional error.</summary>
+    void Close(RespValue? error = null);
 }
 
 /// <summary>The state of one client connection. Used only on the connection's event loop.</summary>
 internal sealed class RedisSession(RedisServices services, IRedisConnection connection)
 {
+    /// <summary>Raised by <c>RESET</c>, and when the connection closes. The handlers are then removed.</summary>
+    public event Action? Resetting;
+
     public RedisServices Services => services;
 
     public IRedisConnection Connection => connection;
+
+    public ClientInfo Client { get => field ?? throw new InvalidOperationException("There is no client."); init; }
+
+    /// <summary>The logged-in user, whose rights follow the current policy.</summary>
+    public Caller Caller { get; set; } = Caller.Anonymous;
+
+    /// <summary>True if the client sent credentials while access control was off, so that they were ignored.</summary>
+    public bool IsLoginUnverified { get; set; }
+
+    /// <summary>True if the client may only log in: it has not done so in enforced mode, or its login has been revoked.</summary>
+    public bool NeedsLogin => services.Node.Context.Access.Mode switch
+    {
+        AccessMode.Off => false,
+        AccessMode.Permissive => Caller.IsRevoked,
+        _ => Caller.IsRevoked || Caller.IsAnonymousForKeys,
+    };
+
+    public bool IsSubscribed { get; set; }
+
+    /// <summary>True once the connection starts no more commands. Long-running commands may stop early.</summary>
+    public bool IsClosed { get; private set; }
 
     /// <summary>The RESP version: 2 or 3.</summary>
     public int Protocol { get; set; } = 2;
@@ -31,4 +67,25 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     /// <summary>The stored form of a key in the selected database.</summary>
     public byte[] StoredKey(ReadOnlySpan<byte> key) => [.. Prefix.Span, .. key];
+
+    /// <summary>Returns to the state of a new connection.</summary>
+    public void Reset()
+    {
+        RaiseResetting();
+        Transaction.Reset();
+        (Protocol, Database, Caller, IsLoginUnverified, Client.Name) = (2, 0, Caller.Anonymous, false, "");
+    }
+
+    public void Close()
+    {
+        IsClosed = true;
+        RaiseResetting();
+    }
+
+    private void RaiseResetting()
+    {
+        var handlers = Resetting;
+        Resetting = null;
+        handlers?.Invoke();
+    }
 }

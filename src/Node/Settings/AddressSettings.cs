@@ -28,7 +28,7 @@ internal sealed record AddressSettings(
     }
 
     /// <summary>Reports listeners that would bind the same port on the same address.</summary>
-    public void CheckPorts(SettingsReader read, int metricsPort)
+    public void CheckPorts(SettingsReader read, int metricsPort, RedisSettings? redis)
     {
         (string Key, string Host, int Port)[] servers =
         [
@@ -36,6 +36,7 @@ internal sealed record AddressSettings(
             ("akkakv.http.port", HttpHost, HttpPort),
             ("akkakv.lanes.port", RemoteHost, HasLaneDoor ? LanePort : 0),
             ("akkakv.metrics.port", HttpHost, metricsPort),
+            ("akkakv.redis.port", redis?.Host ?? "", redis?.Port ?? 0),
         ];
         for (var later = 1; later < servers.Length; later++)
         {

@@ -30,7 +30,8 @@ public sealed record NodeSettings
         UntakenBytes = read.Bytes("akkakv.http.untaken-bytes", 8 * 1024 * 1024, 1L << 40);
         DrainTime = read.Duration("akkakv.http.drain-time", TimeSpan.Zero, TimeSpan.FromSeconds(25));
         CatchUpTime = read.Duration("akkakv.http.catch-up-time", TimeSpan.Zero, TimeSpan.FromMinutes(10));
-        Security = SecuritySettings.Read(read, _addresses);
+        Redis = RedisSettings.Read(read, HttpHost);
+        Security = SecuritySettings.Read(read, _addresses, Redis);
         CanCutLinks = FaultInjectionSettings.ReadCutLinks(read, Security, _addresses);
         Telemetry = TelemetrySettings.Read(read);
         Cluster = ClusterSettings.Read(read);
@@ -68,7 +69,7 @@ public sealed record NodeSettings
         Reclaim = ReclaimSettings.Read(read);
         Disks = DiskSettings.Read(read);
         LogLevel = TelemetrySettings.ReadLogLevel(read);
-        _addresses.CheckPorts(read, Telemetry.PrometheusPort);
+        _addresses.CheckPorts(read, Telemetry.PrometheusPort, Redis);
         Config = AkkaConfig.Of(layers.Merged);
     }
 
@@ -128,6 +129,9 @@ public sealed record NodeSettings
 
     /// <summary>The maximum time that a starting node waits for hinted handoff before it reports ready.</summary>
     public TimeSpan CatchUpTime { get; }
+
+    /// <summary>The settings of the Redis listener; null if it is off.</summary>
+    public RedisSettings? Redis { get; }
 
     /// <summary>The maximum value size, in bytes.</summary>
     public int ValueBytesLimit { get; }

@@ -31,7 +31,7 @@ public sealed record SecuritySettings
     public required IReadOnlyList<string> OpenDoors { get; init; }
 
     /// <summary>The current certificate of the HTTP server; null for plain HTTP.</summary>
-    internal HttpsCertificate? Https { get; init; }
+    internal ServerCertificate? Https { get; init; }
 
     /// <summary>The files that <see cref="Remote"/> is reloaded from.</summary>
     internal TlsFiles? RemoteFiles { get; init; }
@@ -39,13 +39,19 @@ public sealed record SecuritySettings
     /// <summary>The files that <see cref="Https"/> is reloaded from.</summary>
     internal TlsFiles? HttpFiles { get; init; }
 
+    /// <summary>The current certificate of the Redis listener; null if the listener is off or uses plaintext.</summary>
+    internal ServerCertificate? Redis { get; init; }
+
+    /// <summary>The files that <see cref="Redis"/> is reloaded from.</summary>
+    internal TlsFiles? RedisFiles { get; init; }
+
     /// <summary>How often the TLS files are checked for changes.</summary>
     internal TimeSpan ReloadInterval { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"TLS between nodes {(Remote is null ? "off" : "on")}, HTTPS {(Http is null ? "off" : "on")}";
 
-    internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses)
+    internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses, RedisSettings? redis)
     {
         var (hasRemote, hasHttp) = (read.Switch("akkakv.remote.tls.enabled"), read.Switch("akkakv.http.tls.enabled"));
         var allows = read.Switch("akkakv.security.allow-plaintext");
@@ -59,6 +65,9 @@ public sealed record SecuritySettings
         var remote = remoteFiles is null ? null : ReadPeerTls(read, remoteFiles);
         var httpFiles = hasHttp ? TlsFiles.Read(read, "akkakv.http.tls") : null;
         var http = httpFiles is null ? null : ReadCertificate(read, "akkakv.http.tls", httpFiles);
+        var redisFiles = read.Switch("akkakv.redis.tls.enabled") && redis is not null ? TlsFiles.Read(read, "akkakv.redis.tls") : null;
+        var redisCertificate = redisFiles is null ? null : ReadCertificate(read, "akkakv.redis.tls", redisFiles);
+        if (redis is not null && redisFiles is null) CheckListener(read, "akkakv.redis", redis.Host, allows, open);
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
@@ -67,9 +76,11 @@ public sealed record SecuritySettings
                 || (HostText.IsLoopback(addresses.RemoteHost) && HostText.IsLoopback(addresses.PublicHost)),
             Remote = remote,
             Http = http,
-            Https = http is null ? null : new HttpsCertificate(http),
+            Https = http is null ? null : new ServerCertificate(http),
             RemoteFiles = remoteFiles,
             HttpFiles = httpFiles,
+            Redis = redisCertificate is null ? null : new ServerCertificate(redisCertificate),
+            RedisFiles = redisFiles,
             ReloadInterval = read.Duration("akkakv.security.reload-interval", TimeSpan.FromMilliseconds(50), TimeSpan.FromHours(1)),
             AdminToken = admin.Token,
             ViewerToken = viewer.Token,

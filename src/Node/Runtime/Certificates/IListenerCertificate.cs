@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>The certificate that one group of listeners uses, which can be replaced while they run.</summary>
 internal interface IListenerCertificate
 {
-    /// <summary>The section of the settings that configures the listeners: <c>remote</c> or <c>http</c>.</summary>
+    /// <summary>The section of the settings that configures the listeners: <c>remote</c>, <c>http</c> or <c>redis</c>.</summary>
     string Listener { get; }
 
     /// <summary>The certificate in use, followed by the CA certificates that it depends on.</summary>

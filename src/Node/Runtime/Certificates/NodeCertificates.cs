@@ -14,7 +14,9 @@ internal sealed class NodeCertificates
         }
 
         if (security is { Https: { } https, HttpFiles: { } http })
-            Reloaders = Reloaders.Add(new CertificateReloader(http, new HttpListenerCertificate(https), time));
+            Reloaders = Reloaders.Add(new CertificateReloader(http, new ServerListenerCertificate("http", https), time));
+        if (security is { Redis: { } redis, RedisFiles: { } redisFiles })
+            Reloaders = Reloaders.Add(new CertificateReloader(redisFiles, new ServerListenerCertificate("redis", redis), time));
     }
 
     /// <summary>The certificate for other nodes and Akka clients; null without TLS.</summary>

@@ -8,6 +8,7 @@ internal static class ListenerExposure
     public const string Akka = "akka";
     public const string Lanes = "lanes";
     public const string Http = "http";
+    public const string Redis = "redis";
 
     /// <param name="settings">The node's settings.</param>
     /// <param name="mode">The access control mode of the cluster.</param>
@@ -19,5 +20,6 @@ internal static class ListenerExposure
         if (settings.HasLaneDoor && settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost)) yield return Lanes;
         // HTTPS encrypts, but does not authenticate clients.
         if (servesHttp && !HostText.IsLoopback(settings.HttpHost)) yield return Http;
+        if (settings.Redis is { } redis && !HostText.IsLoopback(redis.Host)) yield return Redis;
     }
 }

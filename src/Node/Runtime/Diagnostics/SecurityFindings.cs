@@ -40,6 +40,11 @@ internal static class SecurityFindings
             yield return new Finding("open-lane-port", "", $"Anyone who can reach the lane port of {lanes} {FullAccess}", enforce);
         if (Members(ListenerExposure.Http) is { } http)
             yield return new Finding("open-http-port", "", $"Anyone who can reach the HTTP port of {http} {FullAccess}", enforce);
+        if (Members(ListenerExposure.Redis) is { } redis)
+        {
+            yield return new Finding(
+                "open-redis-port", "", $"Anyone who can reach the Redis port of {redis} can read and write every Redis key.", enforce);
+        }
 
         string? Members(string listener) =>
             Names([.. view.Security.Where(member => member.Info.OpenListeners.Contains(listener)).Select(member => member.Name)]);

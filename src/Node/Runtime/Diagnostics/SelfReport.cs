@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class SelfReport
 {
-    private static readonly string Version =
+    public static readonly string Version =
         typeof(SelfReport).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
 
     /// <summary>Serializes the report for another member, including this node's HTTP address and optionally its load history.</summary>

@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="path">The router's path, because an actor reference must have one.</param>
 /// <param name="reads">Is told the size of a read's reply; null for writes.</param>
 /// <param name="resumeOn">The loop on which <see cref="Reply"/> completes, unless the reply is large; null for the thread pool.</param>
-internal sealed class HttpCall(ActorPath path, ReadLimiter? reads, EventLoop? resumeOn) : MinimalActorRef
+internal sealed class HttpCall(ActorPath path, ReadLimiter? reads, EventLoop? resumeOn) : MinimalActorRef, IPendingCall
 {
     /// <summary>The number of responses per thread pool work item. It is small enough to spread the work on a large machine.</summary>
     private const int PoolBatchSize = 16;

@@ -1,5 +1,12 @@
 namespace AkkaKv.Node;
 
+/// <summary>One or more requests that wait for the router's reply.</summary>
+internal interface IPendingCall
+{
+    /// <summary>Stops waiting. It may be called on any thread, more than once, and must not block.</summary>
+    void Finish();
+}
+
 /// <summary>The calls that are waiting for one router. Abandons those that pass their deadline. Thread-safe.</summary>
 /// <remarks>A running router always replies in time, so one coarse timer is enough. It runs only while there are calls.</remarks>
 internal sealed class PendingCalls
@@ -7,7 +14,7 @@ internal sealed class PendingCalls
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
-    private readonly LinkedList<(HttpCall Call, long Deadline)> _calls = [];
+    private readonly LinkedList<(IPendingCall Call, long Deadline)> _calls = [];
     private bool _isSweeping;
     private volatile bool _isClosed;
 
@@ -25,7 +32,7 @@ internal sealed class PendingCalls
     /// <summary>Adds a call, and returns the entry to pass to <see cref="Remove"/>. Returns null after <see cref="Close"/>.</summary>
     /// <param name="call">The call.</param>
     /// <param name="deadline">A value of <see cref="Environment.TickCount64"/>.</param>
-    public LinkedListNode<(HttpCall Call, long Deadline)>? TryAdd(HttpCall call, long deadline)
+    public LinkedListNode<(IPendingCall Call, long Deadline)>? TryAdd(IPendingCall call, long deadline)
     {
         lock (_gate)
         {
@@ -36,7 +43,7 @@ internal sealed class PendingCalls
         }
     }
 
-    public void Remove(LinkedListNode<(HttpCall Call, long Deadline)> entry)
+    public void Remove(LinkedListNode<(IPendingCall Call, long Deadline)> entry)
     {
         lock (_gate) _calls.Remove(entry);
     }

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Forwards HTTP requests to the current actor system's router. While the actor system restarts, requests wait for the new router.
-/// Thread-safe.
+/// Forwards HTTP and Redis requests to the current actor system's router. While the actor system restarts, requests wait for the new
+/// router. Thread-safe.
 /// </summary>
 internal sealed class RouterHandle
 {
@@ -27,6 +27,17 @@ internal sealed class RouterHandle
         public TaskCompletionSource<IActorRef> Router { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public PendingCalls Calls { get; } = new();
+    }
+
+    /// <summary>A call whose owner sends its requests to the router itself.</summary>
+    internal readonly record struct Registration(
+        IActorRef Router, PendingCalls Calls, LinkedListNode<(IPendingCall Call, long Deadline)> Entry)
+    {
+        /// <summary>True if the router will no longer reply.</summary>
+        public bool IsWithdrawn => Calls.IsClosed;
+
+        /// <summary>Call once, when all requests have been answered or abandoned.</summary>
+        public void Remove() => Calls.Remove(Entry);
     }
 
     /// <summary>Sends new and waiting requests to this router.</summary>
@@ -99,10 +110,30 @@ internal sealed class RouterHandle
     }
 
     /// <summary>
+    /// Registers a call with the current router, so that it gets the grace period of <see cref="WithdrawAsync"/> and is abandoned after it.
+    /// Returns false if there is no router; <see cref="AskAsync"/> waits for the next one.
+    /// </summary>
+    /// <param name="call">The call.</param>
+    /// <param name="deadline">When its last request times out, as a value of <see cref="Environment.TickCount64"/>.</param>
+    /// <param name="registration">The router to send to.</param>
+    public bool TryRegister(IPendingCall call, long deadline, out Registration registration)
+    {
+        var tenure = _tenure;
+        var entry = !_isClosed && tenure.Router.Task.IsCompletedSuccessfully
+            ? tenure.Calls.TryAdd(call, deadline + (long)_grace.TotalMilliseconds)
+            : null;
+        registration = entry is null ? default : new Registration(tenure.Router.Task.Result, tenure.Calls, entry);
+        return entry is not null;
+    }
+
+    /// <summary>Updates <see cref="ExpectedReadBytes"/> with the reply to a registered call's read.</summary>
+    public void RecordRead(ClientReply reply) => _reads.RecordResponse(reply);
+
+    /// <summary>
     /// True for requests whose outcome is unknown if the router does not reply. They must not be retried or reported as not applied, so the
     /// client gets a timeout.
     /// </summary>
-    private static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
+    public static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
 
     /// <summary>Waits until a tenure has its router or is withdrawn. Returns false at the deadline.</summary>
     private static async Task<bool> WaitAsync(Tenure tenure, long deadline)

@@ -4,19 +4,19 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The certificate of the HTTP and metrics listeners.</summary>
-internal sealed class HttpListenerCertificate(HttpsCertificate https) : IListenerCertificate
+/// <summary>The certificate of the HTTP and metrics listeners, or of the Redis listener.</summary>
+internal sealed class ServerListenerCertificate(string listener, ServerCertificate presented) : IListenerCertificate
 {
-    public string Listener => "http";
+    public string Listener => listener;
 
-    public IReadOnlyList<X509Certificate2> Chain => ChainOf(https.Current);
+    public IReadOnlyList<X509Certificate2> Chain => ChainOf(presented.Current);
 
     public string? RestartReason => null;
 
     public string? TryReplace(X509Certificate2 certificate, X509Certificate2Collection authorities, DateTimeOffset now)
     {
         if (CertificateRules.ForHttps(ChainOf(certificate), now) is { } obstacle) return obstacle;
-        https.Renewed = SslStreamCertificateContext.Create(certificate, PeerTls.IntermediatesOf(certificate), offline: true);
+        presented.Renewed = SslStreamCertificateContext.Create(certificate, PeerTls.IntermediatesOf(certificate), offline: true);
         return null;
     }
 

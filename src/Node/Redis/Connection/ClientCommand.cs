@@ -1,0 +1,108 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>CLIENT</c>: names a connection, and describes the connections of this node.</summary>
+internal static class ClientCommand
+{
+    private const int LongestName = 512;
+
+    private static readonly Subcommands _subcommands = new(
+        "CLIENT",
+        new("id", 2, "", "Returns this connection's ID.", (session, _) => RespValue.Integer(session.Client.Id)),
+        new("getname", 2, "", "Returns this connection's name.", GetName),
+        new("setname", 3, "<name>", "Names this connection.", SetName),
+        new("setinfo", 4, "LIB-NAME|LIB-VER <value>", "Records the name or version of the client library.", SetInfo),
+        new("info", 2, "", "Describes this connection.", (session, _) => Describe([session])),
+        new("list", -2, "[TYPE NORMAL|PUBSUB] [ID <id> ...]", "Describes your user's connections to this node, or all for an admin.", List))
+    {
+        Unsupported =
+        [
+            "caching", "getredir", "kill", "no-evict", "no-touch", "pause", "reply", "tracking", "trackinginfo", "unblock", "unpause",
+        ],
+    };
+
+    public static RespValue Run(RedisSession session, CommandArguments arguments) => _subcommands.Run(session, arguments);
+
+    /// <summary>Returns an error if a name would break the format of <c>CLIENT LIST</c>.</summary>
+    public static RespValue? CheckName(ReadOnlySpan<byte> name, string subject = "Client names") =>
+        name.ContainsAnyExceptInRange((byte)'!', (byte)'~')
+            ? RespValue.Error($"ERR {subject} cannot contain spaces, newlines or special characters.")
+        : name.Length > LongestName ? RespValue.Error($"ERR {subject} cannot be longer than {LongestName} characters.")
+        : null;
+
+    private static RespValue GetName(RedisSession session, CommandArguments arguments) =>
+        session.Client.Name is { Length: > 0 } name ? RespValue.Bulk(name) : RespValue.Null;
+
+    private static RespValue SetName(RedisSession session, CommandArguments arguments)
+    {
+        if (CheckName(arguments[2].Span) is { } invalid) return invalid;
+        session.Client.Name = Encoding.ASCII.GetString(arguments[2].Span);
+        return RespValue.Ok;
+    }
+
+    private static RespValue SetInfo(RedisSession session, CommandArguments arguments)
+    {
+        var isName = arguments.Is(2, "lib-name"u8);
+        if (!isName && !arguments.Is(2, "lib-ver"u8)) return RespValue.Error($"ERR Unrecognized option '{arguments.Excerpt(2)}'");
+        if (CheckName(arguments[3].Span, arguments.Excerpt(2)) is { } invalid) return invalid;
+        var value = Encoding.ASCII.GetString(arguments[3].Span);
+        if (isName) session.Client.LibraryName = value;
+        else session.Client.LibraryVersion = value;
+        return RespValue.Ok;
+    }
+
+    private static RespValue List(RedisSession session, CommandArguments arguments)
+    {
+        var sessions = session.Services.Server.Connections.Select(connection => connection.Session).Where(other => MaySee(session, other));
+        if (arguments.Count == 4 && arguments.Is(2, "type"u8))
+        {
+            var type = arguments.Excerpt(3).ToLowerInvariant();
+            if (type is not ("normal" or "pubsub" or "master" or "replica" or "slave"))
+                return RespValue.Error($"ERR Unknown client type '{arguments.Excerpt(3)}'");
+            sessions = sessions.Where(other => type == (other.IsSubscribed ? "pubsub" : "normal"));
+        }
+        else if (arguments.Count > 3 && arguments.Is(2, "id"u8))
+        {
+            var ids = new HashSet<long>();
+            for (var index = 3; index < arguments.Count; index++)
+            {
+                if (!arguments.TryGetInteger(index, out var id)) return RespValue.Error("ERR Invalid client ID");
+                ids.Add(id);
+            }
+
+            sessions = sessions.Where(other => ids.Contains(other.Client.Id));
+        }
+        else if (arguments.Count != 2)
+        {
+            return RedisErrors.Syntax;
+        }
+
+        return Describe(sessions.OrderBy(other => other.Client.Id));
+    }
+
+    private static bool MaySee(RedisSession viewer, RedisSession other) =>
+        viewer == other || viewer.Caller.Has(AccessRight.Admin, [])
+        || (viewer.Caller == other.Caller && viewer.Services.Cluster.Ring is not null);
+
+    private static RespValue Describe(IEnumerable<RedisSession> sessions)
+    {
+        var (text, now) = (new StringBuilder(), Environment.TickCount64);
+        foreach (var session in sessions)
+        {
+            var client = session.Client;
+            var (age, idle) = ((now - client.ConnectedAt) / 1000, (now - client.ActiveAt) / 1000);
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"id={client.Id} addr={client.Remote} laddr={client.Local} name={client.Name} age={age} idle={Math.Min(age, idle)} "
+                + $"flags={(session.IsSubscribed ? 'P' : session.Transaction.IsOpen ? 'x' : 'N')} db={session.Database} "
+                + $"multi={(session.Transaction.IsOpen ? session.Transaction.Count : -1)} cmd={client.LastCommand} "
+                + $"user={LoginCommands.UserOf(session)} resp={session.Protocol} "
+                + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");
+        }
+
+        return RespValue.Verbatim(text.ToString());
+    }
+}

@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Text;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>CONFIG GET</c>: the Redis settings that clients ask for, with the values that describe how a node behaves.</summary>
+internal static class ConfigCommand
+{
+    /// <summary>Bounds the time that one command spends on matching.</summary>
+    private const long MatchSteps = 1_000_000;
+
+    private static readonly Subcommands _subcommands = new(
+        "CONFIG", new Subcommand("get", -3, "<pattern> ...", "Returns the settings whose names match a pattern.", Get))
+    {
+        Unsupported = ["resetstat", "rewrite", "set"],
+        Advice = "Change the akkakv.redis settings, and restart the node.",
+    };
+
+    public static RespValue Run(RedisSession session, CommandArguments arguments) => _subcommands.Run(session, arguments);
+
+    private static RespValue Get(RedisSession session, CommandArguments arguments)
+    {
+        var (found, steps) = (new List<RespValue>(), MatchSteps);
+        foreach (var (name, value) in SettingsOf(session))
+        {
+            var text = Encoding.ASCII.GetBytes(name);
+            var index = 2;
+            while (index < arguments.Count && --steps >= 0 && !Glob.IsMatch(arguments[index].Span, text, ref steps, true)) index++;
+            if (steps < 0) return RespValue.Error("ERR The patterns are too complex.");
+            if (index < arguments.Count)
+                found.AddRange(RespValue.Bulk(text), RespValue.Bulk(Convert.ToString(value, CultureInfo.InvariantCulture)!));
+        }
+
+        return RespValue.Map([.. found]);
+    }
+
+    private static (string Name, object Value)[] SettingsOf(RedisSession session) =>
+    [
+        ("appendfsync", "always"),
+        ("appendonly", "yes"),
+        ("client-query-buffer-limit", session.Services.Server.Settings.CommandBytes),
+        ("cluster-enabled", "no"),
+        ("databases", session.Services.Prefixes.Count),
+        ("maxclients", session.Services.Server.Settings.Connections),
+        ("maxmemory", 0),
+        ("maxmemory-policy", "noeviction"),
+        ("notify-keyspace-events", ""),
+        ("port", session.Client.Local.Port),
+        ("proto-max-bulk-len", session.Services.Cluster.ValueBytesLimit),
+        ("replica-read-only", "yes"),
+        ("save", ""),
+        ("slave-read-only", "yes"),
+        ("tcp-keepalive", RedisListener.KeepAliveSeconds),
+        ("timeout", 0),
+    ];
+}

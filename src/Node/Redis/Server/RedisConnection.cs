@@ -1,0 +1,240 @@
+using System.Net;
+using System.Net.Sockets;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>One client's connection: parses its commands, starts them in order, and enforces its limits. Used only on its loop.</summary>
+/// <remarks>
+/// <para>The connection pauses while too many commands are in flight or too much output is unread, and TCP then slows the client down. A
+/// client may write a whole pipeline before it reads, so the connection pauses for output only at the limit. If the client still does not
+/// read, both sides would wait forever, and the connection is closed after the client timeout.</para>
+/// <para>When the client has finished sending, has sent <c>QUIT</c> or malformed input, or the node is stopping, no further command starts.
+/// The commands in flight still get their replies.</para>
+/// </remarks>
+internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
+{
+    /// <summary>The commands that one connection may start before the loop polls the other sockets.</summary>
+    private const int CommandsPerTurn = 256;
+
+    /// <summary>Output below this size neither pauses a connection nor counts as a stall.</summary>
+    private const int SmallOutputBytes = 64 * 1024;
+
+    /// <summary>Replaces the client timeout while memory is scarce, and limits the wait for a client to close its side.</summary>
+    private const int ShortTimeoutMilliseconds = 2_000;
+
+    private readonly RedisServer _server;
+    private readonly RedisSocket _socket;
+    private readonly RespParser _parser;
+    private readonly ReplyQueue _replies;
+
+    /// <summary>A parsed command that waits for earlier ones.</summary>
+    private (RedisCommand Command, ParsedCommand Parsed)? _next;
+    private long _parsedCount;
+    private int _turnLeft = CommandsPerTurn;
+    private bool _isResumeScheduled;
+    private bool _isEnding;
+    private StallTimer _input, _output, _login;
+
+    /// <exception cref="SocketException">The connection has already been reset.</exception>
+    public RedisConnection(RedisServer server, Socket socket, long id)
+    {
+        _server = server;
+        _socket = new RedisSocket(socket, server.Loop, server.Output, server.Certificate, this);
+        _parser = new RespParser(server.Settings.CommandBytes, server.Input);
+        _replies = new ReplyQueue(this, server);
+        Session = new RedisSession(server.Services, this)
+        {
+            Client = new ClientInfo(id, (IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!),
+        };
+    }
+
+    public RedisSession Session { get; }
+
+    public ILoopSocket Socket => _socket;
+
+    public long UnsentBytes => _socket.UnsentBytes + _replies.HeldBytes;
+
+    public bool IsIdle => _replies.IsEmpty && UnsentBytes == 0;
+
+    private AccessControl Access => _server.Services.Node.Context.Access;
+
+    private IPAddress Source => Session.Client.Remote.Address;
+
+    private bool IsOutputFull => UnsentBytes >= (_server.Output.IsScarce ? SmallOutputBytes : _server.OutputBytesPerClient);
+
+    public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) => Access.CheckKey(Session.Caller, key, right, Source);
+
+    public RequestFailure? Check(IProtocolMessage request) => Access.Check(Session.Caller, request, Source);
+
+    public bool MayRead(ReadOnlySpan<byte> key) => Access.MayRead(Session.Caller, key);
+
+    public void Push(RespValue message)
+    {
+        if (_isEnding) return;
+        if (UnsentBytes >= _server.OutputBytesPerClient) Abort(Rejection.Output);
+        else _replies.Append(message);
+        _server.EnforceOutputLimit();
+    }
+
+    public void Close(RespValue? error = null)
+    {
+        if (_isEnding) return;
+        StopReading();
+        if (error is { } last) _replies.Append(last);
+        ScheduleResume();
+    }
+
+    /// <summary>Closes the connection without sending the remaining replies.</summary>
+    public void Abort(Rejection? reason)
+    {
+        if (_socket.IsClosed) return;
+        if (reason is { } counted) _server.Reject(counted, Session.Client);
+        _socket.Close();
+    }
+
+    /// <summary>Encodes a reply, and returns its size in bytes.</summary>
+    public long Write(in RespValue reply)
+    {
+        if (_socket.IsClosed) return 0;
+        var output = _socket.BeginWrite();
+        var before = output.Length;
+        RespWriter.Write(output, reply, Session.Protocol);
+        var written = output.Length - before;
+        _server.EnforceOutputLimit();
+        return written;
+    }
+
+    /// <summary>Continues later in this iteration, if the connection has paused or is ending.</summary>
+    public void ScheduleResume()
+    {
+        if (_isResumeScheduled || !(_isEnding || _next is not null || _socket.HasUnread || _socket.IsInputEnded)) return;
+        _isResumeScheduled = true;
+        _server.Loop.Post(static connection => ((RedisConnection)connection).Resume(), this);
+    }
+
+    /// <summary>Disconnects a client that has stalled, has not logged in, or has lost its login while it is subscribed.</summary>
+    /// <param name="now">A value of <see cref="Environment.TickCount64"/>.</param>
+    public void Sweep(long now)
+    {
+        var timeout = (long)_server.Settings.ClientTimeout.TotalMilliseconds;
+        var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
+        var isFinished = _isEnding && _replies.IsEmpty;
+        var input = _input.Sample(!_isEnding && _parser.IsInCommand && !_socket.HasUnread, _parsedCount, now);
+        var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
+        var login = _login.Sample(!_isEnding && (_socket.IsHandshaking || Session.NeedsLogin), 0, now);
+        if (output >= (_server.Output.IsScarce || UnsentBytes == 0 ? shortTimeout : timeout))
+            Abort(UnsentBytes > 0 ? Rejection.Output : null);
+        else if (login >= timeout && _socket.IsHandshaking)
+            Abort(Rejection.Timeout);
+        else if (login >= timeout || (Session is { IsSubscribed: true, NeedsLogin: true } && !_isEnding))
+            Reject(Rejection.Login, LoginCommands.LoginRequired);
+        // The client logs in again when it reconnects.
+        else if (Session.IsLoginUnverified && Access.Mode != AccessMode.Off)
+            Close();
+        else if (input >= (_server.Input.IsScarce ? shortTimeout : timeout))
+            Reject(Rejection.Timeout, RespValue.Error("ERR Timed out waiting for the rest of the command (akkakv.redis.client-timeout)."));
+    }
+
+    int IRedisSocketHandler.OnReceived(ReadOnlySpan<byte> input)
+    {
+        var rest = input;
+        while (!_isEnding && TryStartNext() && !rest.IsEmpty && !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull && TakeTurn())
+        {
+            var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
+            if (result != ParseResult.Incomplete) Accept(result, parsed);
+        }
+
+        return _isEnding ? input.Length : input.Length - rest.Length;
+    }
+
+    void IRedisSocketHandler.OnProgress()
+    {
+        _turnLeft = CommandsPerTurn;
+        ScheduleResume();
+    }
+
+    void IRedisSocketHandler.OnClosed()
+    {
+        StopReading();
+        _server.Remove(this);
+    }
+
+    private void Accept(ParseResult result, in ParsedCommand parsed)
+    {
+        _parsedCount++;
+        if (result == ParseResult.Malformed)
+        {
+            Reject(Rejection.Protocol, parsed.Error);
+            return;
+        }
+
+        var error = parsed.Error;
+        if (result == ParseResult.Skipped)
+        {
+            _server.Reject(Rejection.CommandSize, Session.Client);
+        }
+        else if (CommandDispatcher.Resolve(Session, parsed.Arguments, out error) is { } command)
+        {
+            _next = (command, parsed);
+            return;
+        }
+
+        Session.Transaction.Fail();
+        _server.Input.Return(parsed.Bytes);
+        _replies.Append(error);
+    }
+
+    /// <summary>Starts the waiting command, if there is one. Returns false if it must go on waiting.</summary>
+    private bool TryStartNext()
+    {
+        if (_next is not var (command, parsed)) return true;
+        var overlap = CommandExecutor.CanOverlap(Session, command, parsed.Arguments)
+            ? command.Traits.HasFlag(CommandTraits.Write) ? Overlap.Write : Overlap.Read
+            : command.Traits.HasFlag(CommandTraits.Pipelined) ? Overlap.Pipelined : Overlap.Never;
+        if (!_replies.CanStart(overlap)) return false;
+        _next = null;
+        _server.CountCommand(Session.Client, command);
+        _replies.Start(command, parsed, overlap);
+        return !_isEnding;
+    }
+
+    /// <summary>Counts a command against this connection's turn. At the end of the turn, continues in the next iteration.</summary>
+    private bool TakeTurn()
+    {
+        if (_turnLeft > 0)
+        {
+            _turnLeft--;
+            return true;
+        }
+
+        if (_turnLeft == 0) _server.Loop.PostAfter(0, static connection => ((IRedisSocketHandler)connection).OnProgress(), this);
+        _turnLeft = -1;
+        return false;
+    }
+
+    private void Resume()
+    {
+        _isResumeScheduled = false;
+        if (!_isEnding) _socket.Redeliver();
+        if (_socket is { IsInputEnded: true, HasUnread: false } && _next is null) StopReading();
+        if (_isEnding && _replies.IsEmpty) _socket.End();
+    }
+
+    private void Reject(Rejection reason, RespValue error)
+    {
+        _server.Reject(reason, Session.Client);
+        Close(error);
+    }
+
+    private void StopReading()
+    {
+        if (_isEnding) return;
+        _isEnding = true;
+        _server.Input.Return(_next?.Parsed.Bytes ?? 0);
+        _next = null;
+        _parser.Release();
+        // A command or a publisher may be on the stack, so its subscriptions and other state must not change under it.
+        _server.Loop.Post(static session => ((RedisSession)session).Close(), Session);
+    }
+}

@@ -1,0 +1,44 @@
+using System.Diagnostics.Metrics;
+
+namespace AkkaKv.Node;
+
+/// <summary>Why the listener rejected a connection or a command.</summary>
+internal enum Rejection
+{
+    Connections,
+    Protocol,
+    CommandSize,
+    Timeout,
+    Login,
+    Output,
+}
+
+/// <summary>The metrics of the Redis listener. Only its loop changes them.</summary>
+internal sealed class RedisMeters
+{
+    private static readonly string[] Reasons = ["connections", "protocol", "command-size", "timeout", "login", "output"];
+
+    private readonly long[] _rejections = new long[Reasons.Length];
+
+    public RedisMeters(Meter meter, Func<int> connections, ByteBudget input, ByteBudget output)
+    {
+        meter.CreateObservableGauge("akkakv.redis.connections", connections, "{connection}", "Open connections of Redis clients");
+        meter.CreateObservableCounter("akkakv.redis.commands", () => Commands, "{command}", "Redis commands that have started");
+        meter.CreateObservableCounter(
+            "akkakv.redis.rejections", () => Reasons.Select((reason, index) => Measure(_rejections[index], "reason", reason)),
+            "{rejection}", "Redis connections and commands that were rejected at a limit or for malformed input");
+        meter.CreateObservableGauge<long>(
+            "akkakv.redis.buffers", () => [Measure(input.Used, "direction", "input"), Measure(output.Used, "direction", "output")],
+            "By", "Memory held by Redis commands and by unsent replies");
+    }
+
+    public long Commands { get; set; }
+
+    public long this[Rejection reason]
+    {
+        get => _rejections[(int)reason];
+        set => _rejections[(int)reason] = value;
+    }
+
+    private static Measurement<long> Measure(long value, string tag, string text) => new(value, new KeyValuePair<string, object?>(tag, text));
+}

@@ -1,0 +1,213 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>How a command may overlap with the other commands of its connection.</summary>
+internal enum Overlap : byte
+{
+    /// <summary>Starts once all earlier commands have finished, and finishes before the next command is parsed.</summary>
+    Never,
+
+    /// <summary>A read that starts without waiting for earlier commands.</summary>
+    Read,
+
+    /// <summary>A write that starts without waiting for earlier commands.</summary>
+    Write,
+
+    /// <summary>Waits for all earlier commands except those of its own kind.</summary>
+    Pipelined,
+}
+
+/// <summary>Tracks a connection's commands in flight, and writes their replies in the order of the commands.</summary>
+/// <param name="connection">Receives the replies.</param>
+/// <param name="server">Provides the loop and the budgets.</param>
+internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
+{
+    private const int CommandLimit = 1024;
+    private const int CommandBytesLimit = 4 * 1024 * 1024;
+    private const int ReadLimit = 128;
+    private const int InitialReadLimit = 16;
+
+    /// <summary>The target for the total size of the replies to the reads in flight.</summary>
+    private const int ReadBytes = 2 * 1024 * 1024;
+
+    private const int KeptEntries = 4096;
+
+    /// <summary>Unused entries, shared by the connections of this thread's loop.</summary>
+    [ThreadStatic]
+    private static Stack<Entry>? _free;
+
+    private Entry? _first;
+    private Entry? _last;
+    private int _count;
+    private int _reads;
+    private int _pipelined;
+    private int _commandBytes;
+
+    /// <summary>Adapts to the size of recent replies, which is not known in advance.</summary>
+    private int _readLimit = InitialReadLimit;
+
+    public bool IsEmpty => _first is null;
+
+    /// <summary>True while a command runs that may change how later input is handled, such as <c>AUTH</c>.</summary>
+    public bool IsExclusive { get; private set; }
+
+    /// <summary>The size of the pushed messages that wait for earlier replies.</summary>
+    public long HeldBytes { get; private set; }
+
+    public bool IsFull => _count >= CommandLimit || _commandBytes >= CommandBytesLimit;
+
+    public bool CanStart(Overlap overlap) => overlap switch
+    {
+        Overlap.Never => IsEmpty,
+        Overlap.Read => _reads < _readLimit,
+        Overlap.Pipelined => _pipelined == _count,
+        _ => true,
+    };
+
+    /// <summary>Runs a command. Its place in the queue is taken first, so that messages that it pushes follow its reply.</summary>
+    public void Start(RedisCommand command, in ParsedCommand parsed, Overlap overlap)
+    {
+        var entry = Enqueue();
+        (entry.Overlap, entry.CommandBytes) = (overlap, parsed.Bytes);
+        Count(entry, 1);
+        entry.Run(connection.Session, command, parsed.Arguments);
+    }
+
+    /// <summary>Writes an error or a pushed message after the replies to all commands that have started.</summary>
+    public void Append(in RespValue message)
+    {
+        if (IsEmpty)
+        {
+            connection.Write(message);
+            return;
+        }
+
+        var entry = Enqueue();
+        (entry.Reply, entry.IsDone, entry.HeldBytes) = (message, true, SizeOf(message));
+        HeldBytes += entry.HeldBytes;
+        server.Output.Take(entry.HeldBytes);
+    }
+
+    private Entry Enqueue()
+    {
+        var entry = _free is { Count: > 0 } free ? free.Pop() : new Entry();
+        entry.Queue = this;
+        if (_last is null) _first = entry;
+        else _last.Next = entry;
+        return _last = entry;
+    }
+
+    private void Count(Entry entry, int change)
+    {
+        _count += change;
+        _commandBytes += change * entry.CommandBytes;
+        if (entry.Overlap == Overlap.Never) IsExclusive = change > 0;
+        else if (entry.Overlap == Overlap.Read) _reads += change;
+        else if (entry.Overlap == Overlap.Pipelined) _pipelined += change;
+    }
+
+    private void WriteFinished()
+    {
+        while (_first is { IsDone: true } entry)
+        {
+            if ((_first = entry.Next) is null) _last = null;
+            if (entry.Overlap is not null) Count(entry, -1);
+            HeldBytes -= entry.HeldBytes;
+            server.Output.Return(entry.HeldBytes);
+            server.Input.Return(entry.CommandBytes);
+            var written = connection.Write(entry.Reply);
+            if (entry.Overlap == Overlap.Read) _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
+            entry.Clear();
+            if ((_free ??= new()).Count < KeptEntries) _free.Push(entry);
+        }
+    }
+
+    /// <summary>Estimates the memory that a message holds.</summary>
+    private static long SizeOf(in RespValue message)
+    {
+        var bytes = 64L + message.Bytes.Length;
+        foreach (var item in message.Items) bytes += SizeOf(item);
+        return bytes;
+    }
+
+    private void ResumeConnection() => connection.ScheduleResume();
+
+    private EventLoop Loop => server.Loop;
+
+    private RespValue Fail(Exception e) => server.ReportFailure(e);
+
+    /// <summary>A command in flight or a message, as a node of the queue.</summary>
+    private sealed class Entry
+    {
+        private readonly Action _onCompleted;
+        private ConfiguredValueTaskAwaitable<RespValue>.ConfiguredValueTaskAwaiter _running;
+
+        public Entry() => _onCompleted = OnCompleted;
+
+        public ReplyQueue? Queue { get; set; }
+
+        public Entry? Next { get; set; }
+
+        /// <summary>Null for a message.</summary>
+        public Overlap? Overlap { get; set; }
+
+        public int CommandBytes { get; set; }
+
+        public long HeldBytes { get; set; }
+
+        public RespValue Reply { get; set; }
+
+        public bool IsDone { get; set; }
+
+        public void Run(RedisSession session, RedisCommand command, CommandArguments arguments)
+        {
+            ValueTask<RespValue> reply;
+            try
+            {
+                reply = CommandExecutor.RunAsync(session, command, arguments);
+            }
+            catch (Exception e)
+            {
+                reply = ValueTask.FromException<RespValue>(e);
+            }
+
+            _running = reply.ConfigureAwait(false).GetAwaiter();
+            if (_running.IsCompleted) Complete();
+            else _running.UnsafeOnCompleted(_onCompleted);
+        }
+
+        public void Clear() =>
+            (Queue, Next, Overlap, CommandBytes, HeldBytes, Reply, IsDone, _running) = (null, null, null, 0, 0, default, false, default);
+
+        private void OnCompleted()
+        {
+            var queue = Queue!;
+            if (!queue.Loop.IsHere)
+            {
+                queue.Loop.Post(static entry => ((Entry)entry).OnCompleted(), this);
+                return;
+            }
+
+            Complete();
+            queue.ResumeConnection();
+        }
+
+        private void Complete()
+        {
+            try
+            {
+                Reply = _running.GetResult();
+            }
+            catch (Exception e)
+            {
+                // An exception that reached the loop would end the process.
+                Reply = Queue!.Fail(e);
+            }
+
+            IsDone = true;
+            Queue!.WriteFinished();
+        }
+    }
+}

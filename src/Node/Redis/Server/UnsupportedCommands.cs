@@ -1,0 +1,42 @@
+using System.Collections.Frozen;
+
+namespace AkkaKv.Node;
+
+/// <summary>The Redis commands that AkkaKv does not have. Their error says so, instead of suggesting a misspelled name.</summary>
+internal static class UnsupportedCommands
+{
+    private const string DataTypes = "Only strings and hashes can be stored.";
+
+    private static readonly FrozenDictionary<string, string> _reasons = new (string Reason, string Names)[]
+    {
+        ($"AkkaKv has no lists. {DataTypes}",
+            "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset ltrim rpop "
+            + "rpoplpush rpush rpushx"),
+        ($"AkkaKv has no sets. {DataTypes}",
+            "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember smembers smismember smove spop srandmember srem sscan "
+            + "sunion sunionstore"),
+        ($"AkkaKv has no sorted sets. {DataTypes}",
+            "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby zinter zintercard zinterstore zlexcount zmpop zmscore "
+            + "zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex zremrangebyrank "
+            + "zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion zunionstore"),
+        ($"AkkaKv has no lists, sets or sorted sets. {DataTypes}", "sort sort_ro"),
+        ($"AkkaKv has no streams. {DataTypes}",
+            "xack xackdel xadd xautoclaim xclaim xdel xdelex xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim"),
+        ($"AkkaKv has no geospatial indexes. {DataTypes}",
+            "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore"),
+        ($"AkkaKv has no HyperLogLogs. {DataTypes}", "pfadd pfcount pfdebug pfmerge pfselftest"),
+        ("AkkaKv has no functions. Use EVAL.", "fcall fcall_ro function"),
+        ("AkkaKv has no modules.", "module"),
+        ("AkkaKv does not use the RDB format. Use 'akkakv import --redis' or 'akkakv export'.", "dump migrate restore restore-asking"),
+        ("AkkaKv replicates and fails over by itself. Use 'akkakv status' to see the nodes.",
+            "failover psync replconf replicaof slaveof sync"),
+        ("AkkaKv makes each write durable before it replies. Use 'akkakv backup' for a snapshot.", "bgrewriteaof bgsave lastsave save"),
+        ("Use the akkakv command and the metrics to manage a node.", "debug latency monitor shutdown slowlog"),
+    }.SelectMany(group => group.Names.Split(' '), (group, name) => KeyValuePair.Create(name, group.Reason))
+        .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The error for a command; null if Redis does not know it either.</summary>
+    public static RespValue? ErrorFor(string name) => _reasons.TryGetValue(name, out var reason)
+        ? RespValue.Error($"ERR The command '{name.ToLowerInvariant()}' is not supported. {reason}")
+        : null;
+}

@@ -1,0 +1,28 @@
+namespace AkkaKv.Node.Tests;
+
+/// <summary>A three-node cluster with the Redis listener on and strong databases. Each test uses its own keys.</summary>
+public sealed class RedisCluster : IAsyncLifetime
+{
+    public const string Name = "a cluster with Redis listeners";
+
+    /// <summary>The settings, for tests that start their own nodes.</summary>
+    public const string Hocon = "akkakv.redis.port = 0\nakkakv.cluster.consistency.strong = [\"redis/\"]\n";
+
+    private TestCluster? _cluster;
+
+    internal TestCluster Cluster => _cluster!;
+
+    internal Task<RespClient> ConnectAsync(int node = 0) => Cluster[node].ConnectRedisAsync();
+
+    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(3, Hocon);
+
+    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+}
+
+[CollectionDefinition(RedisCluster.Name)]
+public sealed class RedisClusterTests : ICollectionFixture<RedisCluster>;
+
+internal static class RedisNodes
+{
+    public static Task<RespClient> ConnectRedisAsync(this TestNode node) => RespClient.ConnectAsync(node.Running.RedisEndPoint!);
+}
