@@ -13,7 +13,7 @@ internal sealed class KeyQueues(IRedisCluster cluster)
         RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
-    private readonly WriteIdSource _writeIds = new() { Time = cluster.Time };
+    private WriteIdSource _writeIds = new() { Time = cluster.Time };
 
     public IRedisCluster Cluster => cluster;
 
@@ -43,7 +43,14 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.
     /// </summary>
-    public WriteId NextWriteId() => _writeIds.NextStamp().StoredForm;
+    public WriteId NextWriteId()
+    {
+        var id = _writeIds.NextStamp();
+        var lead = new HybridTimestamp(id.Number).UnixMilliseconds - cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        // The router rejects stamps that are a day ahead. A writer's stamps never decrease, so a corrected clock needs a new writer.
+        if (lead >= TimeSpan.MillisecondsPerDay) id = (_writeIds = new WriteIdSource { Time = cluster.Time }).NextStamp();
+        return id.StoredForm;
+    }
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
     public void Advance(StaleWrite stale) => _writeIds.NextStamp(stale.Stamp);
