@@ -64,6 +64,9 @@ public enum NodeFeature
     /// </summary>
     ProtectedAkkaPort = 16,
 
+    /// <summary>A node publishes its changes (<see cref="MessageKind.ChangeSubscribe"/>). No ring requires this feature.</summary>
+    Watch = 17,
+
     /// <summary>A node reserves strong keys for a writer (<see cref="MessageKind.Reserve"/>). No ring requires this feature.</summary>
     Reservations = 18,
 }

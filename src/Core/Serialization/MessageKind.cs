@@ -197,6 +197,21 @@ public enum MessageKind
     /// <summary><see cref="Protocol.KeyPage"/>.</summary>
     KeyPage = 111,
 
+    /// <summary><see cref="Protocol.ChangeSubscribe"/>.</summary>
+    ChangeSubscribe = 150,
+
+    /// <summary><see cref="Protocol.ChangeSubscribed"/>.</summary>
+    ChangeSubscribed = 151,
+
+    /// <summary><see cref="Protocol.ChangePoll"/>.</summary>
+    ChangePoll = 152,
+
+    /// <summary><see cref="Protocol.ChangeBatch"/>.</summary>
+    ChangeBatch = 153,
+
+    /// <summary><see cref="Protocol.ChangeReplay"/>.</summary>
+    ChangeReplay = 154,
+
     /// <summary>A node's read of a strong key that delays other writers.</summary>
     Reserve = 170,
 

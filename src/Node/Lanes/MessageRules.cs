@@ -42,6 +42,10 @@ internal static class MessageRules
             or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote
             or MessageKind.SignOfLife => MessageRule.NodesOnly,
 
+        // The change feed
+        MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch
+            or MessageKind.ChangeReplay => MessageRule.NodesOnly,
+
         // Anti-entropy, transfers and purges
         MessageKind.TreeQuery or MessageKind.LeafQuery or MessageKind.RecordQuery or MessageKind.RecordPush or MessageKind.EntryOffer
             or MessageKind.TreeHashes or MessageKind.LeafEntries or MessageKind.EntriesWanted or MessageKind.TransferQuery

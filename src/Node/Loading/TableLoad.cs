@@ -119,7 +119,11 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
         leaves?.Ingesting(_tokens);
         try
         {
-            await SendAsync(new IngestRequest(ingestion, _tokens, _purgeNumber, _purgesAtStart), cancellation).ConfigureAwait(false);
+            var request = new IngestRequest(ingestion, _tokens, _purgeNumber, _purgesAtStart)
+            {
+                Keys = _keys.Batches.SelectMany(KeyChanges.Read).Select(change => change.Key),
+            };
+            await SendAsync(request, cancellation).ConfigureAwait(false);
             foreach (var row in ingestion.ReadShadowedRows())
             {
                 ToggleInLeaves(row.Key.Span, HashOf(row.Key.Span, row.Value));

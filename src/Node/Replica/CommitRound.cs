@@ -96,9 +96,11 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <param name="row">The row.</param>
     /// <param name="encoded">The new record.</param>
     /// <param name="decoded">The same record, if the caller has it.</param>
-    public void Replace(RoundRow row, ReadOnlyMemory<byte> encoded, Record? decoded = null)
+    /// <param name="isVisible">False if readers see the same value as before.</param>
+    public void Replace(RoundRow row, ReadOnlyMemory<byte> encoded, Record? decoded = null, bool isVisible = true)
     {
         Invariant.Assert(row.IsLoaded);
+        row.IsPublished |= isVisible;
         var (before, after) = (row.Digest, RowDigest.Of(encoded, row.Id.Key.Span));
         Batch.Put(row.Key.Span, encoded.Span);
         row.Change(encoded, after, decoded);
@@ -123,6 +125,15 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
             if (!row.IsChanged) continue;
             if (row.Exists) cache.Put(row.Id, row.Span, row.Digest);
             else cache.Remove(row.Id);
+        }
+    }
+
+    /// <summary>The keys whose values the round has changed, with the hashes of their records.</summary>
+    public IEnumerable<(ReadOnlyMemory<byte> Key, ulong Hash)> Changes()
+    {
+        for (var i = 0; i < _rows.Count; i++)
+        {
+            if (_rowPool[i] is { IsPublished: true } row) yield return (row.Id.Key, row.Digest.Hash);
         }
     }
 

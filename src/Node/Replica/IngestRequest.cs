@@ -14,6 +14,9 @@ namespace AkkaKv.Node;
 internal sealed record IngestRequest(IIngestion Ingestion, TokenRange Tokens, ulong PurgeNumber, TokenMap<PurgeState> PurgesAtStart)
     : ReplicaRequest
 {
+    /// <summary>The keys of the rows that have a value, for watchers.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> Keys { get; init; } = [];
+
     /// <inheritdoc/>
     internal override Token? RowToken => Tokens.First;
 

@@ -27,6 +27,9 @@ internal sealed class RoundRow
     /// <summary>True if the round writes or removes the row.</summary>
     public bool IsChanged { get; private set; }
 
+    /// <summary>True if the round changes what readers of the key may see, so that watchers must be notified.</summary>
+    public bool IsPublished { get; set; }
+
     /// <summary>True if the row's content is known: it has been looked up and needs no disk read.</summary>
     public bool IsLoaded => LookupResult is MemoryLookup.Found or MemoryLookup.Absent;
 
@@ -63,7 +66,7 @@ internal sealed class RoundRow
     /// <summary>Makes this object stand for another row, which has not been looked up.</summary>
     public void Reset(RowId id, ReadOnlyMemory<byte> key)
     {
-        (Id, Key, IsChanged) = (id, key, false);
+        (Id, Key, IsChanged, IsPublished) = (id, key, false, false);
         Set(null, default);
     }
 

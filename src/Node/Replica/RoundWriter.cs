@@ -38,6 +38,9 @@ internal sealed class RoundWriter(
     /// <summary>Stores hints; null if this replica keeps none.</summary>
     public HintStore? Hints { get; set; }
 
+    /// <summary>Knows which keys are watched; null if this replica publishes no changes.</summary>
+    public IChangeSink? Changes { get; set; }
+
     /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer { get; set; }
 
@@ -247,9 +250,21 @@ internal sealed class RoundWriter(
     private void Vote(CommitRound round, in PendingWrite write, RoundRow row, RegisterRequest request)
     {
         var (vote, next) = RegisterAcceptor.Vote(request, row.Borrowed, merge.Purges.FloorOf(row.Id.Token));
-        if (next is { } record) round.Replace(row, record);
+        if (next is { } record) round.Replace(row, record, isVisible: request is RegisterAccept && !KeepsWatchedValue(row, record));
         if (vote.IsGranted) round.ReplyAfterCommit(write, vote);
         else ReplyNow(write, vote);
+    }
+
+    /// <summary>
+    /// True if a watched key accepts the write that it already holds under a new ballot. Reads and rejected writes cause such rounds, so
+    /// notifying watchers, which then read, could cause more of them.
+    /// </summary>
+    private bool KeepsWatchedValue(RoundRow row, ReadOnlyMemory<byte> accepted)
+    {
+        if (Changes is not { IsActive: true } changes || row.Borrowed is not { } stored || !changes.IsWatched(row.Id.Key)) return false;
+        var (before, after) = (RegisterCodec.Decode(stored).Register, RegisterCodec.Decode(accepted).Register);
+        return before.Before is null && after.Before is null
+            && (before.Revision, before.WrittenBy, before.IsDeleted) == (after.Revision, after.WrittenBy, after.IsDeleted);
     }
 
     /// <summary>
@@ -325,13 +340,13 @@ internal sealed class RoundWriter(
     private void Prune(CommitRound round, in PendingWrite write, RoundRow row, PruneRequest prune)
     {
         var pruned = row.IsRegister ? null : merge.Pruned(row.Key.Span, row.Record, prune);
-        if (pruned is not null) round.Replace(row, RecordCodec.Encode(pruned), pruned);
+        if (pruned is not null) round.Replace(row, RecordCodec.Encode(pruned), pruned, isVisible: false);
         round.ReplyAfterCommit(write, new PurgeApplied(pruned is not null));
     }
 
     private static void Rewrite(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.Encoded is { } encoded) round.Replace(row, encoded);
+        if (row.Encoded is { } encoded) round.Replace(row, encoded, isVisible: false);
         round.ReplyAfterCommit(write, Stored);
     }
 

@@ -66,7 +66,7 @@ internal sealed class StoreReplica
     private bool _isDrainScheduled;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
-    private (object Caller, ulong Number)? _ingesting;
+    private (object Caller, ulong Number, IngestRequest Request)? _ingesting;
 
     /// <summary>Creates the replica for one store.</summary>
     /// <param name="port">Sends responses, commits batches and reads from disk.</param>
@@ -99,6 +99,13 @@ internal sealed class StoreReplica
     {
         get => _writer.Hints;
         init => _writer.Hints = value;
+    }
+
+    /// <summary>Receives the changed keys after each commit and ingestion; null for none.</summary>
+    public IChangeSink? Changes
+    {
+        get => _writer.Changes;
+        init => _writer.Changes = value;
     }
 
     /// <summary>Rejects requests that the disk's state does not allow; null to allow all.</summary>
@@ -192,6 +199,7 @@ internal sealed class StoreReplica
         _reads.Committing = null;
         CheckCache();
         _current.Update(_cache);
+        if (Changes is { IsActive: true } changes) changes.Publish(_current.Changes());
         _current.End(_port, refusal);
         // The next round builds on rows from the failed batch, which may be missing from the commit log.
         if (refusal is not null) _next.End(_port, refusal);
@@ -203,8 +211,9 @@ internal sealed class StoreReplica
     /// <summary>Called when the in-flight ingestion has completed or failed. A conflict does not affect other writes.</summary>
     public void OnIngested(Exception? failure)
     {
-        var (caller, number) = _ingesting!.Value;
+        var (caller, number, ingest) = _ingesting!.Value;
         _ingesting = null;
+        if (failure is null && Changes is { IsActive: true } changes) changes.Publish(ingest.Keys.Select(key => (key, 0UL)));
         if (failure is null) _port.Respond(caller, new WorkResponse(number, Stored));
         else Reject(caller, number, failure is StorageReadOnlyException ? RefusalReason.ReadOnly : RefusalReason.Changed, failure.Message);
         OnCommitCompleted(null);
@@ -405,7 +414,7 @@ internal sealed class StoreReplica
         // A write that has already read its row would replace the ingested record instead of merging with it.
         _pending.DiscardFetchedRows(ingest.Tokens);
         _isCommitting = _isExclusive = _cache.IsSuspended = true;
-        _ingesting = (caller, work.Number);
+        _ingesting = (caller, work.Number, ingest);
         _port.Ingest(ingest.Ingestion);
     }
 

@@ -64,6 +64,7 @@ public sealed record NodeSettings
             ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
         ZstdLevel = read.Number("akkakv.storage.zstd-level", 1, 19);
         Hints = HintSettings.Read(read);
+        Watch = WatchSettings.Read(read);
         Repair = RepairSettings.Read(read);
         RepairJobs = RepairJobSettings.Read(read);
         Reclaim = ReclaimSettings.Read(read);
@@ -218,6 +219,9 @@ public sealed record NodeSettings
 
     /// <summary>Hinted handoff settings.</summary>
     public HintSettings Hints { get; }
+
+    /// <summary>The limits of watches.</summary>
+    public WatchSettings Watch { get; }
 
     /// <summary>Anti-entropy settings.</summary>
     public RepairSettings Repair { get; }

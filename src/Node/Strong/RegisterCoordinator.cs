@@ -227,6 +227,16 @@ internal sealed class RegisterCoordinator
         if (_idleProposers.Count < IdleProposerLimit) _idleProposers.Push(proposer);
     }
 
+    /// <summary>Responds to a read from the records of a majority, or runs a round if they do not suffice.</summary>
+    internal void OnRead(RegisterCall call, RegisterTally tally)
+    {
+        var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
+        if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
+        else if (!newest.IsDeleted && newest.Revision < (ulong)Ring.Document.RevisionFloor) Propose(call);
+        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Shown(newest, now));
+        else Propose(call);
+    }
+
     private void Broadcast(ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise) =>
         Broadcaster.SendToAll(Ring, Ring.PartitionOf(request.RowToken!.Value), request, deadline, new Callbacks(then, otherwise));
 
@@ -235,15 +245,6 @@ internal sealed class RegisterCoordinator
         var key = call.Request.Key;
         var partition = Ring.PartitionOf(Token.Of(key.Span));
         Broadcaster.SendToMajority(partition, new ReplicaRead(key), call.Deadline!.Value, new Reader(this, call));
-    }
-
-    private void OnRead(RegisterCall call, RegisterTally tally)
-    {
-        var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
-        if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
-        else if (!newest.IsDeleted && newest.Revision < (ulong)Ring.Document.RevisionFloor) Propose(call);
-        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Shown(newest, now));
-        else Propose(call);
     }
 
     private void Propose(RegisterCall call)

@@ -49,7 +49,7 @@ internal sealed class RequestMeters
 
     public static RequestKind KindOf(IProtocolMessage request) => request switch
     {
-        Get or Reserve => RequestKind.Get,
+        Get or Reserve or AgreedRead => RequestKind.Get,
         Put => RequestKind.Put,
         Delete => RequestKind.Delete,
         Add => RequestKind.Add,

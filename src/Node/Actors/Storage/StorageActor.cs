@@ -57,10 +57,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="keyIndexes">The key index of each store; the default for stores without one.</param>
     /// <param name="cacheBytes">The size of the store's row cache.</param>
     /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows; may be null.</param>
+    /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null)
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null)
     {
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
@@ -78,6 +79,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         {
             Hints = hints,
             Gate = gate,
+            Changes = changes,
             OnRingApplied = taken is null ? null : epoch => taken.Note(index, epoch),
         };
     }
@@ -106,8 +108,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null) => Akka.Actor.Props.Create(
-        () => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published));
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null) => Akka.Actor.Props.Create(
+        () => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes));
 
     /// <inheritdoc/>
     protected override void PreStart() => _published?.Value = _replica;
@@ -143,6 +145,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
             // A commit of the instance that ran before a restart. It has changed rows that this instance may have cached.
             case Committed earlier when earlier.Owner != this:
                 _replica.Cache.Clear();
+                _replica.Changes?.Invalidate();
                 break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);

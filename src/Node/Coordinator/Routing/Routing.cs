@@ -62,6 +62,8 @@ internal static class Routing
     {
         ClientRequest client => Token.Of(client.Key.Span),
         ListKeys list => Token.Of(list.Prefix.Span),
+        AgreedRead read => Token.Of(read.Key.Span),
+        ListCandidates list => Token.Of(list.Prefix.Span),
         Scan scan => ScanOperation.TokenOf(scan.Cursor),
         _ => null,
     };
