@@ -123,6 +123,16 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> DroppedPartitions => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.dropped", "{partition}", "Partitions that this node handed off to their owners and dropped");
 
+    public Counter<long> WatchEvents => field ??= _meter.CreateCounter<long>(
+        "akkakv.watch.events", "{event}", "Events delivered to this node's watchers");
+
+    public Counter<long> WatchReads => field ??= _meter.CreateCounter<long>(
+        "akkakv.watch.reads", "{read}", "Keys read for this node's watchers, who share each read");
+
+    /// <summary>Tagged with the <c>WatchResetReason</c>.</summary>
+    public Counter<long> WatchResets => field ??= _meter.CreateCounter<long>(
+        "akkakv.watch.resets", "{reset}", "Watches that had to list their keys again, by reason");
+
     public Counter<long> AccessDenials => field ??= _meter.CreateCounter<long>(
         "akkakv.access.denied", "{request}", "Requests rejected because the caller had no login or lacked a right");
 

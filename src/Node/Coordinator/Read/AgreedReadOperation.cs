@@ -34,15 +34,20 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
 
     private IEnumerable<ReplicaId> Owners => _majority.Groups.SelectMany(group => group.Owners);
 
+    /// <summary>The owners that must hold a state. During a move, these include the new owners, which will serve the reads.</summary>
+    public static QuorumRequirement MajorityOf(Ring ring, ReadOnlyMemory<byte> key, ReplicaId self)
+    {
+        var partition = ring.PartitionOf(Token.Of(key.Span));
+        return ring.Conflicts.IsStrong(key.Span)
+            ? ring.MajorityOf(partition)
+            : ring.RequirementOf(partition, Consistency.LocalQuorum, 0, ring.DataCenterOf(self), isWrite: true);
+    }
+
     public override void Begin()
     {
         Coordinator.CancelRequests(this);
-        var partition = Ring.PartitionOf(_token);
         (_isStrong, _isHedged, _beganAt, _result) = (Ring.Conflicts.IsStrong(request.Key.Span), false, Coordinator.Now, null);
-        // During a move, the new owners must also hold the state, because they will serve the reads.
-        _majority = _isStrong
-            ? Ring.MajorityOf(partition)
-            : Ring.RequirementOf(partition, Consistency.LocalQuorum, 0, Ring.DataCenterOf(Environment.Self), isWrite: true);
+        _majority = MajorityOf(Ring, request.Key, Environment.Self);
         _records.Clear();
         ClearStep();
         foreach (var source in request.Sources)

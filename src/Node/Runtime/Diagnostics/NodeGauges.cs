@@ -29,6 +29,7 @@ internal static class NodeGauges
         meter.CreateObservableGauge("akkakv.requests.active", () => admission.Count, "{request}", "Client requests in flight");
         meter.CreateObservableGauge(
             "akkakv.requests.limit", () => admission.Limit, "{request}", "Current limit on concurrent client requests");
+        meter.CreateObservableGauge("akkakv.watch.active", () => parts.Watches.Count, "{watch}", "Watches that this node serves");
     }
 
     private static void ShowMembers(Meter meter, NodeParts parts)

@@ -2,9 +2,64 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Opens watches on this node. Thread-safe.</summary>
+/// <summary>What a <see cref="WatchSubscription"/> asks of the node's watch actor.</summary>
+internal enum WatchCommand
+{
+    /// <summary>Requests the next batch. The first read opens the watch.</summary>
+    Read,
+    Close,
+}
+
+/// <summary>
+/// Opens watches on this node, and passes their commands to the current actor system's watch actor in batches. Thread-safe.
+/// </summary>
 internal sealed class WatchHandle
 {
-    /// <summary>Starts a watch. The caller checks the user's rights. An invalid request fails at the first read.</summary>
-    public IWatchSubscription Open(WatchKeys request) => throw new NotSupportedException($"{this} cannot serve {request} yet.");
+    private readonly Lock _lock = new();
+
+    /// <summary>At most one read and one close for each subscription.</summary>
+    private List<(WatchSubscription, WatchCommand)> _commands = [];
+    private Action? _wake;
+    private volatile int _count;
+
+    /// <summary>The number of open watches. Set by the actor.</summary>
+    public int Count
+    {
+        get => _count;
+        set => _count = value;
+    }
+
+    /// <summary>Creates a watch, which starts with its first read. The caller checks the user's rights.</summary>
+    public IWatchSubscription Open(WatchKeys request) => new WatchSubscription(this, request);
+
+    /// <summary>Queues a command. Returns false if there is no actor.</summary>
+    public bool TryPost(WatchSubscription subscription, WatchCommand command)
+    {
+        Action? wake;
+        lock (_lock)
+        {
+            if (_wake is null) return false;
+            _commands.Add((subscription, command));
+            wake = _commands.Count == 1 ? _wake : null;
+        }
+
+        wake?.Invoke();
+        return true;
+    }
+
+    /// <summary>Sets the callback that makes the actor call <see cref="Take"/>; null when the actor stops.</summary>
+    public void Attach(Action? wake)
+    {
+        lock (_lock) _wake = wake;
+    }
+
+    /// <summary>Returns the queued commands, in exchange for an empty list.</summary>
+    public List<(WatchSubscription Subscription, WatchCommand Command)> Take(List<(WatchSubscription, WatchCommand)> empty)
+    {
+        lock (_lock)
+        {
+            (var taken, _commands) = (_commands, empty);
+            return taken;
+        }
+    }
 }

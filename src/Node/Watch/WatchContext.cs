@@ -1,0 +1,32 @@
+namespace AkkaKv.Node;
+
+/// <summary>The components of a <see cref="WatchHub"/> that its topics and watchers use.</summary>
+internal sealed class WatchContext
+{
+    public WatchContext(WatchEnvironment environment, IWatchPort port, IFeedListener changes, IResolverListener results)
+    {
+        Environment = environment;
+        Scheduler = new WatchScheduler(environment, port);
+        Feeds = new ChangeFeeds(environment, Scheduler, changes);
+        Resolver = new KeyResolver(environment, Scheduler, results);
+        Pages = new PageReader(this);
+        Expiries = new ExpiryMonitor(environment, Scheduler, Resolver, Pages);
+    }
+
+    public WatchEnvironment Environment { get; }
+
+    public WatchScheduler Scheduler { get; }
+
+    public ChangeFeeds Feeds { get; }
+
+    public KeyResolver Resolver { get; }
+
+    public PageReader Pages { get; }
+
+    public ExpiryMonitor Expiries { get; }
+
+    /// <summary>The watchers that wait for a batch, in the order in which they began to wait.</summary>
+    public LinkedList<Watcher> Waiting { get; } = [];
+
+    public Guid ClusterId => Resolver.Ring.Document.ClusterId;
+}

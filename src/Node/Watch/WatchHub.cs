@@ -1,0 +1,209 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Serves all watches of a node. <c>docs/design/watch.md</c> explains the protocol.</summary>
+/// <remarks>
+/// <code>
+/// ChangeLog ---> ChangeFeed ---> KeyResolver ---> WatchTopic ---> Watcher
+/// (each owner)   (per member)    (agreed read)    (per filter)    (per client)
+///                                     ^                              |
+///                                     +--------- PageReader &lt;--------+  listings and replays
+/// </code>
+/// <para>The hub has no threads, sockets or timers: an actor drives it in production, and the simulation drives it from a seed. The driver
+/// calls <see cref="Flush"/> after any other calls, and again at <see cref="DueAt"/>. Not thread-safe.</para>
+/// </remarks>
+internal sealed class WatchHub : IFeedListener, IResolverListener
+{
+    private const long SweepMilliseconds = 1_000;
+
+    private readonly WatchEnvironment _environment;
+    private readonly WatchContext _context;
+    private readonly FilterIndex<WatchTopic> _topics = new();
+    private readonly EventBuffer _buffer;
+    private readonly ExpiryBudget _expiryBudget;
+    private readonly List<WatchTopic> _matches = [];
+
+    /// <summary>The topics whose watchers may have something to receive.</summary>
+    private readonly HashSet<WatchTopic> _changed = [];
+    private Ring? _ring;
+    private long _sweepAt;
+
+    public WatchHub(WatchEnvironment environment, IWatchPort port)
+    {
+        _environment = environment;
+        _context = new WatchContext(environment, port, this, this);
+        _buffer = new EventBuffer(environment.Settings.BufferBytes);
+        _expiryBudget = new ExpiryBudget(environment.Settings.MaxExpiries);
+    }
+
+    /// <summary>The number of open watches.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>When <see cref="Flush"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
+    public long DueAt => Math.Min(_context.Scheduler.DueAt, Count > 0 || _context.Scheduler.HasCalls ? _sweepAt : long.MaxValue);
+
+    /// <summary>Starts a watch. Returns null if the consumer has received a failure instead.</summary>
+    public Watcher? Open(WatchKeys request, IWatchConsumer consumer)
+    {
+        var filter = new KeyFilter(request.Key.ToArray(), request.IsPrefix);
+        ResumeToken? token = null;
+        if ((Validate(filter) ?? CheckCluster() ?? ParseToken(request.ResumeToken, filter, out token) ?? CheckLimit()) is { } failure)
+        {
+            consumer.OnFailure(failure);
+            return null;
+        }
+
+        var topic = _topics.Find(filter) ?? AddTopic(filter);
+        Watcher watcher = filter.IsPrefix
+            ? new PrefixWatcher(_context, topic, request, token, consumer)
+            : new KeyWatcher(_context, topic, request, (KeyToken?)token, consumer);
+        topic.Watchers.Add(watcher);
+        Count++;
+        return watcher;
+    }
+
+    public void Close(Watcher watcher)
+    {
+        var topic = watcher.Topic;
+        watcher.End();
+        if (!topic.Watchers.Remove(watcher)) return;
+        Count--;
+        if (!topic.IsClosed) return;
+        _topics.Remove(topic.Filter);
+        _context.Feeds.Unsubscribe(topic);
+        _context.Expiries.Forget(topic);
+        topic.Events.Clear();
+        topic.Expiries.Clear();
+    }
+
+    /// <summary>Ends all watches.</summary>
+    public void FailAll(RequestFailure failure)
+    {
+        foreach (var watcher in _topics.Values.SelectMany(topic => topic.Watchers).ToList())
+        {
+            watcher.Fail(failure);
+            Close(watcher);
+        }
+    }
+
+    public void UseRing(Ring ring)
+    {
+        if (ring.Epoch <= _ring?.Epoch) return;
+        var (epoch, membership) = (_ring?.Epoch, _context.Feeds.Membership);
+        _ring = _context.Resolver.Ring = ring;
+        _context.Feeds.UseRing(ring);
+        foreach (var topic in _topics.Values)
+        {
+            _context.Feeds.Subscribe(topic);
+            if (!topic.Filter.IsPrefix)
+            {
+                // A former owner's last report may never arrive.
+                if (ring.PartitionAt(ring.PartitionOf(Token.Of(topic.Filter.Key.Span))).ChangedInEpoch <= epoch) continue;
+                foreach (var owner in topic.Members) ReadAgain(topic, owner);
+            }
+            else if (_context.Feeds.Membership != membership)
+            {
+                topic.Reset(WatchResetReason.ChangesLost);
+            }
+        }
+    }
+
+    /// <summary>Handles the response to a request that was sent through the <see cref="IWatchPort"/>.</summary>
+    public void OnResponse(ulong number, IProtocolMessage response) => _context.Scheduler.OnResponse(number, response);
+
+    public void OnPeerLost(ReplicaId peer) => _context.Scheduler.OnPeerLost(peer);
+
+    /// <summary>Runs the timers that are due, serves the watchers and sends the requests that have accumulated.</summary>
+    public void Flush()
+    {
+        _context.Scheduler.RunDueTimers();
+        if (_environment.Now >= _sweepAt) Sweep();
+        foreach (var topic in _changed) topic.Wake();
+        _changed.Clear();
+        _context.Pages.Flush();
+        _context.Resolver.Flush();
+        _context.Feeds.Flush();
+        _buffer.Trim();
+    }
+
+    void IFeedListener.OnSubscribed(ReplicaId member, KeyFilter filter, long position)
+    {
+        if (_topics.Find(filter) is not { } topic || !topic.Confirm(member, position)) return;
+        // The member's earlier changes are unknown to the watchers that have started without it.
+        if (filter.IsPrefix) topic.Reset(WatchResetReason.ChangesLost);
+        else ReadAgain(topic, member);
+    }
+
+    void IFeedListener.OnChange(ChangeReport report)
+    {
+        _context.Feeds.Change(report.Source);
+        _context.Resolver.Report(report);
+    }
+
+    void IFeedListener.OnSessionLost(ReplicaId member)
+    {
+        foreach (var topic in _topics.Values) topic.Unconfirm(member);
+    }
+
+    bool IResolverListener.IsWatched(ReadOnlyMemory<byte> key) => _topics.Match(key, _matches).Count > 0;
+
+    void IResolverListener.OnResolved(ResolvedKey resolved, bool isReported)
+    {
+        foreach (var topic in _topics.Match(resolved.Key, _matches))
+        {
+            if (topic.Observe(resolved, isReported)) _changed.Add(topic);
+            _context.Expiries.Update(topic);
+        }
+    }
+
+    private static RequestFailure? Validate(KeyFilter filter) =>
+        filter.Key.Length > KeyLimits.MaximumBytes || filter is { IsPrefix: false, Key.IsEmpty: true }
+            ? new KeyTooLarge(filter.Key.Length, KeyLimits.MaximumBytes)
+        : !filter.IsPrefix && ReservedKeys.Contains(filter.Key.Span)
+            ? new BadRequest("The key is reserved for the cluster's own state. Use another key.")
+        : null;
+
+    private RequestFailure? CheckCluster()
+    {
+        if (_environment.CheckReadiness() is { } notReady) return notReady;
+        if (_ring?.MemberOf(_environment.Self) is null) return new NotReady("it is not a member of the ring");
+        // A member that has never connected has reported no features, which says nothing about its release.
+        return _ring.Members.FirstOrDefault(member => !_environment.SupportsWatch(member.ReplicaId)
+            && _environment.IsReachable(member.ReplicaId)) is { } older
+            ? new WatchUnsupported(older.Name)
+            : null;
+    }
+
+    private BadRequest? ParseToken(string text, KeyFilter filter, out ResumeToken? token)
+    {
+        token = ResumeToken.Parse(text, _context.ClusterId, filter);
+        return text.Length == 0 || token is not null ? null : new BadRequest(
+            "The resume token is malformed, or belongs to another key, prefix or cluster. Start the watch again without a token.");
+    }
+
+    private RequestFailure? CheckLimit() =>
+        Count < _environment.Settings.MaxWatches ? null : new TooManyWatches(_environment.Settings.MaxWatches);
+
+    private WatchTopic AddTopic(KeyFilter filter)
+    {
+        var topic = new WatchTopic(_context, filter, _buffer, _expiryBudget);
+        _topics.Add(filter, topic);
+        _context.Feeds.Subscribe(topic);
+        return topic;
+    }
+
+    private void ReadAgain(WatchTopic topic, ReplicaId owner) => _context.Resolver.Report(new ChangeReport(owner, topic.Filter.Key, 0));
+
+    private void Sweep()
+    {
+        var now = _environment.Now;
+        _sweepAt = now + SweepMilliseconds;
+        _context.Scheduler.FailOverdue();
+        if (Count > 0 && CheckCluster() is { } failure) FailAll(failure);
+        foreach (var feed in _context.Feeds.All) feed.Flush();
+        _context.Expiries.Sweep();
+        var idleSince = now - (long)_environment.Settings.ProgressInterval.TotalMilliseconds;
+        while (_context.Waiting.First?.Value is { } watcher && watcher.WaitingSince <= idleSince) watcher.ReportProgress();
+    }
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Receives the batches of one watch, one for each <see cref="Watcher.Read"/>. Implementations never call the hub.</summary>
+internal interface IWatchConsumer
+{
+    void OnBatch(WatchBatch batch);
+
+    /// <summary>Ends the watch. It can be called at any time, and the consumer then closes the watcher.</summary>
+    void OnFailure(RequestFailure failure);
+}
+
+/// <summary>One watch: a cursor in its topic's events, and the pages that it still needs. It holds no events of its own.</summary>
+internal abstract class Watcher
+{
+    protected static readonly WatchCaughtUp CaughtUp = new();
+
+    private readonly IWatchConsumer _consumer;
+    private readonly LinkedListNode<Watcher> _waiting;
+
+    /// <summary>Identifies the latest page request. The results of earlier ones are ignored.</summary>
+    private int _pageRequest;
+    private bool _isAwaitingPage;
+    private bool _hasResponded;
+    private bool _isEnded;
+
+    protected Watcher(WatchContext context, WatchTopic topic, WatchKeys request, IWatchConsumer consumer)
+    {
+        (Context, Topic, Request, _consumer) = (context, topic, request, consumer);
+        _waiting = new LinkedListNode<Watcher>(this);
+    }
+
+    public WatchTopic Topic { get; }
+
+    /// <summary>When the pending <see cref="Read"/> began, in monotonic milliseconds.</summary>
+    public long WaitingSince { get; private set; }
+
+    protected WatchContext Context { get; }
+
+    protected WatchKeys Request { get; }
+
+    private bool IsWaiting => _waiting.List is not null;
+
+    /// <summary>Requests the next batch.</summary>
+    public void Read()
+    {
+        if (_isEnded) return;
+        Invariant.Assert(!IsWaiting);
+        WaitingSince = Context.Environment.Now;
+        Context.Waiting.AddLast(_waiting);
+        Advance();
+    }
+
+    /// <summary>Sends the next batch or requests the next page, if the consumer is waiting.</summary>
+    public void Advance()
+    {
+        if (IsWaiting && !_isAwaitingPage) Serve();
+    }
+
+    /// <summary>Ends a wait that has lasted for the progress interval.</summary>
+    public void ReportProgress()
+    {
+        if (_hasResponded) Send([]);
+        else Fail(new RequestTimeout(0, 0));
+    }
+
+    public void Fail(RequestFailure failure)
+    {
+        if (_isEnded) return;
+        End();
+        _consumer.OnFailure(failure);
+    }
+
+    public void End()
+    {
+        _isEnded = true;
+        if (IsWaiting) Context.Waiting.Remove(_waiting);
+    }
+
+    /// <summary>Calls <see cref="Send"/> or <see cref="RequestPage"/> if there is something to do.</summary>
+    protected abstract void Serve();
+
+    /// <summary>Handles the requested page while the consumer is waiting.</summary>
+    protected abstract void OnPage(WatchPage page);
+
+    /// <summary>The token that is valid after the events sent so far.</summary>
+    protected abstract string NextToken();
+
+    protected void Send(ImmutableArray<WatchEvent> events)
+    {
+        Context.Waiting.Remove(_waiting);
+        _hasResponded = true;
+        if (!events.IsEmpty) Context.Environment.Meters.WatchEvents.Add(events.Length);
+        _consumer.OnBatch(new WatchBatch(events, NextToken()));
+    }
+
+    /// <summary>Requests a page. The watcher receives no events meanwhile, because they could be newer than the page.</summary>
+    protected void RequestPage(PageQuery query)
+    {
+        var request = ++_pageRequest;
+        _isAwaitingPage = true;
+        Context.Pages.Request(Topic, query, page =>
+        {
+            if (request != _pageRequest) return;
+            _isAwaitingPage = false;
+            // A page is not kept for a consumer that is busy with a progress batch. An established watch outlasts failures.
+            if (IsWaiting && page.Failure is null) OnPage(page);
+            else if (!_hasResponded && page.Failure is { } failure and not Overloaded) Fail(failure);
+            Advance();
+        });
+    }
+
+    protected void CancelPage() => (_pageRequest, _isAwaitingPage) = (_pageRequest + 1, false);
+}
