@@ -21,6 +21,7 @@ namespace AkkaKv.Node;
 ///   store-0 ...                StorageActor         one per store: its single writer
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
 ///   questions                  ReplicaClientActor   sends replica requests for background tasks
+///   watches                    WatchActor           serves watches, and publishes this node's changes to other nodes
 ///   repair                     RepairActor          runs anti-entropy and verifies the Merkle trees
 ///   handoff                    HandoffActor         replays hints to their target nodes
 ///   lane-{replica id} ...      PeerLaneActor        one per other ring member
@@ -70,18 +71,21 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
         path.Replicas = [.. disk.Stores.Select(_ => new LoopLocal<StoreReplica>())];
+        var changeLog = new ChangeLog(node.Settings.Watch, node.Time, Random.Shared);
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
             StorageActor.Props(
                     disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate,
-                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index])
+                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
             CoordinatorActor.Props(index, node, disk, peers, traffic, path).WithDispatcher(LoopOf(index - 1)), $"coordinator-{index}"))];
         var replicaClientActor = Context.ActorOf(
             ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
+        path.Watches = Context.ActorOf(
+            WatchActor.Props(parts, path.Coordinators.Length + 2, path, router, changeLog).WithDispatcher(LoopOf(0)), "watches");
         // Each sender's index here must match the index in its mark.
-        path.Senders = [router, .. path.Coordinators, replicaClientActor];
+        path.Senders = [router, .. path.Coordinators, replicaClientActor, path.Watches];
 
         var replicaClient = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestTimeout);
         // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.

@@ -8,8 +8,6 @@ namespace AkkaKv.Node;
 /// <remarks>An ordinary listing would not do, because it can show a value that only a minority holds.</remarks>
 internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery query, Action<WatchPage> then)
 {
-    /// <summary>One less than a batch, which leaves room for <see cref="WatchCaughtUp"/>.</summary>
-    private const int KeyLimit = TopicEvents.BatchEvents - 1;
     private const int WindowLimit = 32;
 
     /// <summary>The candidates in order, each with the members that have logged a change of it.</summary>
@@ -24,6 +22,8 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
     private int _finished;
     private int _bytes;
     private bool _isDone;
+
+    private int KeyLimit => context.Environment.PageKeys;
 
     public void Begin()
     {

@@ -39,6 +39,9 @@ internal sealed record WatchEnvironment(
     /// <summary>How long after its expiry a key may be purged, and so disappear from the key indexes.</summary>
     public long ExpiryDelayMilliseconds { get; init; } = ClockWatch.DropAfterMilliseconds;
 
+    /// <summary>The maximum number of keys in a page. It leaves room for <see cref="WatchCaughtUp"/> in the last batch.</summary>
+    public int PageKeys { get; init; } = TopicEvents.BatchEvents - 1;
+
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
     /// <summary>Monotonic milliseconds.</summary>

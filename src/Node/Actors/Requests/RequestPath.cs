@@ -14,8 +14,9 @@ internal sealed class RequestPath
     private readonly ConcurrentDictionary<ReplicaId, IActorRef> _lanes = new();
 
     /// <summary>
-    /// The actors that send requests to other nodes: the router, the coordinators and the <see cref="ReplicaClientActor"/>, in this order.
-    /// An actor's index is part of its request numbers (<see cref="SenderMark"/>), so that a lane can route responses back.
+    /// The actors that send requests to other nodes: the router, the coordinators, the <see cref="ReplicaClientActor"/> and the
+    /// <see cref="WatchActor"/>, in this order. An actor's index is part of its request numbers (<see cref="SenderMark"/>), so that a lane
+    /// can route responses back.
     /// </summary>
     public ImmutableArray<IActorRef> Senders { get; set; } = [];
 
@@ -26,6 +27,9 @@ internal sealed class RequestPath
 
     /// <summary>For each store, where its actor publishes its replica.</summary>
     public ImmutableArray<LoopLocal<StoreReplica>> Replicas { get; set; } = [];
+
+    /// <summary>The <see cref="WatchActor"/>.</summary>
+    public IActorRef Watches { get; set; } = ActorRefs.Nobody;
 
     public IEnumerable<IActorRef> Lanes => _lanes.Values;
 
@@ -42,12 +46,13 @@ internal sealed class RequestPath
     /// <summary>The replica that holds a token's rows, if its actor is running on the caller's event loop; otherwise null.</summary>
     public StoreReplica? ReplicaOnThisLoop(Token token) => Replicas.IsEmpty ? null : Replicas[StoreIndex.Of(token, Replicas.Length)].Value;
 
-    /// <summary>The store that holds the row of a request.</summary>
+    /// <summary>The store that holds the row of a request, or the actor that serves the change log of all stores.</summary>
     public IActorRef StoreOf(ReplicaRequest request) => request switch
     {
         { RowToken: { } token } => Stores[StoreIndex.Of(token, Stores.Length)],
         // Any storage actor can scan all of the node's stores.
         ReplicaScan or ReplicaKeyScan => Stores[0],
+        ChangeRequest => Watches,
         _ => throw new ArgumentException(
             $"A {request.GetType().Name} does not target a single row. Send it to each affected store.", nameof(request)),
     };

@@ -42,7 +42,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     /// <summary>Creates the actor.</summary>
     /// <param name="parts">The node.</param>
-    /// <param name="mark">Marks the numbers of its requests (<see cref="SenderMark"/>).</param>
+    /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>.</param>
     /// <param name="path">The node's coordinators and lanes.</param>
     /// <param name="router">The node's router.</param>
     /// <param name="log">The log to which the node's stores publish.</param>
