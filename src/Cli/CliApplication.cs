@@ -53,6 +53,7 @@ internal static class CliApplication
         AddCommand.Create(terminal),
         LockCommand.Create(terminal),
         ListCommand.Create(terminal),
+        WatchCommand.Create(terminal),
         StatusCommand.Create(terminal),
         TopCommand.Create(terminal),
         RingCommand.Create(terminal),

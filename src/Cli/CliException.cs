@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Cli;
 
 /// <summary>A command failure. The message gives the cause, and <see cref="NextStep"/> tells the user what to do.</summary>
@@ -12,6 +14,13 @@ internal sealed class CliException : Exception
     }
 
     public static CliException Usage(string message, string? nextStep = null) => new(ExitCode.Usage, message, nextStep, "Usage");
+
+    /// <summary>A request of the .NET client has failed.</summary>
+    public static CliException Of(AkkaKvException exception) => new(
+        exception.IsTransient ? ExitCode.Unavailable : exception.Failure is BadRequest ? ExitCode.Usage : ExitCode.Failed,
+        exception.Failure.Message,
+        exception.IsTransient ? KvClient.NextStepAfter(exception) : null,
+        exception.Failure.Error);
 
     /// <summary>A server sent a malformed response.</summary>
     public static CliException BadResponse(Uri server, FormatException exception) => new(

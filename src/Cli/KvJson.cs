@@ -54,6 +54,10 @@ internal static class KvJson
         return "base64:" + Convert.ToBase64String(bytes[..Math.Min(bytes.Length, LimitBytes)]) + more;
     }
 
+    /// <summary>Formats bytes as one line of text. Binary data is shown as base64.</summary>
+    public static string Line(ReadOnlySpan<byte> bytes) =>
+        IsPrintable(bytes) ? EscapeSpace(Encoding.UTF8.GetString(bytes)) : "base64:" + Convert.ToBase64String(bytes);
+
     private static string EscapeSpace(string text) => text
         .Replace("\t", "\\t", StringComparison.Ordinal)
         .Replace("\r", "\\r", StringComparison.Ordinal)

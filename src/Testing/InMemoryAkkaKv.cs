@@ -59,6 +59,11 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         return Task.FromResult<ClientReply>(failure.Failure);
     }
 
+    /// <inheritdoc/>
+    /// <remarks><see cref="FailNext"/> does not affect watches, and there are no batches without events.</remarks>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+        MemoryWatch.ReadAsync(_replica, request, Options.TimeProvider, cancellationToken);
+
     /// <summary>
     /// Simulates a network partition and returns a client on the minority side, where strong keys, locks and counters are unavailable. It
     /// starts with the current data, and neither side sees the other's later writes. Disposing it heals the partition and merges its writes
@@ -91,6 +96,9 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
             cancellationToken.IsCancellationRequested
                 ? Task.FromCanceled<ClientReply>(cancellationToken)
                 : Task.FromResult(replica.Handle(request));
+
+        public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+            MemoryWatch.ReadAsync(replica, request, options.TimeProvider, cancellationToken);
 
         public ValueTask DisposeAsync()
         {

@@ -16,6 +16,13 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private readonly MemoryResults _results = new();
     private bool _isClosed;
     private long _lastToken;
+    private long _lastChange;
+
+    /// <summary>Wakes up the waiting watches; null if there are none.</summary>
+    private TaskCompletionSource? _written;
+
+    /// <summary>Identifies this replica in resume tokens.</summary>
+    public Guid Instance { get; } = Guid.NewGuid();
 
     /// <summary>Handles a request.</summary>
     public ClientReply Handle(IClientRequest request)
@@ -42,13 +49,53 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
                 var own = RowOf(row.Key);
                 own.Record = own.Record is null ? row.Record : Record.Merge(own.Record, row.Record!);
             }
+
+            WakeWatches();
         }
     }
 
     /// <summary>Makes all further requests fail with <see cref="NotReady"/>.</summary>
     public void Close()
     {
-        lock (_gate) _isClosed = true;
+        lock (_gate)
+        {
+            _isClosed = true;
+            WakeWatches();
+        }
+    }
+
+    /// <summary>The watched keys that have changed or expired after a position, or all those with a value if it is null.</summary>
+    /// <exception cref="AkkaKvException">The replica is closed.</exception>
+    public MemoryChanges ChangesOf(WatchKeys watch, long? position)
+    {
+        lock (_gate)
+        {
+            if (_isClosed) throw new AkkaKvException(NotReady.ClientDisposed);
+            var now = cluster.Time.GetUtcNow();
+            var rows = _rows.Where(row => row.Key.Span.StartsWith(watch.Key.Span) && (watch.IsPrefix || row.Key.Length == watch.Key.Length))
+                .OrderBy(row => row.Key, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare))
+                .ToList();
+            List<WatchEvent> events = [];
+            foreach (var row in rows)
+            {
+                var (record, isDeleted, observed) = (row.Record!, row.Record!.IsDeletedAt(now), row.Observed);
+                if (observed.IsDeleted != isDeleted || (observed.Record != record && observed.Record?.VersionsHash() != record.VersionsHash()))
+                    row.Observed = (record, isDeleted, ++_lastChange);
+                if (position is null ? isDeleted : row.Observed.Position <= position) continue;
+                events.Add(isDeleted ? new KeyDeleted(row.Key) : new KeyChanged(row.Key, Listed(row, watch.OmitsValues).Row));
+            }
+
+            var expiry = rows.SelectMany(row => row.Record!.Versions).Where(version => !version.IsDeletedAt(now))
+                .Min(version => version.ExpiresAtUnixMilliseconds);
+            _written ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return new(events, _lastChange, expiry is { } end ? DateTimeOffset.FromUnixTimeMilliseconds(end) : null, _written.Task);
+        }
+    }
+
+    private void WakeWatches()
+    {
+        _written?.SetResult();
+        _written = null;
     }
 
     private static string Print(VersionVector vector) => vector.ToString(MemoryCluster.NameOf);
@@ -175,6 +222,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);
         row.Record = record;
+        WakeWatches();
         var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists }
             ? CountSuperseded(held, record)
             : 0;
@@ -216,14 +264,15 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             .OrderBy(row => row.Key, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare))
             .Take(list.Limit + 1)
             .ToList();
-        return new KeyPage([.. rows.Take(list.Limit).Select(Listed)], rows.Count > list.Limit ? rows[^1].Key : default);
+        var next = rows.Count > list.Limit ? rows[^1].Key : default;
+        return new KeyPage([.. rows.Take(list.Limit).Select(row => Listed(row, list.OmitsValues))], next);
+    }
 
-        ScanRow Listed(MemoryRow row)
-        {
-            var found = Found(row);
-            if (list.OmitsValues) found = found with { Versions = [.. found.Versions.Select(version => version with { Value = default })] };
-            return new ScanRow(row.Key, found);
-        }
+    private ScanRow Listed(MemoryRow row, bool omitsValues)
+    {
+        var found = Found(row);
+        if (omitsValues) found = found with { Versions = [.. found.Versions.Select(version => version with { Value = default })] };
+        return new ScanRow(row.Key, found);
     }
 
     private Found Found(MemoryRow row)

@@ -19,6 +19,9 @@ internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : ICompar
 
     public Record? Record { get; set; }
 
+    /// <summary>The state that watches last observed, and the position of that observation in the replica's sequence of changes.</summary>
+    public (Record? Record, bool IsDeleted, long Position) Observed { get; set; }
+
     /// <summary>The key's latest lease; null for none. It has ended if the row's record has changed since.</summary>
     public MemoryLease? Lease { get; set; }
 

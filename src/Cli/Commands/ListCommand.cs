@@ -63,7 +63,7 @@ internal static class ListCommand
                 if (client.IsJson(parsed))
                     terminal.WriteJsonLine(row.WriteTo);
                 else if (keys.Query.OmitsValues)
-                    terminal.WriteLine(Text(row.Key));
+                    terminal.WriteLine(KvJson.Line(row.Key));
                 else
                     WriteValues(row, terminal);
                 if (++listed == left)
@@ -86,18 +86,10 @@ internal static class ListCommand
     /// <summary>Writes one line per value. A key has several values if it has unmerged siblings.</summary>
     private static void WriteValues(KvRow row, Terminal terminal)
     {
-        var key = Text(row.Key);
+        var key = KvJson.Line(row.Key);
         foreach (var version in row.Versions.Where(version => version.Value is not null))
-            terminal.WriteLine($"{key}\t{Text(version.Value!)}");
+            terminal.WriteLine($"{key}\t{KvJson.Line(version.Value!)}");
         if (row.HasSiblings)
             terminal.Warn($"{key} has {row.Versions.Count} concurrent versions.", $"`akkakv get {key}` shows how to merge them.");
     }
-
-    /// <summary>Formats bytes as one line of text. Binary data is shown as base64.</summary>
-    private static string Text(byte[] bytes) => KvJson.IsPrintable(bytes)
-        ? Encoding.UTF8.GetString(bytes)
-            .Replace("\t", "\\t", StringComparison.Ordinal)
-            .Replace("\r", "\\r", StringComparison.Ordinal)
-            .Replace("\n", "\\n", StringComparison.Ordinal)
-        : "base64:" + Convert.ToBase64String(bytes);
 }

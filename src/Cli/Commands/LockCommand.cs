@@ -57,11 +57,7 @@ internal static class LockCommand
         }
         catch (AkkaKvException exception)
         {
-            var exitCode = exception.IsTransient ? ExitCode.Unavailable
-                : exception.Failure is BadRequest ? ExitCode.Usage
-                : ExitCode.Failed;
-            var nextStep = exception.IsTransient ? KvClient.NextStepAfter(exception) : null;
-            throw new CliException(exitCode, exception.Failure.Message, nextStep, exception.Failure.Error);
+            throw CliException.Of(exception);
         }
     }
 }

@@ -227,7 +227,7 @@ internal sealed class KvClient : IDisposable
         return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer");
     }
 
-    /// <summary>The next step after the .NET client, which <c>lock</c> and <c>bench</c> use, could not reach the cluster.</summary>
+    /// <summary>The next step after the .NET client, which some commands use, could not reach the cluster.</summary>
     public static string NextStepAfter(AkkaKvException exception) =>
         CertificateAdvice(exception.Failure.Message) ?? "Run `akkakv status` to check the cluster.";
 

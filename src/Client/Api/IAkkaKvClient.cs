@@ -15,4 +15,17 @@ public interface IAkkaKvClient : IAsyncDisposable
     /// <param name="request">The request.</param>
     /// <param name="cancellationToken">Stops the wait, not the request: a canceled write may still take effect.</param>
     Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Watches a key or prefix, without decoding the values; see <see cref="AkkaKvWatchExtensions"/> for typed values. The watch starts
+    /// when the enumeration does, and ends when it is disposed or canceled. A client that wraps another one must forward this method.
+    /// </summary>
+    /// <remarks>Once established, the watch outlasts any outage: the client resumes it at whichever node it can reach.</remarks>
+    /// <param name="request">The key or prefix, and where to start.</param>
+    /// <param name="cancellationToken">Ends the watch.</param>
+    /// <exception cref="AkkaKvException">
+    /// The watch was rejected, was not established within <see cref="AkkaKvOptions.Timeout"/>, or cannot be resumed.
+    /// </exception>
+    IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+        throw new AkkaKvException(new BadRequest($"{GetType().Name} does not implement {nameof(IAkkaKvClient)}.{nameof(WatchAsync)}."));
 }

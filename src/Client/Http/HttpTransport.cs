@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Performs the HTTP requests of a client: discovery and batches. Thread-safe.</summary>
+/// <summary>Performs the HTTP requests of a client: discovery, batches and watches. Thread-safe.</summary>
 /// <remarks>
 /// Batches are ordinary POST requests without a session. A WebSocket would cost less per request, but many proxies do not forward
 /// upgrades unless configured to, and a session spread over several requests would need a sticky load balancer.
@@ -17,6 +18,7 @@ internal sealed class HttpTransport : IDisposable
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WatchStartTimeout = TimeSpan.FromSeconds(10);
 
     private readonly AkkaKvOptions _options;
     private readonly Dictionary<string, HttpEndpoint> _endpoints;
@@ -75,24 +77,16 @@ internal sealed class HttpTransport : IDisposable
     /// <summary>Sends a batch, and passes each response on as it arrives.</summary>
     public async Task<BatchResult> PostAsync(string address, IReadOnlyList<LaneItem> batch, Action<LaneItem> received)
     {
-        var endpoint = _endpoints[address];
         using var timeout = new CancellationTokenSource(batch.Max(item => item.Remaining) + ResponseGrace);
         try
         {
-            using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri, _credentials);
-            request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
-            using var response = await _batches.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
-                .ConfigureAwait(false);
+            using var response = await SendAsync(address, batch, timeout.Token).ConfigureAwait(false);
             if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
             var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
-            if (error?.Code is nameof(Unauthorized)) return new BatchResult.Denied(new Unauthorized(error.Message));
-            if (error?.Code is nameof(Forbidden)) return new BatchResult.Denied(new Forbidden(error.Message));
-            if (error?.Code is nameof(TooManyLogins))
-                return new BatchResult.Denied(new TooManyLogins(response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(1)));
+            if (DenialOf(response, error) is { } denial) return new BatchResult.Denied(denial);
 
             // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
             var wasRejected = (int)response.StatusCode < 500
@@ -107,11 +101,65 @@ internal sealed class HttpTransport : IDisposable
         }
     }
 
+    /// <summary>Streams the replies to an encoded <see cref="WatchKeys"/>. The last one is a failure, even after a cancellation.</summary>
+    public async IAsyncEnumerable<ClientReply> WatchAsync(
+        string address, byte[] body, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        silence.CancelAfter(WatchStartTimeout);
+        HttpWatchReader? reader = null;
+        try
+        {
+            ClientReply reply;
+            do yield return reply = await ReadAsync().ConfigureAwait(false);
+            while (reply is WatchBatch);
+        }
+        finally
+        {
+            reader?.Dispose();
+        }
+
+        async ValueTask<ClientReply> ReadAsync()
+        {
+            try
+            {
+                if (reader is not null) return await reader.ReadAsync().ConfigureAwait(false);
+                var response = await SendAsync(address, [new LaneItem(1, MessageKind.WatchKeys, TimeSpan.Zero, body)], silence.Token)
+                    .ConfigureAwait(false);
+                reader = new HttpWatchReader(response, silence);
+                if (response.IsSuccessStatusCode) return await reader.ReadAsync().ConfigureAwait(false);
+                var error = await ReadNodeErrorAsync(response, silence.Token).ConfigureAwait(false);
+                return DenialOf(response, error) ?? NotReady.Unreachable(Describe(address, response, error));
+            }
+            catch (Exception e) when (IsTransportError(e))
+            {
+                return NotReady.Unreachable(Describe(address, e));
+            }
+        }
+    }
+
     public void Dispose()
     {
         _probes.Dispose();
         _batches.Dispose();
     }
+
+    private async Task<HttpResponseMessage> SendAsync(string address, IReadOnlyList<LaneItem> batch, CancellationToken cancellationToken)
+    {
+        var endpoint = _endpoints[address];
+        using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri, _credentials);
+        request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
+        request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
+        return await _batches.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static RequestFailure? DenialOf(HttpResponseMessage response, NodeError? error) => error?.Code switch
+    {
+        nameof(Unauthorized) => new Unauthorized(error.Message),
+        nameof(Forbidden) => new Forbidden(error.Message),
+        nameof(TooManyLogins) => new TooManyLogins(response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(1)),
+        _ => null,
+    };
 
     private HttpClient CreateClient(bool followsRedirects)
     {

@@ -54,11 +54,14 @@ internal sealed class ClientDispatcher
         (_settings, _port, _random) = (settings, port, random);
         _responseLimit = (long)settings.AnswerLimit.TotalMilliseconds;
         Links = new ClusterLinks(contacts, settings, port, random, Requeue);
+        Watches = new ClientWatches(Links);
         _silence = new SilenceDetector<LaneLink>(
             (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
     }
 
     public ClusterLinks Links { get; }
+
+    public ClientWatches Watches { get; }
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => (long)(_settings.Time.GetTimestamp() * (1000.0 / _settings.Time.TimestampFrequency));
@@ -90,12 +93,13 @@ internal sealed class ClientDispatcher
             while (HasCapacity(link.Waiting, out var request) && TrySend(request, link, now)) link.Waiting.Dequeue();
         }
 
-        while (HasCapacity(_waiting, out var request) && Links.Choose(request, now) is { } link)
+        while (HasCapacity(_waiting, out var request) && Links.Choose(request.Token, request.Link, now) is { } link)
         {
             _waiting.Dequeue();
             if (link.Waiting.Count > 0 || !TrySend(request, link, now)) link.Waiting.Enqueue(request);
         }
 
+        Watches.Pump(now);
         foreach (var link in Links.All) link.Flush(_port, Links.RingEpoch, now);
     }
 
@@ -209,6 +213,7 @@ internal sealed class ClientDispatcher
         (link as HttpLink)?.AdaptWindow(reply);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
+        else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
         else if (_hedged.TryGetValue(item.Number, out request)) request.Hedged!.Reply = reply;
     }
 
@@ -263,6 +268,7 @@ internal sealed class ClientDispatcher
         if (link is LaneLink lane)
         {
             _silence.Forget(lane);
+            Watches.LaneClosed(lane);
             foreach (var request in _hedged.Values.Where(request => request.Hedged!.Link == link).ToList()) ForgetHedged(request);
             var unsent = dropped.ToHashSet();
             foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == link).ToList())

@@ -42,6 +42,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private readonly HashSet<LaneConnection> _awaitingWelcome = [];
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<FinishedRequest> _finished = [];
+    private readonly CancellationTokenSource _closing = new();
 
     /// <summary>The batches that the running timer will spread, and those that wait for the next timer.</summary>
     private List<CompletionBatch> _watched = [];
@@ -49,6 +50,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private int _requests;
     private bool _isPumpDue;
     private volatile bool _isClosed;
+    private volatile bool _hasOpenLane;
 
     /// <summary>Starts a client, which begins to connect to its nodes.</summary>
     /// <param name="contacts">Addresses for <paramref name="dialer"/> or <paramref name="http"/>.</param>
@@ -63,6 +65,12 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _dispatcher = new ClientDispatcher(contacts, settings, this, Random.Shared);
         _loop.Post(_tick, this);
     }
+
+    /// <summary>Canceled when the client closes.</summary>
+    public CancellationToken Closing => _closing.Token;
+
+    /// <summary>Whether a lane was open at the last tick.</summary>
+    public bool HasOpenLane => _hasOpenLane;
 
     /// <summary>Sends a request.</summary>
     /// <typeparam name="T">The reply that the caller expects; any other reply that is not a failure becomes null.</typeparam>
@@ -93,6 +101,16 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         else Submit(request);
         return request.Task;
     }
+
+    /// <inheritdoc cref="IAkkaKvClient.WatchAsync"/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, AkkaKvOptions options, CancellationToken cancellationToken) =>
+        ResumingWatch.ReadAsync(new WatchSender(this, _http).AttemptAsync, request, options, cancellationToken);
+
+    public void StartWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Start(watch, _dispatcher.Now));
+
+    public void ContinueWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Continue(watch));
+
+    public void CancelWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Cancel(watch));
 
     /// <summary>A failed task: throws or returns the failure, as the caller asked.</summary>
     public static Task<T?> Failed<T>(RequestFailure failure, bool throws)
@@ -165,6 +183,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     {
         if (_isClosed) return;
         _dispatcher.Tick();
+        _hasOpenLane = _dispatcher.Links.HasOpenLane;
         PumpSoon();
         _loop.PostAfter(TickMilliseconds, _tick, this);
     }
@@ -307,6 +326,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _isClosed = true;
         FailSubmitted();
         SpreadAll();
+        _ = _closing.CancelAsync();
         _dispatcher.Close();
         foreach (var connection in _awaitingWelcome) connection.Dispose();
         _loop.Dispose();

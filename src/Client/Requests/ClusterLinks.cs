@@ -14,6 +14,9 @@ internal sealed class ClusterLinks
 {
     private const int RingQueryMilliseconds = 1000;
 
+    /// <summary>How long a watch waits for a lane that is about to open.</summary>
+    private const int LaneWaitMilliseconds = 500;
+
     /// <summary>How often the addresses are refreshed when no lane can be reached at all.</summary>
     private const int HttpRingRefreshMilliseconds = 30_000;
 
@@ -73,15 +76,15 @@ internal sealed class ClusterLinks
 
     private string? LaneError => _lanes.Values.Select(lane => lane.Error).FirstOrDefault(error => error is not null);
 
-    private bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
+    public bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
 
     /// <summary>
     /// The first available owner, else any lane, else an endpoint. The link of the previous attempt and silent links are the last choices.
     /// </summary>
-    public NodeLink? Choose(PendingRequest request, long now)
+    public NodeLink? Choose(Token token, NodeLink? previous, long now)
     {
         NodeLink? fallback = null;
-        foreach (var link in _owners is null ? [] : _owners.Of(request.Token))
+        foreach (var link in _owners is null ? [] : _owners.Of(token))
         {
             if (IsPreferred(link)) return link;
         }
@@ -93,7 +96,7 @@ internal sealed class ClusterLinks
 
         for (var step = 0; step < _endpoints.Length; step++)
         {
-            var link = _endpoints[((ushort)request.Token.Value + step) % _endpoints.Length];
+            var link = _endpoints[((ushort)token.Value + step) % _endpoints.Length];
             if (IsPreferred(link)) return link;
         }
 
@@ -103,8 +106,21 @@ internal sealed class ClusterLinks
         {
             if (!link.IsOpen) return false;
             if (fallback is null || (fallback.IsSilent && !link.IsSilent)) fallback = link;
-            return link.AvoidUntil <= now && request.Link != link && !link.IsSilent;
+            return link.AvoidUntil <= now && previous != link && !link.IsSilent;
         }
+    }
+
+    /// <summary>
+    /// Like <see cref="Choose"/>, but prefers any lane to an endpoint, where each watch needs its own connection. Returns null while lanes
+    /// are about to open.
+    /// </summary>
+    public NodeLink? ChooseForWatch(Token token, NodeLink? previous, long now)
+    {
+        var since = now - LaneWaitMilliseconds;
+        var isRingDue = _owners is null && _isRingQueryPending && _ringQueriedAt > since;
+        if (isRingDue || _ownerLinks.Any(lane => lane.IsConnectingSince(since))) return null;
+        var link = Choose(token, previous, now);
+        return link is HttpLink ? OpenLanes.FirstOrDefault() ?? link : link;
     }
 
     /// <summary>

@@ -25,6 +25,10 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
         _requests.SendAsync(request, cancellationToken);
 
+    /// <inheritdoc/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+        _loop.WatchAsync(request, Options, cancellationToken);
+
     /// <summary>Sends the read of a health check, which does not wait for an unreachable cluster to come back.</summary>
     public Task<ClientReply> CheckAsync(Get get, CancellationToken cancellationToken) => _loop.SendAsync<ClientReply>(
         MessageKind.Get, ProtocolCodec.Encode(get), Token.Of(get.Key.Span), get.Timeout, throws: false, cancellationToken,

@@ -204,9 +204,9 @@ internal static class ClientCodec
 
     public static KeyPage FromWire(Wire.KeyPage wire) => new([.. wire.Rows.Select(FromWire)], wire.Next.Memory);
 
-    private static Wire.ScanRow ToWire(ScanRow row) => new() { Key = Wrap(row.Key), Row = ToWire(row.Row) };
+    public static Wire.ScanRow ToWire(ScanRow row) => new() { Key = Wrap(row.Key), Row = ToWire(row.Row) };
 
-    private static ScanRow FromWire(Wire.ScanRow wire) => new(wire.Key.Memory, FromWire(Given(wire.Row)));
+    public static ScanRow FromWire(Wire.ScanRow wire) => new(wire.Key.Memory, FromWire(Given(wire.Row)));
 
     private static Wire.VersionedValue ToWire(VersionedValue version)
     {

@@ -38,6 +38,8 @@ internal static class FailureCodec
         UnfitValue f => new() { Kind = Kind.UnfitValue, First = (long)f.Reason },
         StaleWrite f => new() { Kind = Kind.StaleWrite, First = (long)f.Stamp },
         IndexNotReady f => new() { Kind = Kind.IndexNotReady, Text = f.Reason },
+        WatchUnsupported f => new() { Kind = Kind.WatchUnsupported, Text = f.Node },
+        TooManyWatches f => new() { Kind = Kind.TooManyWatches, First = f.Limit },
         LeaseHeld f => new()
         {
             Kind = Kind.LeaseHeld,
@@ -82,6 +84,8 @@ internal static class FailureCodec
         Kind.UnfitValue => new UnfitValue((UnfitValueReason)wire.First),
         Kind.StaleWrite => new StaleWrite((ulong)wire.First),
         Kind.IndexNotReady => new IndexNotReady(wire.Text),
+        Kind.WatchUnsupported => new WatchUnsupported(wire.Text),
+        Kind.TooManyWatches => new TooManyWatches((int)wire.First),
         Kind.LeaseHeld => new LeaseHeld(wire.Text, TimeSpan.FromMilliseconds(wire.First))
         {
             WaitersAhead = (int)wire.Second,

@@ -212,6 +212,21 @@ public enum MessageKind
     /// <summary><see cref="Protocol.ChangeReplay"/>.</summary>
     ChangeReplay = 154,
 
+    /// <summary><see cref="Protocol.WatchKeys"/>.</summary>
+    WatchKeys = 160,
+
+    /// <summary><see cref="Protocol.WatchBatch"/>.</summary>
+    WatchBatch = 161,
+
+    /// <summary><see cref="Protocol.ContinueWatch"/>.</summary>
+    ContinueWatch = 162,
+
+    /// <summary><see cref="Protocol.CancelWatch"/>.</summary>
+    CancelWatch = 163,
+
+    /// <summary><see cref="Protocol.WatchUpdate"/>.</summary>
+    WatchUpdate = 164,
+
     /// <summary>A node's read of a strong key that delays other writers.</summary>
     Reserve = 170,
 

@@ -7,6 +7,7 @@ namespace AkkaKv.Protocol;
 /// <remarks>
 /// Both bodies are a sequence of items. An item has a little-endian header (body length: 32 bits, kind: 16, request number: 64,
 /// timeout in milliseconds: 32), followed by the encoded message. Responses arrive in any order, under the numbers of their requests.
+/// A <see cref="WatchKeys"/> must be alone in its batch. Its responses continue until a failure ends the watch or the client disconnects.
 /// </remarks>
 internal static class BatchFormat
 {
@@ -14,6 +15,7 @@ internal static class BatchFormat
     public const string ContentType = "application/vnd.akkakv.batch";
     public const string ClusterIdHeader = "X-AkkaKv-Cluster-Id";
     public const string RingEpochHeader = "X-AkkaKv-Ring-Epoch";
+    public const string KeepAliveHeader = "X-AkkaKv-Keep-Alive";
     public const int HeaderBytes = 18;
     public const int MaximumItems = 64;
     public const int MaximumRequestBytes = HeaderBytes + LaneInbox.MaximumMessageBytes;
@@ -73,12 +75,13 @@ internal static class BatchFormat
         return ReadItem(header, body);
     }
 
-    private static int BodyLength(ReadOnlySpan<byte> header) =>
+    /// <exception cref="InvalidDataException">The length is invalid.</exception>
+    public static int BodyLength(ReadOnlySpan<byte> header) =>
         BinaryPrimitives.ReadInt32LittleEndian(header) is >= 0 and <= LaneInbox.MaximumMergedBytes and var length
             ? length
             : throw new InvalidDataException("The batch contains an item with an invalid length.");
 
-    private static LaneItem ReadItem(ReadOnlySpan<byte> header, ReadOnlyMemory<byte> body) => new(
+    public static LaneItem ReadItem(ReadOnlySpan<byte> header, ReadOnlyMemory<byte> body) => new(
         BinaryPrimitives.ReadUInt64LittleEndian(header[6..]),
         (MessageKind)BinaryPrimitives.ReadUInt16LittleEndian(header[4..]),
         TimeSpan.FromMilliseconds(BinaryPrimitives.ReadUInt32LittleEndian(header[14..])),

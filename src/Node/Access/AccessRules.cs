@@ -12,7 +12,7 @@ internal static class AccessRules
     /// <summary>True if messages of a type have a rule. A new kind of single-key request needs one unless it is a write.</summary>
     public static bool Covers(Type message) =>
         message == typeof(Get) || message == typeof(ListKeys) || message == typeof(Scan) || message == typeof(ClientRingQuery)
-        || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest));
+        || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest));
 
     /// <summary>Does not allocate for single-key requests.</summary>
     public static bool Allows(Caller caller, IProtocolMessage message) => message switch
@@ -20,6 +20,7 @@ internal static class AccessRules
         Get get => caller.Has(AccessRight.Read, get.Key.Span),
         WriteRequest write => caller.Has(AccessRight.Write, write.Key.Span),
         Scan scan => caller.Has(AccessRight.Read, scan.Prefix.Span),
+        WatchKeys watch => caller.Has(AccessRight.Read, watch.Key.Span),
         ListKeys list => caller.Has(AccessRight.Read, list.Prefix.Span) || IsReadable(caller, KeyBounds.Of(list)),
         MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
         ClientRingQuery => HasLogin(caller),
@@ -32,6 +33,7 @@ internal static class AccessRules
         ClientRequest request => $"{request.GetType().Name} {AuditText.Quote(request.Key.Span)}",
         Scan scan => $"Scan {AuditText.Quote(scan.Prefix.Span)}",
         ListKeys list => $"ListKeys {AuditText.Quote(list.Prefix.Span)}",
+        WatchKeys watch => $"WatchKeys {AuditText.Quote(watch.Key.Span)}",
         MultiRequest multi when FirstDenied(caller, multi) is { } entry => Describe(caller, entry),
         _ => message.GetType().Name,
     };
@@ -41,8 +43,9 @@ internal static class AccessRules
     {
         Get get => Denial(caller, AccessRight.Read, get.Key.Span),
         WriteRequest write => Denial(caller, AccessRight.Write, write.Key.Span),
-        Scan or ListKeys => new Forbidden(
-            $"The listing includes keys that the user '{caller.Name}' may not read. "
+        WatchKeys { IsPrefix: false } watch => Denial(caller, AccessRight.Read, watch.Key.Span),
+        Scan or ListKeys or WatchKeys => new Forbidden(
+            $"The {(message is WatchKeys ? "watch" : "listing")} includes keys that the user '{caller.Name}' may not read. "
             + "Limit it to one of the prefixes that 'akkakv whoami' shows."),
         MultiRequest multi when FirstDenied(caller, multi) is { } entry => Denial(caller, entry),
         _ => new Forbidden($"Clients may not send {message.GetType().Name} messages."),

@@ -114,7 +114,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _ringSubscribers = [repairs, changes, transfers];
 
         Props ClientLane(IActorRef client, LaneHello hello) =>
-            ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, client, hello);
+            ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, parts.Watches, client, hello);
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
         OpenListener(clients, streams.Server, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring");

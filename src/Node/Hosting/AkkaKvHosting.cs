@@ -197,13 +197,14 @@ public static class AkkaKvHosting
         node.Life.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
         node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Life.PublicPort));
         node.Administration.System = system;
-        var path = new RequestPath();
+        var client = new NodeClient(node);
+        var path = new RequestPath { Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions") };
         var router = system.ActorOf(RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Life, path), "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
         // The supervisor responds only after it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);
         registry.Register<KvRouter>(router);
-        registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(new NodeClient(node), router), "akkakv-node-client"));
+        registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(client, router), "akkakv-node-client"));
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(router);
     }

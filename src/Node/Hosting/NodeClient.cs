@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -36,7 +37,19 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     }
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+        ResumingWatch.ReadAsync(AttemptAsync, request, Options, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async IAsyncEnumerable<ClientReply> AttemptAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        // This client has no other node at which to resume.
+        if (node.Life.Phase == NodePhase.Stopping) yield return NotReady.ClientDisposed;
+        using var subscription = node.Watches.Open(request);
+        while (true) yield return await subscription.ReadAsync(cancellation).ConfigureAwait(false);
+    }
 
     private static IClientRequest Within(IClientRequest request, TimeSpan left) => request switch
     {

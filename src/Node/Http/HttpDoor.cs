@@ -32,6 +32,7 @@ public static class HttpDoor
         BatchEndpoint.Map(own);
         CounterEndpoint.Map(own);
         LeaseEndpoints.Map(own);
+        WatchEndpoint.Map(own);
         HealthEndpoints.Map(own);
         StatusEndpoint.Map(own);
         HintsEndpoint.Map(own);

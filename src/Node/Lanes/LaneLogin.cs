@@ -55,6 +55,10 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
         return CheckCredentials(isOff) ?? (isOff ? null : access.Check(_caller, request, source));
     }
 
+    /// <summary>Returns why a watch must end, or null. Unlike <see cref="Check"/>, it does not count an allowed watch again.</summary>
+    public RequestFailure? CheckAgain(WatchKeys watch) =>
+        CheckCredentials(access.IsOff) ?? (access.MayRead(_caller, watch.Key.Span) ? null : Check(watch));
+
     /// <summary>Returns why every request is rejected, or null if that depends on the request.</summary>
     public RequestFailure? CheckLogin()
     {

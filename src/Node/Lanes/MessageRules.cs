@@ -8,6 +8,9 @@ internal enum MessageRule
     /// <summary>Any client, inside a frame. <see cref="AccessControl"/> then checks the client's rights.</summary>
     ClientRequest,
 
+    /// <summary>Any client, inside a frame, to continue or cancel a watch that it was allowed to start.</summary>
+    WatchControl,
+
     /// <summary>Any client, outside frames, to open and maintain its own lane.</summary>
     ClientSession,
 
@@ -23,14 +26,17 @@ internal static class MessageRules
     {
         MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
             or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
-            or MessageKind.ClientRingQuery => MessageRule.ClientRequest,
+            or MessageKind.ClientRingQuery or MessageKind.WatchKeys => MessageRule.ClientRequest,
+
+        MessageKind.ContinueWatch or MessageKind.CancelWatch => MessageRule.WatchControl,
 
         MessageKind.LaneHello or MessageKind.LaneFrame or MessageKind.LaneAck => MessageRule.ClientSession,
 
         // Responses to clients
         MessageKind.Written or MessageKind.Deleted or MessageKind.Found or MessageKind.NotFound or MessageKind.ScanPage
             or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
-            or MessageKind.Acquired or MessageKind.LaneWelcome or MessageKind.LaneRefused => MessageRule.NodesOnly,
+            or MessageKind.Acquired or MessageKind.WatchBatch or MessageKind.WatchUpdate or MessageKind.LaneWelcome
+            or MessageKind.LaneRefused => MessageRule.NodesOnly,
 
         // Reservations of strong keys
         MessageKind.Reserve or MessageKind.NoValue => MessageRule.NodesOnly,

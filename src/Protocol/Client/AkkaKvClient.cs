@@ -184,6 +184,10 @@ public sealed class AkkaKvClient : IAkkaKvClient
         _requests.BeginAsync<ClientReply>(request, false, cancellationToken)!;
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+        _loop.WatchAsync(request, _options, cancellationToken);
+
+    /// <inheritdoc/>
     AkkaKvOptions IAkkaKvClient.Options => _options;
 
     /// <inheritdoc/>

@@ -9,6 +9,7 @@ namespace AkkaKv.Hosting;
 /// </summary>
 /// <remarks>
 /// Requests run concurrently, even for one key, and replies arrive in any order. Send a <see cref="CorrelatedRequest"/> to match them.
+/// The actor also runs watches; see <see cref="IWatchCommand"/>.
 /// </remarks>
 public abstract class AkkaKvActor;
 
@@ -22,8 +23,14 @@ internal sealed class ClientActor : ReceiveActor
         _client = client;
         Receive<CorrelatedRequest>(message =>
             Send(message, message.Request, reply => new CorrelatedReply(message.Request, reply, message.CorrelationId)));
-        if (router is null) Receive<IClientRequest>(request => Send(request, request, reply => reply));
-        else ReceiveAny(router.Forward);
+        if (router is not null)
+        {
+            ReceiveAny(router.Forward);
+            return;
+        }
+
+        Receive<IClientRequest>(request => Send(request, request, reply => reply));
+        Receive<IWatchCommand>(Context.ActorOf(SubscriptionsActor.Props(client), "watches").Forward);
     }
 
     /// <summary>The actor for a client. Inside a node, uncorrelated requests go directly to the node's router.</summary>

@@ -61,8 +61,8 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     }
 
     /// <summary>
-    /// Streams the IDs of all actors that have persisted events, in no particular order, followed by new IDs as they appear. Scans the
-    /// whole cluster every <c>ids-refresh-interval</c> and keeps all IDs in memory.
+    /// Streams the IDs of all actors that have persisted events, in no particular order, followed by new IDs as they appear. Watches
+    /// all journal keys, scans the whole cluster after <c>ids-refresh-interval</c> without a new ID, and keeps all IDs in memory.
     /// </summary>
     public Source<string, NotUsed> PersistenceIds() => Source.From(() => _ids.ReadAsync(_idsRefresh, default));
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 
 namespace AkkaKv.Protocol;
@@ -14,6 +15,9 @@ internal interface IKeyValueStore
 
     /// <summary>Reads one page of a cluster-wide scan.</summary>
     Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken);
+
+    /// <summary>A watch that starts anew with each enumeration, and throws its failures. Null if the store has no watches.</summary>
+    IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request, CancellationToken cancellationToken) => null;
 
     /// <summary>Completes when the cluster is ready for requests. A recovery's timeout starts only after that.</summary>
     Task WhenServing { get; }
@@ -40,6 +44,13 @@ internal sealed class ClientStore(IAkkaKvClient client) : IKeyValueStore
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => client.SendAsync(scan, cancellationToken);
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // A client without watches throws when it is called, which must happen only during the enumeration.
+        await foreach (var batch in client.WatchAsync(request, cancellationToken).ConfigureAwait(false)) yield return batch;
+    }
 
     /// <inheritdoc/>
     public Task WhenServing => Task.CompletedTask;
@@ -86,6 +97,10 @@ internal sealed class RouterStore : IKeyValueStore
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => AskAsync(scan, scan.Timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken) =>
+        RouterWatchActor.ReadAsync(_system, _router, request, cancellationToken);
 
     private async Task WaitUntilReadyAsync()
     {

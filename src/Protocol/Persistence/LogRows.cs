@@ -27,6 +27,9 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
     /// <summary>The key of the head row.</summary>
     public byte[] HeadKeyOf(string id) => requests.Key(kind, id, Head);
 
+    /// <summary>The common prefix of a log's keys.</summary>
+    public byte[] PrefixOf(string id) => requests.Key(kind, id, "");
+
     /// <summary>The recorded end of a log; all zeros if nothing has been recorded.</summary>
     public async Task<JournalHead> ReadHeadAsync(string id, PersistenceOperation operation) =>
         (await ReadHeadWithContextAsync(id, operation).ConfigureAwait(false)).Head;

@@ -74,6 +74,9 @@ internal sealed class PersistenceRequests(
         };
     }
 
+    /// <inheritdoc cref="IKeyValueStore.WatchAsync"/>
+    public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request) => store.WatchAsync(request, CancellationToken.None);
+
     /// <summary>
     /// Puts a value that supersedes exactly the versions of a context. Returns false, and writes nothing, if the context is empty and the
     /// key has a value. Throws <see cref="AkkaKvException"/> if the put fails.

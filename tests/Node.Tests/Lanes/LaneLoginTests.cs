@@ -118,7 +118,7 @@ public sealed class LaneLoginTests
         var hello = RawLane.Hello(TestUsers.Root);
         using var root = await RawLane.OpenAsync(cluster[0], hello);
 
-        foreach (var kind in Enum.GetValues<MessageKind>().Where(kind => MessageRules.Of(kind) != MessageRule.ClientRequest))
+        foreach (var kind in Enum.GetValues<MessageKind>().Where(kind => MessageRules.Of(kind) is not (MessageRule.ClientRequest or MessageRule.WatchControl)))
             Assert.Equal(new BadRequest($"A message of kind {kind} is not a request."), await root.AskOnceAsync(kind, []));
 
         using var second = await RawLane.ConnectAsync(cluster[0], hello with { Credentials = "" });
@@ -190,7 +190,7 @@ public sealed class LaneLoginTests
             new Scan { Prefix = key.AsMemory(0, prefix.Length) },
             new MultiGet([new Get(key)]), new MultiPut([new Put(key, "1"u8.ToArray())]),
             new Add(key, 1), new Add(key, 1) { TimeToLive = TimeSpan.FromMinutes(1) },
-            new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()),
+            new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()), new WatchKeys(key),
         ];
     }
 }

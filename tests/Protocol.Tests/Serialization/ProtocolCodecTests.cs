@@ -47,6 +47,7 @@ public class ProtocolCodecTests
         TransferQuery=90 AddWithExpiry=100
         ListKeys=110 KeyPage=111
         ChangeSubscribe=150 ChangeSubscribed=151 ChangePoll=152 ChangeBatch=153 ChangeReplay=154
+        WatchKeys=160 WatchBatch=161 ContinueWatch=162 CancelWatch=163 WatchUpdate=164
         Reserve=170 NoValue=171
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));

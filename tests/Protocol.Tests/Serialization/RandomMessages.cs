@@ -33,6 +33,9 @@ internal static class RandomMessages
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
         if (type == typeof(ClientReply))
             return Of(OneOf(random, typeof(Written), typeof(Deleted), typeof(Found), typeof(NotFound), typeof(RequestTimeout)), random);
+        if (type == typeof(WatchEvent)) return Of(OneOf(random, [.. TypesOf(typeof(WatchEvent))]), random);
+        if (type == typeof(WatchUpdate))
+            return new WatchUpdate(Text(random), (ClientReply)Of(OneOf(random, typeof(WatchBatch), typeof(NotReady)), random));
         if (type == typeof(WriteCondition) && random.Next(2) == 0) return default(WriteCondition);
         if (type.IsEnum) return Enum.GetValues(type).GetValue(random.Next(Enum.GetValues(type).Length))!;
         if (Nullable.GetUnderlyingType(type) is { } underlying) return random.Next(2) == 0 ? null! : Of(underlying, random);

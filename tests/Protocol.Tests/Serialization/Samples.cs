@@ -60,6 +60,14 @@ internal static class Samples
             Timeout = TimeSpan.FromSeconds(5),
         },
         ["key-page-v1"] = new KeyPage([new ScanRow(Bytes("name"), Found())], Bytes("next")),
+        ["watch-keys-v1"] = new WatchKeys("user:") { IsPrefix = true, IncludesExisting = true, OmitsValues = true, ResumeToken = "AQI", Id = "users" },
+        ["watch-batch-v1"] = new WatchBatch(
+            [new WatchReset(WatchResetReason.SlowConsumer), new KeyChanged(Bytes("name"), Found()), new KeyDeleted(Bytes("age")), new WatchCaughtUp()], "AQI"),
+        ["continue-watch-v1"] = new ContinueWatch("users"),
+        ["cancel-watch-v1"] = new CancelWatch("users"),
+        ["watch-update-v1"] = new WatchUpdate("users", new WatchBatch([new WatchCaughtUp()], "AQI")),
+        ["failure-watch-unsupported-v1"] = new WatchUnsupported("n2"),
+        ["failure-too-many-watches-v1"] = new TooManyWatches(100_000),
         ["failure-index-not-ready-v1"] = new IndexNotReady("n2 runs an older release"),
         ["multi-get-v1"] = new MultiGet([new Get("name"), new Get("other") { R = Consistency.One, Context = Bytes("context") }])
         {

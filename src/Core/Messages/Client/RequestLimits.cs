@@ -6,6 +6,9 @@ internal static class RequestLimits
     /// <summary>The default of <c>akkakv.limits.value-bytes</c>.</summary>
     public const int DefaultValueBytes = 1024 * 1024;
 
+    /// <summary>Longer than any resume token that a node issues.</summary>
+    private const int MaximumResumeTokenLength = 8 * 1024;
+
     /// <summary>About 100 years. A longer TTL is equivalent to none.</summary>
     private static readonly TimeSpan MaximumTimeToLive = TimeSpan.FromDays(36_500);
 
@@ -44,6 +47,10 @@ internal static class RequestLimits
         ListKeys list when Math.Max(list.From.Length, list.Until.Length) is > KeyBounds.MaximumBoundBytes and var bytes =>
             new KeyTooLarge(bytes, KeyLimits.MaximumBytes),
         ListKeys { Limit: < 1 or > ListKeys.MaximumLimit } => new BadRequest("The page limit must be from 1 to 1,000."),
+        WatchKeys { Key.Length: > KeyLimits.MaximumBytes } or WatchKeys { Key.IsEmpty: true, IsPrefix: false } =>
+            new KeyTooLarge(((WatchKeys)request).Key.Length, KeyLimits.MaximumBytes),
+        WatchKeys { ResumeToken.Length: > MaximumResumeTokenLength } =>
+            new BadRequest("The resume token is too long. Use a token from an earlier watch of the same key or prefix."),
         _ => null,
     };
 

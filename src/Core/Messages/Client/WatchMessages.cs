@@ -9,7 +9,7 @@ namespace AkkaKv.Protocol;
 /// A watch delivers the current state of each changed key, at least once. Rapid changes may be coalesced, but the final state always
 /// arrives, and a key never returns to an older state. There is no order across keys.
 /// </remarks>
-public sealed record WatchKeys
+public sealed record WatchKeys : IWatchCommand
 {
     /// <summary>Creates a watch for a binary key or prefix.</summary>
     public WatchKeys(ReadOnlyMemory<byte> key) => Key = key;
@@ -36,6 +36,9 @@ public sealed record WatchKeys
     /// The last <see cref="WatchBatch.ResumeToken"/> of an earlier watch of the same key or prefix, from any node; empty for a new watch.
     /// </summary>
     public string ResumeToken { get; init; } = "";
+
+    /// <inheritdoc/>
+    public string Id { get; init; } = "";
 }
 
 /// <summary>The next events of a watch. A batch without events only reports progress.</summary>

@@ -31,6 +31,9 @@ internal sealed class RequestPath
     /// <summary>The <see cref="WatchActor"/>.</summary>
     public IActorRef Watches { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>Runs the watches that actors send to the router.</summary>
+    public IActorRef Subscriptions { get; init; } = ActorRefs.Nobody;
+
     public IEnumerable<IActorRef> Lanes => _lanes.Values;
 
     /// <summary>The lane to a member; null if there is none.</summary>

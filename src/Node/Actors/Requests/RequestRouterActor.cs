@@ -24,6 +24,7 @@ internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Req
 /// HttpCalls                from an HTTP loop     -> ClientReply to each call
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
+/// IWatchCommand            from any actor        -> SubscriptionsActor, which sends WatchUpdate to its sender
 /// RouterRequest            from HTTP or a lane   -> WorkResponse(ClientReply) to its sender
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or WorkResponse
@@ -99,6 +100,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         });
         Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
+        Receive<IWatchCommand>(command => path.Subscriptions.Forward(command));
         Receive<Sweep>(_ =>
         {
             _sweeper.End();

@@ -16,6 +16,7 @@ namespace AkkaKv.Node;
 /// LaneFrame            the client's requests     -> coordinators, the router; LaneAck
 /// WorkResponse         a response                -> the client
 /// Batch                of WorkResponse
+/// LaneWatches.Ready    batches of watches        -> the client
 /// LaneAck              the client has capacity for more responses
 /// LaneHello            the client's login, at most once
 /// ConnectionAccepted   the client's TCP connection, if the lane is still unused
@@ -44,6 +45,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly ulong _session;
     private readonly LaneOutbox _outbox;
     private readonly LaneInbox _inbox = new();
+    private readonly LaneWatches _watches;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -83,11 +85,12 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     /// <param name="life">This node's lifecycle.</param>
     /// <param name="path">This node's coordinators.</param>
     /// <param name="router">This node's router.</param>
+    /// <param name="watches">Opens watches on this node.</param>
     /// <param name="client">The client's actor; <see cref="ActorRefs.Nobody"/> if the client sent its hello over TCP without Akka.</param>
     /// <param name="hello">The client's hello.</param>
     public ClientLaneActor(
         NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
-        IActorRef client, LaneHello hello)
+        WatchHandle watches, IActorRef client, LaneHello hello)
     {
         _node = node;
         _disk = disk;
@@ -103,6 +106,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _inbox.Open(_session);
+        _watches = new LaneWatches(watches, traffic.Unread, node.Settings.UntakenBytes, Self);
         var source = IPAddress.TryParse(client.Path.Address.Host, out var address) ? address : null;
         _login = new LaneLogin(node.Access, node.Time, source, isRequired: false);
         if (!client.IsNobody()) _login.Begin(hello);
@@ -128,8 +132,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     public static Props Props(
         NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
-        IActorRef client, LaneHello hello) =>
-        Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, router, client, hello));
+        WatchHandle watches, IActorRef client, LaneHello hello) =>
+        Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, router, watches, client, hello));
 
     /// <inheritdoc/>
     protected override bool Receive(object message)
@@ -145,6 +149,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 return true;
             case WorkResponse response:
                 OnResponses([response]);
+                return true;
+            case LaneWatches.Ready:
+                _watches.TakeCompleted();
+                SchedulePump();
                 return true;
             case LanePump:
                 OnPump();
@@ -184,6 +192,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     protected override void PostStop()
     {
         _connection?.Dispose();
+        _watches.Dispose();
         _traffic.Admission.Leave(_inFlight);
         foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);
@@ -226,6 +235,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             if (item.TotalBytes != 0)
             {
                 SendResponse(item.Number, loginFailure!);
+                continue;
+            }
+
+            if (item.Kind is MessageKind.ContinueWatch or MessageKind.CancelWatch)
+            {
+                if (item.Kind == MessageKind.ContinueWatch) _watches.Continue(item.Number);
+                else _watches.Cancel(item.Number);
                 continue;
             }
 
@@ -278,7 +294,16 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         if (_node.Ring is not { } ring) Reject(item, new NotReady($"it is waiting for {_life.WaitingFor}"));
         else if (_login.Check(request) is { } denial) Reject(item, denial);
         else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
+        else if (request is WatchKeys watch) StartWatch(item, watch);
         else Take(item, request);
+    }
+
+    private void StartWatch(in LaneItem item, WatchKeys watch)
+    {
+        // A large request stays admitted until its response, which for a watch never comes. No valid watch is that large.
+        var invalid = item.Body.Length >= Admission.LargeBytes ? new RequestTooLarge(item.Body.Length, Admission.LargeBytes) : null;
+        if ((RequestLimits.Validate(watch, 0) ?? invalid) is { } failure) Reject(item, failure);
+        else _watches.Start(item.Number, watch);
     }
 
     private void Reject(in LaneItem item, RequestFailure failure)
@@ -412,7 +437,12 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private void OnPump()
     {
         _isPumpScheduled = false;
-        while (_outbox.BorrowNextFrame(Now, RingEpoch, _node.Clock.Next()) is { } frame) Tell(frame);
+        do
+        {
+            while (_outbox.BorrowNextFrame(Now, RingEpoch, _node.Clock.Next()) is { } frame) Tell(frame);
+        }
+        while (_watches.MoveTo(_outbox, _login));
+
         CountUnread();
     }
 

@@ -46,4 +46,5 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(RulesResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]
 [JsonSerializable(typeof(UsersResponse))]
+[JsonSerializable(typeof(WatchEventResponse))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

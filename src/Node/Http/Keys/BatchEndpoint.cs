@@ -26,6 +26,12 @@ internal static class BatchEndpoint
         var started = node.Context.Time.GetTimestamp();
         http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
         http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);
+        if (items is [{ Kind: MessageKind.WatchKeys } only])
+        {
+            await new BatchWatchResponse(http, ReadWatch(only), only.Number).SendAsync().ConfigureAwait(false);
+            return;
+        }
+
         using var response = new BatchResponse(http, node.Traffic.Unread);
         using var reads = new SemaphoreSlim((int)Math.Max(1, ReadAheadBytes / (1 + node.Traffic.Router.ExpectedReadBytes)));
         await Task.WhenAll(items.Select(async item =>
@@ -61,6 +67,18 @@ internal static class BatchEndpoint
         }
     }
 
+    private static WatchKeys ReadWatch(LaneItem item)
+    {
+        try
+        {
+            return (WatchKeys)ProtocolCodec.Decode(item.Kind, item.Body) with { Id = "" };
+        }
+        catch (InvalidDataException e)
+        {
+            throw new BadHttpInput(e.Message);
+        }
+    }
+
     private static async Task<ClientReply> ExecuteAsync(
         NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, Caller caller, IPAddress? source)
     {
@@ -84,6 +102,7 @@ internal static class BatchEndpoint
             ListKeys list => await node.Traffic.Router.AskAsync(list with { Timeout = timeout }, timeout).ConfigureAwait(false),
             Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),
             ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
+            WatchKeys => new BadRequest("A watch must be the only request in its batch."),
             _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),
         };
     }

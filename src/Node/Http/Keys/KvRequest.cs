@@ -21,6 +21,7 @@ internal sealed class KvRequest
     private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
     private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
+    private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "resume"];
     private static readonly string[] ListParameters = ["prefix", "order", "from", "until", "values", "limit", "cursor", "r", "timeout"];
 
     private const int MaximumWaitSeconds = 600;
@@ -37,7 +38,8 @@ internal sealed class KvRequest
         var raw = http.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
         _target = target;
-        var known = HttpMethods.IsPut(http.Method) ? PutParameters
+        var known = path == WatchEndpoint.Path ? WatchParameters
+            : HttpMethods.IsPut(http.Method) ? PutParameters
             : HttpMethods.IsPost(http.Method) ? path switch
             {
                 "/kv:add" => AddParameters,
@@ -179,6 +181,21 @@ internal sealed class KvRequest
         IsStrict = Flag("strict"),
         WantsReplicas = Flag("replicas"),
     };
+
+    /// <summary>Reads a watch. A browser reconnects with its original URL, so <c>Last-Event-ID</c> overrides <c>resume</c>.</summary>
+    public WatchKeys ReadWatch()
+    {
+        var prefix = _target.BytesOf("prefix");
+        if (prefix is null == Key is null)
+            throw new BadHttpInput("Specify either key or prefix, as in /kv:watch?key=name. An empty prefix matches all keys.");
+        return new WatchKeys(prefix ?? Key)
+        {
+            IsPrefix = prefix is not null,
+            IncludesExisting = Flag("existing"),
+            OmitsValues = _target.TextOf("values") is not null && !Flag("values"),
+            ResumeToken = HeaderOf("Last-Event-ID") is { Length: > 0 } token ? token : _target.TextOf("resume") ?? "",
+        };
+    }
 
     /// <summary>Reads a listing: <see cref="ListKeys"/> for key order, or <see cref="Scan"/> for token order.</summary>
     public IClientRequest ReadListing()

@@ -28,6 +28,7 @@ internal static class RouteRules
     {
         (_, "/kv" or "/kv/{**key}") => RouteRule.Keys,
         (false, "/kv:get" or "/kv:put" or "/kv:batch" or "/kv:add" or "/kv:acquire" or "/kv:release") => RouteRule.Keys,
+        (true, "/kv:watch") => RouteRule.Keys,
         (true, "/" or "/console" or "/console/{file}" or "/openapi.json" or "/metrics" or "/health/live" or "/health/ready")
             => RouteRule.Open,
         // Clients read the addresses before they send a password to anything.

@@ -143,6 +143,24 @@ internal static class KeyOperations
             ApiResult.Ok<LeaseResponse>("The lease."), Invalid, ApiResult.Error(423, "Another holder has the lease."), Unavailable),
         new("POST /kv:release", "release", "Release a lease", [Key.AsRequired(), Holder.AsRequired(), Deadline],
             new(204, "The lease is released."), Invalid, Unavailable),
+        new($"GET {WatchEndpoint.Path}", "watch", "Stream the changes to a key or prefix",
+            [
+                Key,
+                new("prefix", "Watch all keys that start with these bytes. Specify either key or prefix."),
+                new("existing", "Send the existing keys first. Ignored when resuming.", JsonSchemaType.Boolean),
+                new("values", "Set to false to omit the values.", JsonSchemaType.Boolean),
+                new("resume", "The ID of the last event that was processed, from any node."),
+                Header("Last-Event-ID", "Like resume, which it overrides."),
+            ],
+            new(200, "Server-sent events.", new ApiContent(ServerSentEvents.ContentType, typeof(WatchEventResponse)))
+            {
+                Headers = [new(BatchFormat.KeepAliveHeader, "The interval between keep-alive comments, in milliseconds.")],
+            },
+            Invalid, Unavailable)
+        {
+            Details = "Delivers the current state of each changed key, at least once. Rapid changes may be coalesced. "
+                + "If the request accepts text/event-stream, a transient rejection is a failure event instead of status 503.",
+        },
         new($"POST {BatchFormat.Path}", "batch", "Execute a batch of binary requests from the .NET client", [],
             new(200, "The responses, in completion order.", new ApiContent(BatchFormat.ContentType)), Invalid, TooLarge, Unavailable)
         {

@@ -9,6 +9,9 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     /// <summary>How many times to poll a claimed last row. After about a second, its writer is presumed dead.</summary>
     private const int PollLimit = 6;
 
+    /// <summary>A watch can report a write before a quorum has it, so the polls after a wakeup start with this interval.</summary>
+    private static readonly TimeSpan FollowUpInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly RowRegister _register = new(requests, newWriter);
 
     /// <summary>The rows that are read.</summary>
@@ -20,7 +23,7 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     /// <param name="id">The log.</param>
     /// <param name="from">The first number.</param>
     /// <param name="to">The last number.</param>
-    /// <param name="refresh">How often to poll for new rows; null to stop at the current end of the log.</param>
+    /// <param name="refresh">How often to poll for new rows if no watch reports them; null to stop at the current end of the log.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="MissingEventsException">A row is missing in the middle of the log.</exception>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
@@ -29,6 +32,9 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     {
         if (refresh is null) to = Math.Min(to, await EndAsync(id, cancellationToken).ConfigureAwait(false));
         var (next, misses) = (from, 0);
+        var watch = new WatchKeys(Rows.PrefixOf(id)) { IsPrefix = true, OmitsValues = true };
+        using var wakeup = new QueryWakeup(requests, watch, static item => item is not KeyDeleted, cancellationToken);
+        var pause = refresh.GetValueOrDefault();
         for (long? row = null; next <= to;)
         {
             var head = await Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false);
@@ -51,7 +57,9 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
             misses = row == first && row <= head.Highest ? misses + 1 : 0;
             // The first time, the row may have been deleted since the head was read.
             if (misses > 1) throw new MissingEventsException(id, row.Value);
-            if (refresh is { } interval && misses == 0) await requests.WaitAsync(interval, cancellationToken).ConfigureAwait(false);
+            if (refresh is not { } interval || misses > 0) continue;
+            pause = await wakeup.WaitAsync(pause).ConfigureAwait(false) ? FollowUpInterval : 10 * pause;
+            if (pause > interval) pause = interval;
         }
     }
 

@@ -1,0 +1,79 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv;
+
+/// <summary>Watches keys for changes.</summary>
+/// <remarks>
+/// A watch delivers the current state of each changed key, at least once. Rapid changes may be coalesced, but the final state always
+/// arrives. The watch starts when the enumeration does, and ends when it is disposed or canceled. If its node fails, the client resumes it
+/// at another node.
+/// </remarks>
+public static class AkkaKvWatchExtensions
+{
+    extension(IAkkaKvClient client)
+    {
+        /// <summary>
+        /// Returns the current state of a key, and then each new state. <see cref="AkkaKvEntry{T}.Exists"/> is false while the key has no
+        /// value.
+        /// </summary>
+        /// <exception cref="AkkaKvException">The watch failed, or a value is not a valid <typeparamref name="T"/>.</exception>
+        public IAsyncEnumerable<AkkaKvEntry<T>> WatchAsync<T>(string key, CancellationToken cancellationToken = default) =>
+            ReadEntriesAsync<T>(client, new WatchKeys(KeyText.ToBytes(key)) { IncludesExisting = true }, cancellationToken);
+
+        /// <summary>Returns the changes to the keys with a prefix. An empty prefix matches all keys.</summary>
+        /// <exception cref="AkkaKvException">The watch failed.</exception>
+        public IAsyncEnumerable<AkkaKvChange<T>> WatchPrefixAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
+            client.WatchPrefixAsync<T>(prefix, null, cancellationToken);
+
+        /// <inheritdoc cref="WatchPrefixAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
+        [OverloadResolutionPriority(1)]
+        public IAsyncEnumerable<AkkaKvChange<T>> WatchPrefixAsync<T>(
+            string prefix, AkkaKvWatchOptions? options, CancellationToken cancellationToken = default)
+        {
+            ArgumentNullException.ThrowIfNull(prefix);
+            var request = new WatchKeys(prefix)
+            {
+                IsPrefix = true,
+                IncludesExisting = options?.IncludesExisting ?? false,
+                ResumeToken = options?.ResumeToken ?? "",
+            };
+            return ReadChangesAsync<T>(client, request, cancellationToken);
+        }
+    }
+
+    private static async IAsyncEnumerable<AkkaKvEntry<T>> ReadEntriesAsync<T>(
+        IAkkaKvClient client, WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        string? reportedETag = null;
+        Found? row = null;
+        await foreach (var batch in client.WatchAsync(request, cancellationToken).ConfigureAwait(false))
+        {
+            foreach (var item in batch.Events)
+            {
+                // A listing does not mention a missing key, so its absence is known only when the listing is complete.
+                if (item is not WatchCaughtUp) row = (item as KeyChanged)?.Row;
+                if (item is WatchReset || (row?.ETag ?? "") == reportedETag) continue;
+                reportedETag = row?.ETag ?? "";
+                yield return row is null ? new(request.Key, default) : new(request.Key, row, client.Options.Serializer);
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<AkkaKvChange<T>> ReadChangesAsync<T>(
+        IAkkaKvClient client, WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var previousToken = request.ResumeToken;
+        await foreach (var batch in client.WatchAsync(request, cancellationToken).ConfigureAwait(false))
+        {
+            for (var index = 0; index < batch.Events.Length; index++)
+            {
+                // A token covers its whole batch, so it would skip the rest of the batch for any but the last event.
+                var token = index == batch.Events.Length - 1 ? batch.ResumeToken : previousToken;
+                yield return new AkkaKvChange<T>(batch.Events[index], token, client.Options.Serializer);
+            }
+
+            previousToken = batch.ResumeToken;
+        }
+    }
+}

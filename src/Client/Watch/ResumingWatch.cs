@@ -1,0 +1,88 @@
+using System.Runtime.CompilerServices;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>Runs one attempt of a watch at one node. The sequence consists of batches, and ends with a failure.</summary>
+internal delegate IAsyncEnumerable<ClientReply> WatchAttempt(WatchKeys request, CancellationToken cancellationToken);
+
+/// <summary>Joins the attempts of a watch into one sequence. After a transient failure, the next attempt resumes from the last token.</summary>
+/// <remarks>
+/// The client's timeout applies only until the first batch, so a wrong address fails like any other request, but a later outage does not
+/// end the watch.
+/// </remarks>
+internal static class ResumingWatch
+{
+    private const int FirstBackOffMilliseconds = 25;
+    private const int LongestBackOffMilliseconds = 2000;
+
+    public static async IAsyncEnumerable<WatchBatch> ReadAsync(
+        WatchAttempt attempt, WatchKeys request, AkkaKvOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        if (RequestLimits.Validate(request, 0) is { } invalid) throw ExceptionOf(invalid, request);
+        request = request with { Key = request.Key.ToArray(), Id = "" };
+        using var stop = new CancellationTokenSource(options.Timeout, options.TimeProvider);
+        using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), stop);
+        var (backOff, isEstablished, isCaughtUp) = (FirstBackOffMilliseconds, false, false);
+        RequestFailure failure = NotReady.Unreachable("no node started the watch in time");
+        while (true)
+        {
+            var replies = attempt(request, stop.Token).GetAsyncEnumerator(stop.Token);
+            await using (replies.ConfigureAwait(false))
+            {
+                while (await TryMoveNextAsync(replies, stop.Token).ConfigureAwait(false))
+                {
+                    if (replies.Current is not WatchBatch batch)
+                    {
+                        failure = (RequestFailure)replies.Current;
+                        break;
+                    }
+
+                    if (!isEstablished) stop.CancelAfter(Timeout.InfiniteTimeSpan);
+                    (request, backOff, isEstablished) = (request with { ResumeToken = batch.ResumeToken }, FirstBackOffMilliseconds, true);
+                    yield return WithoutRepeatedCaughtUp(batch, ref isCaughtUp);
+                }
+            }
+
+            if (failure.IsTransient)
+            {
+                var pause = TimeSpan.FromMilliseconds(backOff * (0.5 + Random.Shared.NextDouble()));
+                await Task.Delay(pause, options.TimeProvider, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                backOff = Math.Min(2 * backOff, LongestBackOffMilliseconds);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            if (!failure.IsTransient || stop.IsCancellationRequested) throw ExceptionOf(failure, request);
+        }
+    }
+
+    public static AkkaKvException ExceptionOf(RequestFailure failure, WatchKeys request) =>
+        RequestBuilder.ExceptionOf(failure, request.Key.IsEmpty ? null : new Get(request.Key));
+
+    private static async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<ClientReply> replies, CancellationToken stop)
+    {
+        try
+        {
+            return !stop.IsCancellationRequested && await replies.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Every attempt reports that it has caught up, but the caller sees only one watch.</summary>
+    private static WatchBatch WithoutRepeatedCaughtUp(WatchBatch batch, ref bool isCaughtUp)
+    {
+        var events = batch.Events;
+        for (var index = 0; index < events.Length; index++)
+        {
+            if (events[index] is WatchReset) isCaughtUp = false;
+            else if (events[index] is not WatchCaughtUp) continue;
+            else if (isCaughtUp) events = events.RemoveAt(index--);
+            else isCaughtUp = true;
+        }
+
+        return events == batch.Events ? batch : batch with { Events = events };
+    }
+}

@@ -1,0 +1,75 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Encodes the replies of a watch as server-sent events. <see cref="WatchEventResponse"/> describes their data.</summary>
+/// <remarks>Keys, values and messages appear only inside JSON strings, where line breaks are escaped, so they cannot end an event.</remarks>
+internal static class ServerSentEvents
+{
+    public const string ContentType = "text/event-stream";
+
+    /// <summary>Watchers of the same key or prefix often get the same batch in quick succession.</summary>
+    private static volatile Encoded? _last;
+
+    private sealed record Encoded(ClientReply Reply, bool WithValues, ReadOnlyMemory<byte> Bytes);
+
+    /// <param name="reply">A batch or a failure.</param>
+    /// <param name="withValues">False to omit the values.</param>
+    /// <param name="isFirst">True at the start of the response, which tells a browser how soon to reconnect.</param>
+    public static ReadOnlyMemory<byte> Encode(ClientReply reply, bool withValues, bool isFirst)
+    {
+        if (!isFirst && _last is { } last && ReferenceEquals(last.Reply, reply) && last.WithValues == withValues) return last.Bytes;
+        var output = new ArrayBufferWriter<byte>((int)WatchReplySize.Of(reply) + 256);
+        if (isFirst) output.Write("retry: 1000\n"u8);
+        if (reply is WatchBatch batch) WriteBatch(output, batch, withValues);
+        else WriteEvent(output, "failure", json => HttpDoor.WriteFailure(json, (RequestFailure)reply));
+        output.Write("\n"u8);
+        if (!isFirst) _last = new Encoded(reply, withValues, output.WrittenMemory);
+        return output.WrittenMemory;
+    }
+
+    private static void WriteBatch(ArrayBufferWriter<byte> output, WatchBatch batch, bool withValues)
+    {
+        if (batch.Events.IsEmpty) output.Write(": keep-alive\n"u8);
+        for (var index = 0; index < batch.Events.Length; index++)
+        {
+            if (index > 0) output.Write("\n"u8);
+            var item = batch.Events[index];
+            WriteEvent(output, WatchEventResponse.TypeOf(item), json => WriteFields(json, item, withValues));
+        }
+
+        // The token covers the whole batch, so only the last event carries it.
+        Encoding.ASCII.GetBytes($"id: {batch.ResumeToken}\n", output);
+    }
+
+    private static void WriteEvent(ArrayBufferWriter<byte> output, string type, Action<Utf8JsonWriter> fields)
+    {
+        Encoding.ASCII.GetBytes($"event: {type}\ndata: ", output);
+        output.Write(RowJson.Object(json =>
+        {
+            json.WriteString("type", type);
+            fields(json);
+        }));
+        output.Write("\n"u8);
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, WatchEvent item, bool withValues)
+    {
+        switch (item)
+        {
+            case KeyChanged changed:
+                RowJson.Row(json, changed.Key, changed.Row, withContentType: true, withValues);
+                json.WriteString("etag", changed.Row.ETag);
+                break;
+            case KeyDeleted deleted:
+                ApiJson.WriteBytes(json, "key", deleted.Key.Span);
+                break;
+            case WatchReset reset:
+                json.WriteString("reason", reset.Reason.ToString());
+                break;
+        }
+    }
+}
