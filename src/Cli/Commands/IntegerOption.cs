@@ -19,4 +19,18 @@ internal static class IntegerOption
             return number;
         },
     };
+
+    /// <summary>Creates <c>--limit</c>, which is null if it is absent.</summary>
+    public static Option<long?> Limit(string description) => new("--limit")
+    {
+        Description = description,
+        HelpName = "NUMBER",
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < 1)
+                result.AddError($"--limit is {text}; it must be a positive integer.");
+            return number;
+        },
+    };
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
 
 namespace AkkaKv.Cli;
@@ -20,18 +19,7 @@ internal static class ListCommand
         var until = new Option<string?>("--until") { Description = "Stop before this key (exclusive)", HelpName = "KEY" };
         var quorum = QuorumOption.Create("--r", "-r", "Replicas that must respond for each key");
         var values = new Option<bool>("--values") { Description = "Also print each value, after a tab" };
-        var limit = new Option<long?>("--limit")
-        {
-            Description = "Stop after this many keys [default: all]",
-            HelpName = "NUMBER",
-            CustomParser = result =>
-            {
-                var text = result.Tokens[0].Value;
-                if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < 1)
-                    result.AddError($"--limit is {text}; it must be a positive integer.");
-                return number;
-            },
-        };
+        var limit = IntegerOption.Limit("Stop after this many keys [default: all]");
         command.Add(prefix);
         command.Add(from);
         command.Add(until);

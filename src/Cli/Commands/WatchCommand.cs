@@ -17,7 +17,7 @@ internal static class WatchCommand
         var existing = new Option<bool>("--existing") { Description = "Print the existing keys first" };
         var keysOnly = new Option<bool>("--keys-only") { Description = "Omit the values" };
         var resume = new Option<string?>("--resume") { Description = "Continue after this resumeToken from --json", HelpName = "TOKEN" };
-        var limit = IntegerOption.Create("--limit", "Exit after this many puts and deletes [default: no limit]", 1, int.MaxValue);
+        var limit = IntegerOption.Limit("Exit after this many puts and deletes [default: no limit]");
         command.Add(prefix);
         command.Add(existing);
         command.Add(keysOnly);

@@ -22,6 +22,9 @@ internal sealed class FailingStore(IKeyValueStore cluster) : IKeyValueStore
 
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => cluster.ScanAsync(scan, cancellationToken);
 
+    public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request, CancellationToken cancellationToken) =>
+        cluster.WatchAsync(request, cancellationToken);
+
     public Task WhenServing => cluster.WhenServing;
 
     public Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
