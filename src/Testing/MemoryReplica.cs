@@ -79,8 +79,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             foreach (var row in rows)
             {
                 var (record, isDeleted, observed) = (row.Record!, row.Record!.IsDeletedAt(now), row.Observed);
-                if (observed.IsDeleted != isDeleted || (observed.Record != record && observed.Record?.VersionsHash() != record.VersionsHash()))
-                    row.Observed = (record, isDeleted, ++_lastChange);
+                var isSame = ReferenceEquals(observed.Record, record) || observed.Record?.VersionsHash() == record.VersionsHash();
+                if (!isSame || observed.IsDeleted != isDeleted) row.Observed = (record, isDeleted, ++_lastChange);
                 if (position is null ? isDeleted : row.Observed.Position <= position) continue;
                 events.Add(isDeleted ? new KeyDeleted(row.Key) : new KeyChanged(row.Key, Listed(row, watch.OmitsValues).Row));
             }

@@ -13,7 +13,7 @@ internal static class WatchCommand
     {
         var command = new Command("watch", Description);
         var key = new KeyArgument(command, isOptional: true);
-        var prefix = new Option<string?>("--prefix") { Description = "Watch all keys with this prefix; '' for all keys", HelpName = "PREFIX" };
+        var prefix = new Option<string?>("--prefix") { Description = "Watch the keys with this prefix; '' for all", HelpName = "PREFIX" };
         var existing = new Option<bool>("--existing") { Description = "Print the existing keys first" };
         var keysOnly = new Option<bool>("--keys-only") { Description = "Omit the values" };
         var resume = new Option<string?>("--resume") { Description = "Continue after this resumeToken from --json", HelpName = "TOKEN" };
@@ -49,7 +49,7 @@ internal static class WatchCommand
         ([var key], null) => new WatchKeys(key),
         ([], { } text) when !isBase64 => new WatchKeys(text) { IsPrefix = true },
         ([], not null) => throw CliException.Usage("--key64 does not apply to --prefix."),
-        _ => throw CliException.Usage("Specify either a KEY or --prefix.", "For example: `akkakv watch name` or `akkakv watch --prefix user/`."),
+        _ => throw CliException.Usage("Specify either a KEY or --prefix.", "For example: `akkakv watch --prefix user/`."),
     };
 
     private static async Task<ExitCode> WatchAsync(IAkkaKvClient client, WatchKeys request, WatchPrinter printer, CancellationToken stop)

@@ -6,6 +6,6 @@ public sealed class AkkaKvWatchOptions
     /// <summary>True to receive the existing keys first. Ignored if <see cref="ResumeToken"/> is set.</summary>
     public bool IncludesExisting { get; init; }
 
-    /// <summary>Continues an earlier watch of the same prefix after the change with this <see cref="AkkaKvChange{T}.ResumeToken"/>.</summary>
+    /// <summary>Continues an earlier watch of the same prefix from its <see cref="AkkaKvChange{T}.ResumeToken"/>.</summary>
     public string? ResumeToken { get; init; }
 }

@@ -33,10 +33,11 @@ internal sealed class HttpWatchReader : IDisposable
     {
         _body ??= await _response.Content.ReadAsStreamAsync(_silence.Token).ConfigureAwait(false);
         var header = await ReadAsync(BatchFormat.HeaderBytes).ConfigureAwait(false);
-        var item = BatchFormat.ReadItem(header, await ReadAsync(BatchFormat.BodyLength(header)).ConfigureAwait(false));
+        var body = await ReadAsync(BatchFormat.BodyLength(header)).ConfigureAwait(false);
         // The time that the consumer spends on a batch is not silence.
         _silence.CancelAfter(Timeout.InfiniteTimeSpan);
-        return ProtocolCodec.Decode(item.Kind, item.Body) as ClientReply ?? throw new InvalidDataException("it sent a request");
+        var kind = BatchFormat.ReadItem(header, body).Kind;
+        return ProtocolCodec.Decode(kind, body) as ClientReply ?? throw new InvalidDataException("it sent a request");
     }
 
     public void Dispose() => _response.Dispose();

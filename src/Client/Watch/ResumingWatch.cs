@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol;
 /// <summary>Runs one attempt of a watch at one node. The sequence consists of batches, and ends with a failure.</summary>
 internal delegate IAsyncEnumerable<ClientReply> WatchAttempt(WatchKeys request, CancellationToken cancellationToken);
 
-/// <summary>Joins the attempts of a watch into one sequence. After a transient failure, the next attempt resumes from the last token.</summary>
+/// <summary>Joins the attempts of a watch into one sequence. After a transient failure, it resumes from the last token.</summary>
 /// <remarks>
 /// The client's timeout applies only until the first batch, so a wrong address fails like any other request, but a later outage does not
 /// end the watch.

@@ -13,7 +13,7 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
     public async IAsyncEnumerable<ClientReply> AttemptAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         // The first choice is an owner of the key. Later choices are random, so that they do not alternate between two bad nodes.
-        var token = _previous is null ? Token.Of(request.Key.Span) : new Token((ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue));
+        var token = _previous is null ? Token.Of(request.Key.Span) : new Token(RandomBits());
         var watch = new PendingWatch(ProtocolCodec.Encode(request), token, _previous);
         using var closing = loop.Closing.UnsafeRegister(static state => ((PendingWatch)state!).Deliver(NotReady.ClientDisposed), watch);
         loop.StartWatch(watch);
@@ -41,6 +41,8 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
             if (reply is WatchBatch { Events.IsEmpty: true } && loop.HasOpenLane) yield return LaneAvailable;
         }
     }
+
+    private static ulong RandomBits() => (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue);
 
     private ClientReply Checked(ClientReply reply) => reply switch
     {

@@ -12,7 +12,7 @@ namespace AkkaKv.Hosting;
 /// CancelWatch     ends a watch
 /// Terminated      ends all watches of a subscriber
 /// </code>
-/// <para>A watch has at most one unacknowledged update, so a slow subscriber's mailbox does not grow. Its node coalesces the changes.</para>
+/// <para>A watch has at most one unacknowledged update, so a slow subscriber's mailbox does not grow.</para>
 /// </remarks>
 internal sealed class SubscriptionsActor : ReceiveActor
 {

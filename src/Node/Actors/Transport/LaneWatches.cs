@@ -81,7 +81,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
         }
     }
 
-    /// <summary>Moves waiting replies to the lane's queue, if the client still has the right to them. Returns true if it moved any.</summary>
+    /// <summary>Moves waiting replies to the lane's queue, if the client may still read them. Returns true if any moved.</summary>
     public bool MoveTo(LaneOutbox outbox, LaneLogin login)
     {
         var count = _waiting.Count;

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 // These types describe the /kv routes in the OpenAPI document. For speed, the routes read and write the JSON directly.
 
 [Description("A key with either one version or several siblings.")]
-internal sealed record KeyResponse
+internal record KeyResponse
 {
     [Description("Present if the key is valid UTF-8.")]
     public string? Key { get; set; }
@@ -31,13 +31,13 @@ internal sealed record KeyResponse
     [Description("The remaining TTL in seconds.")]
     public decimal? Ttl { get; set; }
 
-    [Description("Present only in listings and multi-key responses.")]
+    [Description("Present only in listings, watches and multi-key responses.")]
     public string? ContentType { get; set; }
 
     [Description("Concurrent versions. Resolve them with a write that carries the context of this read.")]
     public IReadOnlyList<SiblingResponse>? Siblings { get; set; }
 
-    [Description("The ETag, without quotes. Present only in listings in key order.")]
+    [Description("The ETag, without quotes. Present only in listings in key order and in watches.")]
     public string? Etag { get; set; }
 }
 
@@ -61,7 +61,7 @@ internal sealed record SiblingResponse
     [Description("The remaining TTL in seconds.")]
     public decimal? Ttl { get; set; }
 
-    [Description("Present only in listings and multi-key responses.")]
+    [Description("Present only in listings, watches and multi-key responses.")]
     public string? ContentType { get; set; }
 }
 

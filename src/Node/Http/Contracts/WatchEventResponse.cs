@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-[Description("The data of a server-sent event. A put also has the fields of a key in a listing, and a delete has key or key64.")]
-internal sealed record WatchEventResponse
+[Description("The data of a server-sent event. A put has the fields of a key in a listing, and a delete has only the key.")]
+internal sealed record WatchEventResponse : KeyResponse
 {
     [Description("put, delete, reset, caught-up or failure. Equal to the name of the event.")]
     public string Type { get; set; } = "";

@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Encodes the replies of a watch as server-sent events. <see cref="WatchEventResponse"/> describes their data.</summary>
-/// <remarks>Keys, values and messages appear only inside JSON strings, where line breaks are escaped, so they cannot end an event.</remarks>
+/// <remarks>User text appears only inside JSON strings, where line breaks are escaped, so it cannot end an event.</remarks>
 internal static class ServerSentEvents
 {
     public const string ContentType = "text/event-stream";

@@ -31,7 +31,8 @@ internal sealed class QueryWakeup(
 
         _watching ??= WatchAsync(batches, _end.Token);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(_wakeups.Reader.WaitToReadAsync(wait.Token).AsTask(), requests.WaitAsync(limit, wait.Token)).ConfigureAwait(false);
+        var woken = _wakeups.Reader.WaitToReadAsync(wait.Token).AsTask();
+        await Task.WhenAny(woken, requests.WaitAsync(limit, wait.Token)).ConfigureAwait(false);
         await wait.CancelAsync().ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return _wakeups.Reader.TryRead(out _);

@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Subscribes to a watch at a node's router, and passes its updates to an enumerator. The watch ends when this actor stops.</summary>
+/// <summary>Runs a watch through a node's router for an enumerator. The watch ends when this actor stops.</summary>
 internal sealed class RouterWatchActor : ReceiveActor
 {
     private readonly ChannelWriter<ClientReply> _replies;
