@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Threading.Channels;
 using Akka.Actor;
 
 namespace AkkaKv.Protocol;
@@ -99,8 +100,24 @@ internal sealed class RouterStore : IKeyValueStore
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => AskAsync(scan, scan.Timeout, cancellationToken);
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken) =>
-        RouterWatchActor.ReadAsync(_system, _router, request, cancellationToken);
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // Holds at most one batch and one failure.
+        var replies = Channel.CreateUnbounded<ClientReply>();
+        var actor = _system.ActorOf(RouterWatchActor.Props(_router, request, replies.Writer));
+        try
+        {
+            await foreach (var reply in replies.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                yield return reply as WatchBatch ?? throw new AkkaKvException((RequestFailure)reply);
+                actor.Tell(new RouterWatchActor.Processed(), ActorRefs.NoSender);
+            }
+        }
+        finally
+        {
+            _system.Stop(actor);
+        }
+    }
 
     private async Task WaitUntilReadyAsync()
     {

@@ -64,7 +64,8 @@ internal sealed class TestNode : IAsyncDisposable
 
     public int Port { get; }
 
-    public string Hocon { get; }
+    /// <summary>The settings of the next start.</summary>
+    public string Hocon { get; set; }
 
     /// <summary>Replaces some of the node's services.</summary>
     public Action<IServiceCollection> Configure { get; set; } = _ => { };

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
@@ -18,28 +17,11 @@ internal sealed class RouterWatchActor : ReceiveActor
         router.Tell(request, Self);
     }
 
-    private sealed class Processed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>The enumerator is ready for the next batch.</summary>
+    public sealed class Processed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <exception cref="AkkaKvException">The watch has failed.</exception>
-    public static async IAsyncEnumerable<WatchBatch> ReadAsync(
-        ActorSystem system, ActorSelection router, WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        // Holds at most one batch and one failure.
-        var replies = Channel.CreateUnbounded<ClientReply>();
-        var actor = system.ActorOf(Props.Create(() => new RouterWatchActor(router, request, replies.Writer)));
-        try
-        {
-            await foreach (var reply in replies.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
-            {
-                yield return reply as WatchBatch ?? throw new AkkaKvException((RequestFailure)reply);
-                actor.Tell(new Processed(), ActorRefs.NoSender);
-            }
-        }
-        finally
-        {
-            system.Stop(actor);
-        }
-    }
+    public static Props Props(ActorSelection router, WatchKeys request, ChannelWriter<ClientReply> replies) =>
+        Akka.Actor.Props.Create(() => new RouterWatchActor(router, request, replies));
 
     /// <inheritdoc/>
     protected override void PostStop() => _replies.TryComplete();

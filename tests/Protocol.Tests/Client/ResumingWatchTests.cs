@@ -1,0 +1,87 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Time.Testing;
+
+namespace AkkaKv.Protocol.Tests;
+
+public sealed class ResumingWatchTests
+{
+    private static readonly NotReady Stopping = new("it is stopping");
+    private static readonly KeyDeleted Deleted = new("a"u8.ToArray());
+
+    private readonly List<string> _tokens = [];
+    private readonly Queue<ClientReply[]> _attempts = new();
+
+    [Fact]
+    public async Task Watch_should_resume_from_its_last_token_and_report_catching_up_only_after_a_listing()
+    {
+        _attempts.Enqueue([Stopping]);
+        _attempts.Enqueue([new WatchBatch([new WatchCaughtUp()], "1"), new WatchBatch([], "2"), Stopping]);
+        _attempts.Enqueue([new WatchBatch([Deleted, new WatchCaughtUp()], "3"), new TooManyWatches(1)]);
+        _attempts.Enqueue([new WatchBatch([new WatchReset(default), new WatchCaughtUp()], "4"), new Forbidden("No.")]);
+        List<WatchEvent> events = [];
+
+        await Assert.ThrowsAsync<AkkaKvAccessException>(async () =>
+        {
+            await foreach (var batch in Watch(new AkkaKvOptions { Timeout = TimeSpan.FromMinutes(1) })) events.AddRange(batch.Events);
+        });
+
+        Assert.Equal(["", "", "2", "3"], _tokens);
+        Assert.Equal(
+            [typeof(WatchCaughtUp), typeof(KeyDeleted), typeof(WatchReset), typeof(WatchCaughtUp)], events.Select(item => item.GetType()));
+    }
+
+    [Fact]
+    public async Task Timeout_should_end_a_watch_that_was_never_established_with_the_last_cause()
+    {
+        var time = new FakeTimeProvider();
+        _attempts.Enqueue([Stopping]);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator();
+        var first = batches.MoveNextAsync().AsTask();
+        time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(Stopping, (await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => first)).Failure);
+    }
+
+    [Fact]
+    public async Task Established_watch_should_outlast_the_timeout_until_it_is_canceled()
+    {
+        var time = new FakeTimeProvider();
+        using var stop = new CancellationTokenSource();
+        _attempts.Enqueue([new WatchBatch([], "1")]);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator(stop.Token);
+        Assert.True(await batches.MoveNextAsync());
+        time.Advance(TimeSpan.FromHours(1));
+        var next = batches.MoveNextAsync().AsTask();
+        Assert.False(next.IsCompleted);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
+    }
+
+    [Fact]
+    public void Client_that_predates_watches_should_say_so()
+    {
+        IAkkaKvClient client = new OldClient();
+        var error = Assert.Throws<AkkaKvException>(() => client.WatchAsync(new WatchKeys("a")));
+        Assert.Contains("OldClient does not implement", error.Message, StringComparison.Ordinal);
+    }
+
+    private IAsyncEnumerable<WatchBatch> Watch(AkkaKvOptions options) =>
+        ResumingWatch.ReadAsync(AttemptAsync, new WatchKeys("a") { IsPrefix = true }, options, CancellationToken.None);
+
+    /// <summary>Plays the next script, and then stays silent.</summary>
+    private async IAsyncEnumerable<ClientReply> AttemptAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        _tokens.Add(request.ResumeToken);
+        foreach (var reply in _attempts.TryDequeue(out var script) ? script : []) yield return reply;
+        await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+    }
+
+    private sealed class OldClient : IAkkaKvClient
+    {
+        public AkkaKvOptions Options { get; } = new();
+
+        public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
+            Task.FromResult<ClientReply>(Stopping);
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
