@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Protocol;
@@ -38,6 +39,33 @@ public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTest
         await UseCliAsync($"http://{credentials}{nginx.Authority}{prefix}");
     }
 
+    /// <summary>The stream never ends, so curl receives an event only if nginx neither buffers it nor holds it back to compress it.</summary>
+    [ProgramTheory("nginx", "curl")]
+    [InlineData("")]
+    [InlineData("/store")]
+    public async Task Server_sent_events_should_pass_through_nginx_immediately(string prefix)
+    {
+        await using var nginx = await Nginx.StartAsync(nodes.Ports);
+        await using var kv = Connect(nginx.Authority);
+        var key = $"{Guid.NewGuid()}";
+        string[] arguments = ["-sN", "--compressed", "--noproxy", "*", "--max-time", "60", "-u", "ann:pass/word", $"http://{nginx.Authority}{prefix}/kv:watch?key={key}"];
+        using var curl = Process.Start(new ProcessStartInfo(ExternalPrograms.Find("curl")!, arguments) { RedirectStandardOutput = true })!;
+        await ReadUntilAsync("event: caught-up");
+        await kv.PutAsync(key, "john");
+        await ReadUntilAsync("\"value\":\"john\"");
+        curl.Kill();
+
+        async Task ReadUntilAsync(string text)
+        {
+            while (await curl.StandardOutput.ReadLineAsync() is { } line)
+            {
+                if (line.Contains(text, StringComparison.Ordinal)) return;
+            }
+
+            Assert.Fail($"curl did not print {text}");
+        }
+    }
+
     [ProgramFact("nginx")]
     public async Task Rejection_by_the_proxy_should_name_its_cause()
     {
@@ -56,7 +84,11 @@ public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTest
     {
         await using var kv = Connect(address);
         var (key, value) = ($"{Guid.NewGuid()}", new string('x', 300_000));
+        await using var changes = kv.WatchAsync<string>(key).GetAsyncEnumerator();
+        Assert.True(await changes.MoveNextAsync());
         await kv.PutAsync(key, value);
+        Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal(value, changes.Current.Value);
         Assert.Equal(value, await kv.GetAsync<string>(key));
         var sums = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => kv.AddAsync($"strong/{key}", 1)));
         Assert.Equal(Enumerable.Range(1, 20).Select(sum => (long)sum), sums.Order());

@@ -24,7 +24,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     public Dictionary<string, string?> Environment { get; } = [];
 
     /// <summary>Only the first node, so that tests can stop the others.</summary>
-    private string Address => $"http://127.0.0.1:{_firstPort + 1}";
+    public string Address => $"http://127.0.0.1:{_firstPort + 1}";
 
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="hocon">Additional settings under <c>akkakv</c>.</param>

@@ -192,7 +192,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     protected override void PostStop()
     {
         _connection?.Dispose();
-        _watches.Dispose();
+        _watches.CancelAll();
         _traffic.Admission.Leave(_inFlight);
         foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <param name="unread">The unread responses of all clients.</param>
 /// <param name="unreadLimit">Their limit in bytes.</param>
 /// <param name="lane">The lane's actor, which is sent <see cref="Ready"/>.</param>
-internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, long unreadLimit, IActorRef lane) : IDisposable
+internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, long unreadLimit, IActorRef lane)
 {
     /// <summary>Batches enter the lane's queue only while it is shorter than this.</summary>
     private const int QueueBytes = 256 * 1024;
@@ -94,7 +94,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
         return _waiting.Count < count;
     }
 
-    public void Dispose()
+    public void CancelAll()
     {
         foreach (var number in _entries.Keys.ToList()) Cancel(number);
         while (_waiting.TryDequeue(out var waiting)) unread.Add(-waiting.Bytes);
