@@ -37,8 +37,9 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     public bool IsReconnectDue(long now, bool isOptional) => !IsOpen && now - _attemptedAt
         >= Math.Min(_reconnectMilliseconds, isOptional && !_hasOpened ? BlockedReconnectMilliseconds : LongestReconnectMilliseconds);
 
-    /// <summary>True if the lane has never opened or been refused, and a connection attempt began after the given time.</summary>
-    public bool IsConnectingSince(long time) => !_hasOpened && Session != 0 && Error is null && _attemptedAt > time;
+    /// <summary>True if the first connection attempt began after the given time, and has no result yet.</summary>
+    public bool IsConnectingSince(long time) =>
+        !_hasOpened && _reconnectMilliseconds == FirstReconnectMilliseconds && Error is null && _attemptedAt > time;
 
     /// <summary>Starts a connection attempt. Each further attempt doubles the delay before the next.</summary>
     public void BeginConnect(ulong session, long now)
