@@ -34,6 +34,7 @@ public sealed class ReleasedNodesTests
         await cluster.UntilReadyAsync(0, 1, 2);
         await WriteEverywhereAsync("one-is-new");
         await OrderedListingShouldFailClearlyAsync();
+        await WatchShouldFailClearlyAsync();
         await cluster.KillAsync(2);
         await WriteEverywhereAsync("released-one-away", 0, 1);
         await cluster.StartAsync(2);
@@ -90,6 +91,17 @@ public sealed class ReleasedNodesTests
             await Wait.UntilAsync(
                 Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
             Assert.StartsWith("BadRequest: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
+        }
+
+        // The keys have different owners, so both released and new nodes receive watches.
+        async Task WatchShouldFailClearlyAsync()
+        {
+            await using var current = Protocol.AkkaKvClient.Connect(cluster.Contacts, new Protocol.AkkaKvClientOptions { Timeout = Limit });
+            foreach (var key in written.Keys)
+            {
+                var error = await Assert.ThrowsAsync<Protocol.AkkaKvException>(async () => await current.WatchAsync<string>(key).FirstAsync());
+                Assert.IsType<Protocol.WatchUnsupported>(error.Failure);
+            }
         }
 
         // Whichever node receives it, a listing in key order names the cause, and a listing in token order still works.

@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol.Tests;
 public class RequestFailureTests
 {
     /// <summary>Phrases that give the reader a next step.</summary>
-    private static readonly string[] NextSteps = ["Try again", "try again", "Read", "resend it", "Use a key", "Split"];
+    private static readonly string[] NextSteps = ["Try again", "try again", "Read", "resend it", "Use a key", "Split", "Use another node", "Upgrade"];
 
     public static TheoryData<Type> FailureTypes => [.. RandomMessages.TypesOf(typeof(RequestFailure))];
 
@@ -41,7 +41,7 @@ public class RequestFailureTests
 
     [Fact]
     public void Only_temporary_failures_are_transient() => Assert.Equal(
-        ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RequestTimeout", "StaleRing", "TooManyLogins"],
+        ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RequestTimeout", "StaleRing", "TooManyLogins", "TooManyWatches"],
         RandomMessages.TypesOf(typeof(RequestFailure))
             .Where(type => ((RequestFailure)RandomMessages.Of(type, new Random(1))).IsTransient).Select(type => type.Name));
 }

@@ -22,7 +22,7 @@ internal abstract class WatchResponse(HttpContext http, WatchKeys request)
     /// <summary>Whether the response has begun.</summary>
     protected bool HasStarted => http.Response.HasStarted;
 
-    private TimeSpan KeepAlive { get; } = TimeSpan.FromSeconds(15);
+    private TimeSpan KeepAlive => _node.Context.Settings.Watch.ProgressInterval;
 
     public async Task SendAsync()
     {
