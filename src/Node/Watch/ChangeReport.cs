@@ -21,6 +21,9 @@ internal sealed class ChangeReport(ReplicaId source, ReadOnlyMemory<byte> key, u
     /// <summary>The change's entry among the open positions of its <see cref="ChangeFeed"/>; null if no feed delivered the report.</summary>
     public LinkedListNode<long>? Position { get; init; }
 
+    /// <summary>False if this node only suspects a change, because it may have missed one.</summary>
+    public bool IsCommit => Position is not null;
+
     /// <summary>True while resume tokens must not pass this report.</summary>
     public bool IsHoldingPosition => Position?.List is not null;
 

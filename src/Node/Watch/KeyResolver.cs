@@ -10,8 +10,8 @@ internal interface IResolverListener
 
     /// <summary>Called for every successful read, before its own callbacks.</summary>
     /// <param name="resolved">The result.</param>
-    /// <param name="isReported">True if a member had reported a change of the key.</param>
-    void OnResolved(ResolvedKey resolved, bool isReported);
+    /// <param name="reports">The reports that the read served.</param>
+    void OnResolved(ResolvedKey resolved, List<ChangeReport> reports);
 }
 
 /// <summary>Turns the members' reports of changed keys into agreed states. Every read that a watch needs goes through it.</summary>
@@ -162,7 +162,7 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
         var resolved = state is null ? null : new ResolvedKey(pending.Key, state, read.StartedAt);
         if (resolved is not null)
         {
-            listener.OnResolved(resolved, read.Reports.Count > 0);
+            listener.OnResolved(resolved, read.Reports);
             RememberMajority(read);
         }
 

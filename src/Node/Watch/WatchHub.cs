@@ -148,11 +148,13 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 
     bool IResolverListener.IsWatched(ReadOnlyMemory<byte> key) => _topics.Match(key, _matches).Count > 0;
 
-    void IResolverListener.OnResolved(ResolvedKey resolved, bool isReported)
+    void IResolverListener.OnResolved(ResolvedKey resolved, List<ChangeReport> reports)
     {
+        var isCommit = reports.Exists(report => report.IsCommit);
         foreach (var topic in _topics.Match(resolved.Key, _matches))
         {
-            if (topic.Observe(resolved, isReported)) _changed.Add(topic);
+            // The watchers of a key ignore a state that they have. Those of a prefix would receive a duplicate.
+            if (topic.Observe(resolved, topic.Filter.IsPrefix ? isCommit : reports.Count > 0)) _changed.Add(topic);
             _context.Expiries.Update(topic);
         }
     }

@@ -34,6 +34,9 @@ internal sealed class SimDisk
     /// <summary>The row cache of the latest process.</summary>
     public RowCache? Cache { get; set; }
 
+    /// <summary>Called for each row that becomes durable or is removed.</summary>
+    public Action<byte[], Row?>? OnPersisted { get; set; }
+
     public uint Epoch { get; set; } = 1;
 
     /// <summary>The serialized purge numbers, or null before the first purge.</summary>
@@ -117,6 +120,7 @@ internal sealed class SimDisk
         if (row is not null) _read.TryAdd(row.Value, row);
         if (!rowKey.AsSpan().StartsWith(RowKey.End)) _records = null;
         Keys?.Written(rowKey);
+        OnPersisted?.Invoke(rowKey, row);
     }
 
     /// <summary>Silently loses a record.</summary>

@@ -8,6 +8,7 @@ internal enum SimAsker
     Router = 0,
     Coordinator = 1,
     Handoff = 2,
+    Watch = 3,
 }
 
 /// <summary>The model's metadata for a message in flight, which is passed outside the frames.</summary>
@@ -93,6 +94,12 @@ internal sealed class SimLane : ILanePort
     void ILanePort.ToStore(ReplicaWork work)
     {
         var sent = Taken(work.Number, work.Request);
+        if (work.Request is ChangeRequest request)
+        {
+            _node.Watches!.Serve(request, reply => Answer(work.Number, reply, null));
+            return;
+        }
+
         _node.Replica.Handle(
             work.Request, sent.Attempt, sent.Known.Count > 0 ? sent.Known[0] : DotSet.Empty, (reply, known) => Answer(work.Number, reply, known), work.RingEpoch,
             RemainingOf(work.Deadline));

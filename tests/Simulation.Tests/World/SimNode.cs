@@ -71,6 +71,9 @@ internal sealed class SimNode : ICoordinatorPort
 
     public RequestRouter<SimCaller> Router { get; private set; }
 
+    /// <summary>Null unless the simulation has <see cref="Simulation.Watches"/>.</summary>
+    public SimWatches? Watches { get; private set; }
+
     public bool IsUp { get; private set; }
 
     /// <summary>True while the process is paused: it is alive but does nothing.</summary>
@@ -96,6 +99,7 @@ internal sealed class SimNode : ICoordinatorPort
         Disk.IsCleanlyStopped = false;
         Clocks = new ClockWatch(Time);
         Clocks.Use(Simulation.Nodes.Select(node => node.Id));
+        Watches = Simulation.Watches is { } shape ? new SimWatches(this, shape) : null;
         Replica = Simulation.Bug == PlantedBug.None ? new SimStorage(this) : new BuggyStorage(this);
         CatchUp = new CatchUp(Simulation.TellsHints && Incarnation > 0);
         CatchUp.Use(Ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
@@ -148,6 +152,7 @@ internal sealed class SimNode : ICoordinatorPort
         CatchUp.Use(ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
         Coordinator.Ring = ring;
         Router.Ring = ring;
+        Watches?.Step(hub => hub.UseRing(ring));
         foreach (var lane in _lanes.Values.ToList()) lane.UseRing();
         Simulation.Moves.Pull(this);
         LookAfterHints();
@@ -211,6 +216,7 @@ internal sealed class SimNode : ICoordinatorPort
         foreach (var number in _open.Where(ask => ask.Value == other.Id).Select(ask => ask.Key).ToList()) _open.Remove(number);
         Coordinator.OnPeerLost(other.Id);
         Router.OnPeerLost(other.Id);
+        Watches?.Step(hub => hub.OnPeerLost(other.Id));
     }
 
     /// <summary>Records the clock reading in a peer's message.</summary>
@@ -295,9 +301,9 @@ internal sealed class SimNode : ICoordinatorPort
         Start(attempt, attempt.Request, remainingMilliseconds, reply);
     }
 
-    /// <summary>Passes a scan or a listing to the coordinator.</summary>
-    public void Coordinate(IClientRequest listing, long remainingMilliseconds, Action<ClientReply> reply) =>
-        Start(null, listing, remainingMilliseconds, reply);
+    /// <summary>Passes a request that the checker does not track, such as a listing, to the coordinator.</summary>
+    public void Coordinate(IProtocolMessage request, long remainingMilliseconds, Action<ClientReply> reply) =>
+        Start(null, request, remainingMilliseconds, reply);
 
     void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
@@ -347,6 +353,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (caller == SimAsker.Router) Router.OnResponse(number, answer);
         else if (caller == SimAsker.Coordinator) Answered(number, from, sent, (ReplicaReply)answer, sent.Answered);
+        else if (caller == SimAsker.Watch) Watches!.OnResponse(number, answer);
         else _handoff!.Answered(number, (ReplicaReply)answer);
     }
 

@@ -33,6 +33,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
             OnRingApplied = epoch => TakenEpoch = epoch,
             Observer = this,
+            Changes = node.Watches?.Log,
         };
         _replica.SetRing(node.Ring);
     }

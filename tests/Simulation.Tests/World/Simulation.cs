@@ -48,7 +48,8 @@ internal sealed class Simulation
 
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
-        PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true)
+        PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true,
+        WatchShape? watches = null)
     {
         // Continuations between events must also run on this thread, not on a test runner thread.
         SynchronizationContext.SetSynchronizationContext(null);
@@ -58,6 +59,7 @@ internal sealed class Simulation
         Bug = bug;
         IsScripted = isScripted;
         IsModelled = isModelled;
+        Watches = watches;
         HandsOver = TellsHints = Hedges = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
         HintLimitBytes = Faults.HintLimitBytes;
@@ -91,6 +93,9 @@ internal sealed class Simulation
     /// checker.
     /// </summary>
     public bool IsModelled { get; }
+
+    /// <summary>The limits of the nodes' watches; null if the nodes serve none.</summary>
+    public WatchShape? Watches { get; }
 
     /// <summary>The size of each row cache: none, one that evicts constantly, or one that holds all keys.</summary>
     public int RowCacheBytes { get; }
@@ -141,8 +146,10 @@ internal sealed class Simulation
 
     /// <summary>A cluster with the given faults, for a test that supplies its own clients.</summary>
     public static Simulation With(
-        Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true) =>
-        new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled);
+        Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true,
+        WatchShape? watches = null) =>
+        new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled,
+            watches: watches);
 
     /// <summary>A, B, C and so on.</summary>
     public static IReadOnlyList<string> Names(int count) =>
@@ -260,6 +267,14 @@ internal sealed class Simulation
         }
     }
 
+    /// <summary>Runs events for a while.</summary>
+    public void Wait(int milliseconds)
+    {
+        var isLater = false;
+        Events.After(milliseconds * 1_000L, () => isLater = true);
+        RunUntil(() => isLater, "time passed");
+    }
+
     /// <summary>Runs events until none remain.</summary>
     public void RunUntilQuiet()
     {
@@ -348,9 +363,7 @@ internal sealed class Simulation
                     $"The moves of ring {Ring.Epoch} never completed. {string.Join("; ", Nodes.Select(node => node.StateOfHandoff))}");
             foreach (var node in Nodes) node.TakeRing(Ring);
             Moves.Step();
-            var isLater = false;
-            Events.After(200_000, () => isLater = true);
-            RunUntil(() => isLater, "time passed");
+            Wait(200);
         }
 
         foreach (var node in Nodes) node.TakeRing(Ring);

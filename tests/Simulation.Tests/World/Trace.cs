@@ -51,6 +51,8 @@ internal sealed class Trace
         ReplicaRecord record => $"record {RecordCodec.Decode(record.Record)}",
         ReplicaStore store => $"store {Text(store.Key)} {RecordCodec.Decode(store.Record)}{(store.HintFor == default ? "" : $" for {store.HintFor}")}",
         HintSettled settled => $"settled {Text(settled.Key)} for {settled.Target}",
+        ChangeSubscribe or ChangeSubscribed or ChangePoll => message.ToString()!,
+        ChangeBatch batch => $"changed {string.Join(' ', batch.Changes.Select(change => Text(change.Key)))} through {batch.Through}",
         ReplicaRefusal refusal => $"refused: {refusal.Reason}",
         _ => message.GetType().Name,
     };

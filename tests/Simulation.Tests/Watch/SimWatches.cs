@@ -1,0 +1,130 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The limits and the planted bug of a simulation with watches.</summary>
+internal sealed record WatchShape(WatchSettings Settings, int PageKeys = 255, WatchBug Bug = WatchBug.None)
+{
+    public static WatchShape Default { get; } = new(new WatchSettings
+    {
+        MaxWatches = 20_000,
+        BufferBytes = 32 << 20,
+        LogBytes = 16 << 20,
+        MaxExpiries = 100_000,
+        ResumeWindow = TimeSpan.FromMinutes(2),
+        ProgressInterval = TimeSpan.FromSeconds(15),
+    });
+}
+
+/// <summary>Replaces the watch actor for one process. It runs the real <see cref="WatchHub"/> and <see cref="ChangeLog"/>.</summary>
+internal sealed class SimWatches : IWatchPort
+{
+    private readonly SimNode _node;
+    private readonly WatchShape _shape;
+    private readonly WatchHub _hub;
+    private long _tickAt = long.MaxValue;
+    private bool _isSweepingLog;
+
+    public SimWatches(SimNode node, WatchShape shape)
+    {
+        (_node, _shape) = (node, shape);
+        var random = new Random(node.Simulation.Chance.Between(0, int.MaxValue - 1));
+        Log = new ChangeLog(shape.Settings, node.Time, random);
+        _hub = new WatchHub(
+            new WatchEnvironment(node.Id, shape.Settings, node.Time, random, node.IsReachable)
+            {
+                TimeoutMilliseconds = 250,
+                PageKeys = shape.PageKeys,
+                SupportsWatch = member => !Released.Contains(member),
+            },
+            this);
+        _hub.UseRing(node.Ring);
+    }
+
+    public ChangeLog Log { get; }
+
+    /// <summary>Set by a scenario: the members that this node believes to run an older release.</summary>
+    public HashSet<ReplicaId> Released { get; } = [];
+
+    /// <summary>The number of agreed reads that the hub has made.</summary>
+    public int Reads { get; private set; }
+
+    /// <summary>The number of requests that the hub has sent to change logs.</summary>
+    public int Requests { get; private set; }
+
+    private long Now => Monotonic.Milliseconds(_node.Time);
+
+    /// <summary>Calls the hub as the actor does for one message.</summary>
+    public void Step(Action<WatchHub> step)
+    {
+        step(_hub);
+        _hub.Flush();
+        if (_hub.DueAt >= _tickAt) return;
+        var due = _tickAt = _hub.DueAt;
+        _node.Later(Math.Max(1, due - Now) * 1_000, () => Step(_ => _tickAt = _tickAt == due ? long.MaxValue : _tickAt));
+    }
+
+    /// <summary>Passes a request to this node's log.</summary>
+    public void Serve(ChangeRequest request, Action<ReplicaReply> respond)
+    {
+        Log.Handle(request, reply => _node.Later(10, () => respond(
+            _shape.Bug == WatchBug.LostChangesIgnored && request is ChangeReplay && reply is ReplicaRefusal ? new ReplicaKeys([], IsEnd: true) : reply)));
+        SweepLog();
+    }
+
+    public void OnResponse(ulong number, IProtocolMessage response) => Step(hub => hub.OnResponse(number, response));
+
+    void IWatchPort.Send(ReplicaId member, ulong number, ChangeRequest request, long deadline)
+    {
+        Requests++;
+        if (member == _node.Id) _node.Later(10, () => Serve(request, reply => OnResponse(number, reply)));
+        else _node.LaneTo(_node.Simulation.NodeOf(member)).Ask(SimAsker.Watch, number, request, deadline, long.MaxValue, new Sent());
+    }
+
+    void IWatchPort.Coordinate(ulong number, IProtocolMessage request, long deadline) => _node.Later(10, () =>
+    {
+        if (request is AgreedRead) Reads++;
+        if (request is AgreedRead read && TryPlantedRead(read, Respond)) return;
+        _node.Coordinate(request, deadline - Now, Respond);
+
+        void Respond(ClientReply reply) => _node.Later(10, () => OnResponse(number, reply));
+    });
+
+    void IWatchPort.Route(ulong number, Get request)
+    {
+        _node.Simulation.Checker.Sight("watch read needed a round");
+        _node.Later(10, () => Route(request, reply => _node.Later(10, () => OnResponse(number, reply))));
+    }
+
+    private void Route(Get request, Action<ClientReply> respond)
+    {
+        _node.Router.Accept(request, new SimCaller(new Call { Request = request }, respond), request.Timeout);
+        _node.Sweep();
+    }
+
+    private bool TryPlantedRead(AgreedRead read, Action<ClientReply> respond)
+    {
+        if (_shape.Bug == WatchBug.ReadIsNotAgreed)
+        {
+            Route(new Get(read.Key), reply => respond(reply is RequestFailure ? reply : new AgreedState(reply as Found)));
+            return true;
+        }
+
+        if (_shape.Bug != WatchBug.AcceptedValueShown || !_node.Ring.Conflicts.IsStrong(read.Key.Span) || read.Sources.IsEmpty
+            || _node.Simulation.NodeOf(read.Sources[0]).Disk.RowOf(RowKey.Of(read.Key.Span)) is not { } row) return false;
+        respond(new AgreedState(ListedRow.Of(_node.Coordinator, _node.Ring, read.Key, [row.Value], 0, omitsValues: false) as Found));
+        return true;
+    }
+
+    private void SweepLog()
+    {
+        if (_isSweepingLog || !Log.IsActive) return;
+        _isSweepingLog = true;
+        _node.Later(1_000_000, () =>
+        {
+            _isSweepingLog = false;
+            Log.Sweep();
+            SweepLog();
+        });
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>Checks each state that a watcher receives: it is not older than an earlier one, and that of a strong key was chosen.</summary>
+internal sealed class WatchHistory(Simulation simulation)
+{
+    /// <summary>The nodes that have ever synced each proposal of a strong key.</summary>
+    private readonly Dictionary<(string Key, Ballot Ballot), (string State, HashSet<ReplicaId> Nodes)> _accepted = [];
+    private readonly HashSet<Ring> _rings = [simulation.Ring];
+    private readonly Dictionary<(SimWatcher Watcher, string Key), (Found Row, bool IsGone)> _last = [];
+
+    public void OnPersisted(SimNode node, byte[] rowKey, Row? row)
+    {
+        _rings.Add(simulation.Ring);
+        if (row is null || !RowKey.IsRecord(rowKey) || !RegisterCodec.IsRegister(row.Value)) return;
+        var record = RegisterCodec.Decode(row.Value);
+        var proposal = (Encoding.UTF8.GetString(RowKey.KeyOf(rowKey).Span), record.Accepted);
+        _accepted.TryAdd(proposal, ($"{record.Register.Version} {Encoding.UTF8.GetString(record.Register.Value.Span)}", []));
+        _accepted[proposal].Nodes.Add(node.Id);
+    }
+
+    /// <summary>A listing omits a key if a majority lacks it, even if its deletion is not agreed. The same value may then return.</summary>
+    public void OnUnlisted(SimWatcher watcher, string key) => _last[(watcher, key)] = (_last[(watcher, key)].Row, IsGone: false);
+
+    public void OnState(SimWatcher watcher, string key, Found? row)
+    {
+        var isKnown = _last.TryGetValue((watcher, key), out var last);
+        if (row is null)
+        {
+            // Whether a value of an ordinary key has expired depends on the serving node's clock.
+            var mayReturn = isKnown && !IsStrong(key) && last.Row.Versions.Any(version => version.ExpiresAtUnixMilliseconds is not null);
+            if (isKnown) _last[(watcher, key)] = (last.Row, IsGone: !mayReturn);
+            return;
+        }
+
+        if (IsStrong(key)) CheckChosen(watcher, key, row);
+        if (isKnown && (!Descends(key, row, last.Row) || (last.IsGone && Descends(key, last.Row, row))))
+        {
+            throw new SimulationFault(
+                $"{watcher} went back from {(last.IsGone ? "the deletion of " : "")}{last.Row.Version} to {row.Version} of {key}.");
+        }
+
+        _last[(watcher, key)] = (row, IsGone: false);
+    }
+
+    private bool IsStrong(string key) => simulation.PolicyOf(key) == ConflictPolicy.Strong;
+
+    private bool Descends(string key, Found later, Found earlier) => IsStrong(key)
+        ? Register.RevisionOf(later.Version) >= Register.RevisionOf(earlier.Version)
+        : VectorOf(key, later).Descends(VectorOf(key, earlier));
+
+    private VersionVector VectorOf(string key, Found row) =>
+        Contexts.Decode(simulation.Ring, Simulation.TokenOf(key), row.Context, out var context) is { } failure
+            ? throw new SimulationFault($"The context of an event for {key} is invalid: {failure.Message}")
+            : context.Vector;
+
+    private void CheckChosen(SimWatcher watcher, string key, Found row)
+    {
+        _rings.UnionWith(simulation.Nodes.Select(node => node.Ring));
+        var state = $"{row.Version} {SimWatcher.TextOf(row)}";
+        var isChosen = _accepted.Where(proposal => proposal.Key.Key == key && proposal.Value.State == state).Any(proposal => _rings.Any(ring =>
+            ring.MajorityOf(ring.PartitionOf(Simulation.TokenOf(key))).Unreachable(proposal.Value.Nodes.Contains) is null));
+        if (!isChosen) throw new SimulationFault($"{watcher} saw {key} = {state}, which no majority has accepted.");
+        simulation.Checker.Sight("strong value shown");
+    }
+}

@@ -1,0 +1,27 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>
+/// Watchers under faults and moves. <c>AKKAKV_WATCH_SEEDS=n</c> runs n seeds; <c>AKKAKV_WATCH_SEED=n</c> runs only seed n and prints its
+/// trace.
+/// </summary>
+public sealed class WatchSimulationTests(ITestOutputHelper output)
+{
+    private const int DefaultSeeds = 100;
+    private const int SeedsForBugs = 2_000;
+
+    [Fact]
+    public void Every_view_should_converge_on_the_store() => Seeds.Run(
+        output, "AKKAKV_WATCH_SEED", DefaultSeeds, (seed, trace) => WatchRun.Run(seed, trace: trace),
+        "view verified", "strong value shown", "resumed without a reset", "reset: TokenExpired", "reset: SlowConsumer", "reset: ChangesLost",
+        "watch read needed a round", "partition pulled", "row ingested");
+
+    [Theory]
+    [InlineData(WatchBug.ReadIsNotAgreed)]
+    [InlineData(WatchBug.AcceptedValueShown)]
+    [InlineData(WatchBug.LostChangesIgnored)]
+    [InlineData(WatchBug.ExpiryNotResumed)]
+    public void Planted_bug_should_be_found(WatchBug bug) =>
+        Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => WatchRun.Run(seed, bug));
+}
