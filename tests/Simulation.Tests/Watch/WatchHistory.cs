@@ -7,7 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 internal sealed class WatchHistory(Simulation simulation)
 {
     /// <summary>The nodes that have ever synced each proposal of a strong key.</summary>
-    private readonly Dictionary<(string Key, Ballot Ballot), (string State, HashSet<ReplicaId> Nodes)> _accepted = [];
+    private readonly Dictionary<(string Key, Ballot Ballot), (Register Register, HashSet<ReplicaId> Nodes)> _accepted = [];
     private readonly HashSet<Ring> _rings = [simulation.Ring];
     private readonly Dictionary<(SimWatcher Watcher, string Key), (Found Row, bool IsGone)> _last = [];
 
@@ -17,7 +17,7 @@ internal sealed class WatchHistory(Simulation simulation)
         if (row is null || !RowKey.IsRecord(rowKey) || !RegisterCodec.IsRegister(row.Value)) return;
         var record = RegisterCodec.Decode(row.Value);
         var proposal = (Encoding.UTF8.GetString(RowKey.KeyOf(rowKey).Span), record.Accepted);
-        _accepted.TryAdd(proposal, ($"{record.Register.Version} {Encoding.UTF8.GetString(record.Register.Value.Span)}", []));
+        _accepted.TryAdd(proposal, (record.Register, []));
         _accepted[proposal].Nodes.Add(node.Id);
     }
 
@@ -45,6 +45,12 @@ internal sealed class WatchHistory(Simulation simulation)
         _last[(watcher, key)] = (row, IsGone: false);
     }
 
+    /// <summary>One proposal can apply several writes, and a read between two of them returns the earlier one's value.</summary>
+    private static bool Includes(Register register, Found row) => register.Version == row.Version
+        ? register.Value.Span.SequenceEqual(row.Value.Span)
+        : register.Remembered.Any(write =>
+            write.Answer.IsMade && Register.VersionOf(write.Answer.Revision) == row.Version && new HybridTimestamp(write.Stamp) == row.Versions[0].WrittenAt);
+
     private bool IsStrong(string key) => simulation.PolicyOf(key) == ConflictPolicy.Strong;
 
     private bool Descends(string key, Found later, Found earlier) => IsStrong(key)
@@ -59,10 +65,9 @@ internal sealed class WatchHistory(Simulation simulation)
     private void CheckChosen(SimWatcher watcher, string key, Found row)
     {
         _rings.UnionWith(simulation.Nodes.Select(node => node.Ring));
-        var state = $"{row.Version} {SimWatcher.TextOf(row)}";
-        var isChosen = _accepted.Where(proposal => proposal.Key.Key == key && proposal.Value.State == state).Any(proposal => _rings.Any(ring =>
+        var isChosen = _accepted.Where(proposal => proposal.Key.Key == key && Includes(proposal.Value.Register, row)).Any(proposal => _rings.Any(ring =>
             ring.MajorityOf(ring.PartitionOf(Simulation.TokenOf(key))).Unreachable(proposal.Value.Nodes.Contains) is null));
-        if (!isChosen) throw new SimulationFault($"{watcher} saw {key} = {state}, which no majority has accepted.");
+        if (!isChosen) throw new SimulationFault($"{watcher} saw {key} = {SimWatcher.TextOf(row)} at revision {row.Version}, which no majority has accepted.");
         simulation.Checker.Sight("strong value shown");
     }
 }
