@@ -69,4 +69,10 @@ public enum NodeFeature
 
     /// <summary>A node reserves strong keys for a writer (<see cref="MessageKind.Reserve"/>). No ring requires this feature.</summary>
     Reservations = 18,
+
+    /// <summary>
+    /// The node has a publish/subscribe broker (<see cref="MessageKind.ChannelPublish"/>). A node reports this feature only while its Redis
+    /// listener is on, and no ring requires it.
+    /// </summary>
+    Channels = 19,
 }

@@ -232,4 +232,19 @@ public enum MessageKind
 
     /// <summary>The response to <see cref="Reserve"/> for a key without a value.</summary>
     NoValue = 171,
+
+    /// <summary><see cref="Protocol.ChannelPublish"/>.</summary>
+    ChannelPublish = 175,
+
+    /// <summary><see cref="Protocol.ChannelCountQuery"/>.</summary>
+    ChannelCountQuery = 176,
+
+    /// <summary><see cref="Protocol.ChannelListQuery"/>.</summary>
+    ChannelListQuery = 177,
+
+    /// <summary><see cref="Protocol.ChannelCounts"/>.</summary>
+    ChannelCounts = 178,
+
+    /// <summary><see cref="Protocol.ChannelNames"/>.</summary>
+    ChannelNames = 179,
 }

@@ -118,7 +118,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
         OpenListener(clients, streams.Server, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring");
-        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper);
+        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Channels = parts.Channels };
+        parts.Channels.Lanes = replicaClient.Within(ChannelLink.Timeout).AskAsync;
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");

@@ -12,6 +12,9 @@ internal interface ILanePort
     /// <summary>An exchange or purge request.</summary>
     void ToRepair(ReplicaWork work);
 
+    /// <summary>A request for the publish/subscribe broker.</summary>
+    void ToChannels(ulong number, ChannelRequest request);
+
     /// <summary>A client request forwarded by the peer's router, for the key's coordinator.</summary>
     void ToCoordinator(Token token, CoordinatorWork work);
 
@@ -170,7 +173,7 @@ internal sealed class LaneProtocol
         if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
             deadline -= delayMilliseconds;
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
-        if (message is ReplicaReply or ClientReply || ringEpoch <= RingEpoch) Dispatch(request);
+        if (message is ReplicaReply or ClientReply or ChannelRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
         else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
@@ -186,6 +189,9 @@ internal sealed class LaneProtocol
                 break;
             case RepairRequest request:
                 _port.ToRepair(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
+                break;
+            case ChannelRequest request:
+                _port.ToChannels(number, request);
                 break;
             case ReplicaRequest request:
                 _port.ToStore(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });

@@ -52,6 +52,10 @@ internal static class MessageRules
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch
             or MessageKind.ChangeReplay => MessageRule.NodesOnly,
 
+        // Publish and subscribe
+        MessageKind.ChannelPublish or MessageKind.ChannelCountQuery or MessageKind.ChannelListQuery or MessageKind.ChannelCounts
+            or MessageKind.ChannelNames => MessageRule.NodesOnly,
+
         // Anti-entropy, transfers and purges
         MessageKind.TreeQuery or MessageKind.LeafQuery or MessageKind.RecordQuery or MessageKind.RecordPush or MessageKind.EntryOffer
             or MessageKind.TreeHashes or MessageKind.LeafEntries or MessageKind.EntriesWanted or MessageKind.TransferQuery

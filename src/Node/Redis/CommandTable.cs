@@ -13,7 +13,11 @@ internal static class CommandTable
     [
         .. ConnectionCommands.All,
         .. KeyCommands.All,
+        .. KeyspaceCommands.All,
         .. MultiKeyCommands.All,
+        .. PublishCommands.All,
+        PubSubCommand.Definition,
+        .. SubscribeCommands.All,
         .. TransactionCommands.All,
     ];
 

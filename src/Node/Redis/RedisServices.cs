@@ -48,6 +48,11 @@ internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnl
 
     public RedisServer Server { get => field ?? throw new InvalidOperationException("There is no listener."); init; }
 
+    public PubSub PubSub { get => field ?? throw new InvalidOperationException("There is no broker."); init; }
+
+    /// <summary>The number of flushes that are running with <c>ASYNC</c>.</summary>
+    public int AsyncFlushes { get; set; }
+
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
 }

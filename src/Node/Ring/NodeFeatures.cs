@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 /// <para>A ring that enforces access control also requires <see cref="NodeFeature.ProtectedAkkaPort"/>, without listing it. Anyone who
 /// reaches the Akka port of one member can act as a node, and would bypass every check.</para>
 /// </remarks>
-internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, SecuritySettings security)
+internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, SecuritySettings security, bool hasBroker = false)
 {
     /// <summary>The maximum number of non-members to track. Each of them reports its features twice a second.</summary>
     private const int OutsideLimit = 1_024;
@@ -26,10 +26,13 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, Securi
     private volatile RingDocument? _ring;
 
     /// <summary>The features of this release.</summary>
-    public static ImmutableArray<NodeFeature> Own { get; } = [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort])];
+    public static ImmutableArray<NodeFeature> Own { get; } =
+        [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels])];
 
     /// <summary>The features that this node reports: those of its release, and those that depend on its settings.</summary>
-    public ImmutableArray<NodeFeature> Reported { get; } = security.IsAkkaPortProtected ? Own.Add(NodeFeature.ProtectedAkkaPort) : Own;
+    public ImmutableArray<NodeFeature> Reported { get; } = Own
+        .AddRange(security.IsAkkaPortProtected ? new[] { NodeFeature.ProtectedAkkaPort } : [])
+        .AddRange(hasBroker ? new[] { NodeFeature.Channels } : []);
 
     /// <summary>Why this release cannot use a ring, or null if it can.</summary>
     public static string? Obstacle(RingDocument ring) => Shortfall(ring, Own) is { Length: > 0 } lacking

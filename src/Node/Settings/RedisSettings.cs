@@ -35,6 +35,18 @@ public sealed record RedisSettings
     /// <summary>How long a client may take to finish a command, to log in, or to resume reading once it is at its output limit.</summary>
     public required TimeSpan ClientTimeout { get; init; }
 
+    /// <summary>The maximum memory for the subscriptions on this node, in bytes. One client may use a quarter of it.</summary>
+    public required long SubscriptionBytes { get; init; }
+
+    /// <summary>How long <c>PUBLISH</c> waits for a node that does not respond.</summary>
+    public required TimeSpan PublishWait { get; init; }
+
+    /// <summary>The key prefix under which rights to channels are granted.</summary>
+    public required string ChannelPrefix { get; init; }
+
+    /// <summary>The maximum number of keys that <c>KEYS</c> examines, and that <c>DBSIZE</c> counts exactly.</summary>
+    public required int KeysLimit { get; init; }
+
     /// <summary>Validates the settings even if the listener is off, and then returns null.</summary>
     internal static RedisSettings? Read(SettingsReader read, string httpHost)
     {
@@ -50,6 +62,10 @@ public sealed record RedisSettings
             InputBytes = read.Bytes("akkakv.redis.input-bytes", commandBytes, 1L << 40),
             OutputBytes = read.Bytes("akkakv.redis.output-bytes", 1024 * 1024, 1L << 40),
             ClientTimeout = read.Duration("akkakv.redis.client-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
+            SubscriptionBytes = read.Bytes("akkakv.redis.subscription-bytes", 64 * 1024, 1L << 40),
+            PublishWait = read.Duration("akkakv.redis.publish-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5)),
+            ChannelPrefix = read.Text("akkakv.redis.prefix").Replace(DatabaseNumber, "channels", StringComparison.Ordinal),
+            KeysLimit = read.Number("akkakv.redis.keys-limit", 1_000, 10_000_000),
         };
         return port is null ? null : settings;
     }

@@ -6,7 +6,7 @@ public sealed class RedisCluster : IAsyncLifetime
     public const string Name = "a cluster with Redis listeners";
 
     /// <summary>The settings, for tests that start their own nodes.</summary>
-    public const string Hocon = "akkakv.redis.port = 0\nakkakv.cluster.consistency.strong = [\"redis/\"]\n";
+    public const string Hocon = "akkakv.redis { port = 0, publish-wait = 5s }\nakkakv.cluster.consistency.strong = [\"redis/\"]\n";
 
     private TestCluster? _cluster;
 

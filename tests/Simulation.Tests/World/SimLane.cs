@@ -112,6 +112,8 @@ internal sealed class SimLane : ILanePort
         else _node.Replica.Handle(push, known, work.RingEpoch, reply => Answer(work.Number, reply, null));
     }
 
+    void ILanePort.ToChannels(ulong number, ChannelRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
+
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) =>
         _node.Coordinate(Taken(work.Number, work.Request).Call!, (ClientRequest)work.Request, RemainingOf(work.Deadline), reply => Answer(work.Number, reply, null));
 

@@ -5,7 +5,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The local actors that receive a peer's messages.</summary>
-internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper);
+internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper)
+{
+    public ChannelLink? Channels { get; init; }
+}
 
 /// <summary>
 /// Delivers a peer's messages and lane events to the local actors. Messages for stores, coordinators and request senders are batched until
@@ -27,6 +30,10 @@ internal sealed class LaneDelivery(
 
     /// <inheritdoc/>
     public void ToRepair(ReplicaWork work) => receivers.Repair.Tell(work, lane);
+
+    /// <inheritdoc/>
+    public void ToChannels(ulong number, ChannelRequest request) =>
+        _ = receivers.Channels?.AskAsync(node.Self, request).PipeTo(lane, lane, reply => new WorkResponse(number, reply));
 
     /// <inheritdoc/>
     public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);

@@ -92,12 +92,14 @@ internal static class ClientCommand
         var (text, now) = (new StringBuilder(), Environment.TickCount64);
         foreach (var session in sessions)
         {
-            var client = session.Client;
+            var (client, pubSub) = (session.Client, session.Services.PubSub);
             var (age, idle) = ((now - client.ConnectedAt) / 1000, (now - client.ActiveAt) / 1000);
             text.Append(
                 CultureInfo.InvariantCulture,
                 $"id={client.Id} addr={client.Remote} laddr={client.Local} name={client.Name} age={age} idle={Math.Min(age, idle)} "
                 + $"flags={(session.IsSubscribed ? 'P' : session.Transaction.IsOpen ? 'x' : 'N')} db={session.Database} "
+                + $"sub={pubSub.CountOf(session, SubscriptionKind.Channel)} psub={pubSub.CountOf(session, SubscriptionKind.Pattern)} "
+                + $"ssub={pubSub.CountOf(session, SubscriptionKind.ShardChannel)} "
                 + $"multi={(session.Transaction.IsOpen ? session.Transaction.Count : -1)} cmd={client.LastCommand} "
                 + $"user={LoginCommands.UserOf(session)} resp={session.Protocol} "
                 + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");

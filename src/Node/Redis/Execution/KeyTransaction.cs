@@ -50,9 +50,11 @@ internal sealed class KeyTransaction(
     public ValueTask<RespValue> CallAsync(CommandArguments arguments)
     {
         if (TryCall(arguments, out var reply)) return new(reply);
-        return new(_published.TryAdd(arguments)
-            ? Defer((SessionCommand)CommandTable.Find(arguments[0].Span)!, arguments, place: -1)
-            : Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed.")));
+        if (PublishCommands.Validate(Session, arguments) is { } error) return new(error);
+        if (!_published.TryAdd(arguments))
+            return new(Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed.")));
+        Defer((SessionCommand)CommandTable.Find(arguments[0].Span)!, arguments, place: -1);
+        return PublishCommands.CountAsync(Session, arguments);
     }
 
     /// <summary>Like <see cref="CallAsync"/>, on any thread. Returns false, with no effect, if the command needs the event loop.</summary>

@@ -27,12 +27,17 @@ internal sealed class RedisMeters
         meter.CreateObservableCounter(
             "akkakv.redis.rejections", () => Reasons.Select((reason, index) => Measure(_rejections[index], "reason", reason)),
             "{rejection}", "Redis connections and commands that were rejected at a limit or for malformed input");
+        meter.CreateObservableCounter(
+            "akkakv.redis.messages_dropped", () => DroppedMessages, "{message}",
+            "Published messages that may not have reached a peer, because it was unresponsive or its lane failed");
         meter.CreateObservableGauge<long>(
             "akkakv.redis.buffers", () => [Measure(input.Used, "direction", "input"), Measure(output.Used, "direction", "output")],
             "By", "Memory held by Redis commands and by unsent replies");
     }
 
     public long Commands { get; set; }
+
+    public long DroppedMessages { get; set; }
 
     public long this[Rejection reason]
     {

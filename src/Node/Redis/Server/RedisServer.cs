@@ -34,7 +34,12 @@ internal sealed class RedisServer
         Certificate = node.Context.Settings.Security.Redis;
         Meters = new RedisMeters(node.Context.Meters.Meter, () => Volatile.Read(ref _count), Input, Output);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
-        Services = new RedisServices(new RouterLink(node, Loop, settings.OutputBytes / 4), [.. prefixes]) { Node = node, Server = this };
+        Services = new RedisServices(new RouterLink(node, Loop, settings.OutputBytes / 4), [.. prefixes])
+        {
+            Node = node,
+            Server = this,
+            PubSub = new PubSub(Loop, node.Channels, settings, Meters),
+        };
         _sweepMilliseconds = (int)Math.Min(500, settings.ClientTimeout.TotalMilliseconds / 4);
     }
 

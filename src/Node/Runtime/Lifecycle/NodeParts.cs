@@ -14,6 +14,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Context = context;
         Disk = disk;
         Peers = new PeerTable(context, disk, memories);
+        Channels = new ChannelLink(context, Peers);
         Traffic = new Traffic(context, disk);
         Life = new NodeLife(context, disk, Peers);
         Administration = new Administration(context.Time);
@@ -33,6 +34,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>The other nodes and their reachability.</summary>
     public PeerTable Peers { get; }
+
+    /// <summary>Carries published messages between nodes.</summary>
+    public ChannelLink Channels { get; }
 
     /// <summary>The threads, limits and load statistics for client requests.</summary>
     public Traffic Traffic { get; }

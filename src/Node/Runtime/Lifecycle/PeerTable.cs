@@ -54,7 +54,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     public HeartbeatDelays Lateness { get; } = new();
 
     /// <summary>The features that each member's release supports.</summary>
-    public NodeFeatures Features { get; } = new(context.Self, memories, context.Settings.Security);
+    public NodeFeatures Features { get; } = new(context.Self, memories, context.Settings.Security, context.Settings.Redis is not null);
 
     /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
     public PeerMemories Memories => memories;

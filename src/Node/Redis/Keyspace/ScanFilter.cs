@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Selects the keys of one database by pattern and type. Pure.</summary>
+/// <param name="Database">The database's prefix.</param>
+/// <param name="Pattern">The glob pattern; null for all keys.</param>
+/// <param name="IsHash">True for only hashes, false for only strings, and null for both.</param>
+internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<byte>? Pattern, bool? IsHash = null)
+{
+    /// <summary>Enough for any ordinary pattern on a page of the longest keys.</summary>
+    private const long StepsPerPage = 8 * 1024 * 1024;
+
+    public static RespValue TooExpensive { get; } = RespValue.Error("ERR The pattern is too expensive to match. Use a simpler one.");
+
+    /// <summary>The stored prefix that all matching keys share. Only those keys are read.</summary>
+    public ReadOnlyMemory<byte> Prefix
+    {
+        get
+        {
+            byte[] prefix = [.. Database.Span, .. Glob.LiteralPrefix(Pattern.GetValueOrDefault().Span)];
+            return prefix.AsMemory(0, Math.Min(prefix.Length, KeyLimits.MaximumBytes));
+        }
+    }
+
+    /// <summary>Adds the names of a page's matching keys to a list. Returns false if the pattern is too expensive.</summary>
+    public bool TrySelect(ImmutableArray<ScanRow> page, List<RespValue> names)
+    {
+        var steps = StepsPerPage;
+        foreach (var (key, row) in page)
+        {
+            var name = key[Database.Length..];
+            if (IsHash is { } isHash && isHash != (KeySnapshot.Of(row).ContentType == HashValue.ContentType)) continue;
+            if (Pattern is not { } pattern || Glob.IsMatch(pattern.Span, name.Span, ref steps)) names.Add(RespValue.Bulk(name));
+        }
+
+        return steps >= 0;
+    }
+}

@@ -1,0 +1,39 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>PUBLISH</c> and <c>SPUBLISH</c>.</summary>
+internal static class PublishCommands
+{
+    public static IReadOnlyList<RedisCommand> All { get; } =
+    [
+        new SessionCommand("publish", 3, CommandTraits.Pipelined, (session, args) => PublishAsync(session, args, isDryRun: false)),
+        new SessionCommand("spublish", 3, CommandTraits.Pipelined, (session, args) => PublishAsync(session, args, isDryRun: false)),
+    ];
+
+    /// <summary>The error that the command would return; null if it can be published.</summary>
+    public static RespValue? Validate(RedisSession session, CommandArguments args)
+    {
+        if (args[1].Length > SubscriptionTable.MaximumNameBytes) return SubscribeCommands.NameTooLong;
+        if (session.Services.Cluster.ValueBytesLimit is var limit && args[2].Length > limit)
+            return RespValue.Error($"ERR The message is {args[2].Length} bytes, but the limit is {limit} (akkakv.limits.value-bytes).");
+        return session.Services.PubSub.Rights.CheckPublish(session, args[1].Span) is { } denial
+            ? RedisFailures.ToError(denial, isWrite: false)
+            : null;
+    }
+
+    /// <summary>Returns the command's reply without delivering its message. A script needs the reply before it commits.</summary>
+    public static ValueTask<RespValue> CountAsync(RedisSession session, CommandArguments args) =>
+        PublishAsync(session, args, isDryRun: true);
+
+    private static async ValueTask<RespValue> PublishAsync(RedisSession session, CommandArguments args, bool isDryRun)
+    {
+        if (Validate(session, args) is { } error) return error;
+        var message = new ChannelMessage(args[1], isDryRun ? default : args[2])
+        {
+            IsSharded = args.Is(0, "spublish"u8),
+            IsDryRun = isDryRun,
+        };
+        return RespValue.Integer(await session.Services.PubSub.Publisher.PublishAsync(message).ConfigureAwait(false));
+    }
+}

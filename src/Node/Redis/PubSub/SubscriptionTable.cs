@@ -1,0 +1,151 @@
+using System.Runtime.InteropServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The subscriptions of one connection. Only the <see cref="SubscriptionTable"/> changes them.</summary>
+internal sealed class Subscriber(RedisSession session)
+{
+    private readonly HashSet<ReadOnlyMemory<byte>>[] _names =
+        [new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance)];
+
+    public RedisSession Session => session;
+
+    public SubscriptionCost Cost { get; set; }
+
+    public bool IsEmpty => Cost == default;
+
+    public HashSet<ReadOnlyMemory<byte>> NamesOf(SubscriptionKind kind) => _names[(int)kind];
+}
+
+/// <summary>What subscriptions cost a node.</summary>
+/// <param name="Bytes">Their memory.</param>
+/// <param name="Steps">An upper bound for the steps that <see cref="Glob"/> needs to match one channel against them.</param>
+internal readonly record struct SubscriptionCost(long Bytes, long Steps)
+{
+    private const int OverheadBytes = 256;
+    private const int OverheadSteps = 16;
+
+    public static SubscriptionCost operator +(SubscriptionCost left, SubscriptionCost right) =>
+        new(left.Bytes + right.Bytes, left.Steps + right.Steps);
+
+    public static SubscriptionCost operator -(SubscriptionCost left, SubscriptionCost right) =>
+        new(left.Bytes - right.Bytes, left.Steps - right.Steps);
+
+    public static SubscriptionCost Of(SubscriptionKind kind, ReadOnlySpan<byte> name)
+    {
+        if (kind != SubscriptionKind.Pattern) return new(name.Length + OverheadBytes, 0);
+        // Only the part from the first star on is retried, at most once for each byte of the channel. A final star matches at once.
+        var retried = name.IndexOf((byte)'*') is >= 0 and var star && star < name.Length - 1 ? name.Length - star : 0;
+        return new(name.Length + OverheadBytes, OverheadSteps + name.Length + ((long)retried * SubscriptionTable.MaximumNameBytes));
+    }
+}
+
+/// <summary>A subscription that matches a message.</summary>
+/// <param name="Subscriber">The connection.</param>
+/// <param name="Pattern">The matching pattern; null if the connection subscribed to the channel itself.</param>
+internal readonly record struct Receiver(Subscriber Subscriber, ReadOnlyMemory<byte>? Pattern);
+
+/// <summary>The subscriptions of one node. It has no socket or clock, and is not thread-safe.</summary>
+/// <remarks>
+/// Every message is matched against every distinct pattern. The worst case of that work is charged when a client subscribes, so that no
+/// message ever has to be dropped for being too expensive. One connection may use a quarter of each limit.
+/// </remarks>
+/// <param name="bytesLimit">The maximum memory for subscriptions.</param>
+internal sealed class SubscriptionTable(long bytesLimit)
+{
+    /// <summary>The maximum length of a channel or pattern.</summary>
+    public const int MaximumNameBytes = 1024;
+
+    /// <summary>Tens of milliseconds for a channel that is the worst case for every pattern.</summary>
+    public const long StepsLimit = 8 * 1024 * 1024;
+
+    private const int ConnectionShare = 4;
+
+    private readonly Dictionary<ReadOnlyMemory<byte>, HashSet<Subscriber>>[] _subscribers =
+        [new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance)];
+
+    /// <summary>The bytes of all subscriptions, and the steps of the distinct patterns.</summary>
+    public SubscriptionCost Cost { get; private set; }
+
+    /// <summary>The names that have subscribers.</summary>
+    public IReadOnlyCollection<ReadOnlyMemory<byte>> NamesOf(SubscriptionKind kind) => _subscribers[(int)kind].Keys;
+
+    public int CountOf(SubscriptionKind kind, ReadOnlyMemory<byte> name) => _subscribers[(int)kind].GetValueOrDefault(name)?.Count ?? 0;
+
+    /// <summary>Why the subscriber cannot add all of these names, as a sentence; null if it can.</summary>
+    public string? Validate(Subscriber subscriber, SubscriptionKind kind, IEnumerable<ReadOnlyMemory<byte>> names)
+    {
+        var (connection, node) = (subscriber.Cost, Cost);
+        foreach (var name in names.Distinct(ChannelNameComparer.Instance).Where(name => !subscriber.NamesOf(kind).Contains(name)))
+        {
+            var cost = SubscriptionCost.Of(kind, name.Span);
+            connection += cost;
+            node += CountOf(kind, name) == 0 ? cost : cost with { Steps = 0 };
+            if (connection.Bytes > bytesLimit / ConnectionShare)
+                return "This connection has too many subscriptions. Use another connection, or raise akkakv.redis.subscription-bytes.";
+            if (node.Bytes > bytesLimit)
+                return "This node has too many subscriptions. Use another node, or raise akkakv.redis.subscription-bytes.";
+            if (connection.Steps > StepsLimit / ConnectionShare || node.Steps > StepsLimit)
+                return "The subscribed patterns are too expensive to match. Use fewer patterns, or ones whose only '*' is at the end.";
+        }
+
+        return null;
+    }
+
+    /// <summary>Adds a subscription that has passed <see cref="Validate"/>, unless it exists.</summary>
+    public void Add(Subscriber subscriber, SubscriptionKind kind, ReadOnlyMemory<byte> name)
+    {
+        if (subscriber.NamesOf(kind).Contains(name)) return;
+        // The argument may be a slice of a much larger buffer.
+        name = name.ToArray();
+        subscriber.NamesOf(kind).Add(name);
+        ref var subscribers = ref CollectionsMarshal.GetValueRefOrAddDefault(_subscribers[(int)kind], name, out var exists);
+        (subscribers ??= []).Add(subscriber);
+        var cost = SubscriptionCost.Of(kind, name.Span);
+        subscriber.Cost += cost;
+        Cost += exists ? cost with { Steps = 0 } : cost;
+        Invariant.Assert(Cost.Bytes <= bytesLimit && Cost.Steps <= StepsLimit);
+    }
+
+    public void Remove(Subscriber subscriber, SubscriptionKind kind, ReadOnlyMemory<byte> name)
+    {
+        if (!subscriber.NamesOf(kind).Remove(name)) return;
+        var subscribers = _subscribers[(int)kind][name];
+        subscribers.Remove(subscriber);
+        if (subscribers.Count == 0) _subscribers[(int)kind].Remove(name);
+        var cost = SubscriptionCost.Of(kind, name.Span);
+        subscriber.Cost -= cost;
+        Cost -= subscribers.Count == 0 ? cost : cost with { Steps = 0 };
+    }
+
+    public void RemoveAll(Subscriber subscriber)
+    {
+        foreach (var kind in Enum.GetValues<SubscriptionKind>())
+        {
+            foreach (var name in subscriber.NamesOf(kind).ToList()) Remove(subscriber, kind, name);
+        }
+
+        Invariant.Assert(subscriber.IsEmpty);
+    }
+
+    /// <summary>Adds the receivers of a message to a list, those of the channel first. Returns the steps that the patterns took.</summary>
+    public long Match(ChannelMessage message, List<Receiver> receivers)
+    {
+        var kind = message.IsSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel;
+        if (_subscribers[(int)kind].TryGetValue(message.Channel, out var direct))
+        {
+            foreach (var subscriber in direct) receivers.Add(new Receiver(subscriber, null));
+        }
+
+        if (message.IsSharded) return 0;
+        var steps = long.MaxValue;
+        foreach (var (pattern, subscribers) in _subscribers[(int)SubscriptionKind.Pattern])
+        {
+            if (!Glob.IsMatch(pattern.Span, message.Channel.Span, ref steps)) continue;
+            foreach (var subscriber in subscribers) receivers.Add(new Receiver(subscriber, pattern));
+        }
+
+        return long.MaxValue - steps;
+    }
+}

@@ -1,0 +1,45 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Connects a node's publish/subscribe broker to those of its peers, over the lanes of the current actor system. Thread-safe.
+/// </summary>
+internal sealed class ChannelLink(NodeContext node, PeerTable peers)
+{
+    /// <summary>How long a request to a peer may take.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private static readonly Task<ReplicaReply> _unavailable =
+        Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the node is starting or stopping"));
+
+    /// <summary>Handles a request. It is called in the order of arrival, and must not block or throw. Set by the broker.</summary>
+    public Func<ChannelRequest, Task<ReplicaReply>>? Broker { get; set; }
+
+    /// <summary>Sends a request to a peer. Set by each actor system.</summary>
+    public Func<ReplicaId, ReplicaRequest, CancellationToken, Task<ReplicaReply>>? Lanes { get; set; }
+
+    public ReplicaId Self => node.Self;
+
+    /// <summary>True if this node has received a frame from every peer that has a broker, so that they can all reach it.</summary>
+    public bool IsReachedByAll => node.Ring is { } ring && ring.Members.All(member =>
+        member.ReplicaId == Self
+        || (peers.Memories.Of(member.ReplicaId) is not null && !peers.Features.Knows(member.ReplicaId, NodeFeature.Channels))
+        || peers.States.GetValueOrDefault(member.ReplicaId) is { IsOpen: true, IsOpenFromThere: true });
+
+    /// <summary>This node, and every peer that has a broker and an open lane.</summary>
+    public List<ReplicaId> Brokers()
+    {
+        List<ReplicaId> brokers = [Self];
+        foreach (var (peer, state) in peers.States)
+        {
+            if (state.IsOpen && peers.Features.Knows(peer, NodeFeature.Channels)) brokers.Add(peer);
+        }
+
+        return brokers;
+    }
+
+    /// <summary>Sends a request to the broker of any node. Completes on any thread, with the response or a rejection.</summary>
+    public Task<ReplicaReply> AskAsync(ReplicaId broker, ChannelRequest request) =>
+        (broker == Self ? Broker?.Invoke(request) : Lanes?.Invoke(broker, request, CancellationToken.None)) ?? _unavailable;
+}
