@@ -33,4 +33,21 @@ internal static class ConflictRuleSettings
 
         return rules.ToImmutable();
     }
+
+    /// <summary>Adds the rules that make the Redis databases strong, except where another rule applies.</summary>
+    public static ImmutableArray<ConflictRule> WithRedis(ImmutableArray<ConflictRule> rules, RedisSettings? redis) =>
+        rules.AddRange(MissingRedisRules(rules, redis)
+            .Select(prefix => new ConflictRule([.. Encoding.UTF8.GetBytes(prefix)], ConflictPolicy.Strong)));
+
+    /// <summary>The prefixes that need a strong rule. A database needs none if it has a rule other than the default policy.</summary>
+    public static IEnumerable<string> MissingRedisRules(ImmutableArray<ConflictRule> rules, RedisSettings? redis) => redis is null
+        ? []
+        : Enumerable.Range(0, redis.Prefixes.Length)
+            .Where(database => !rules.Any(rule => Decides(rule, redis.Prefixes[database])))
+            .Select(database => RedisRulePrefix.Of(number => redis.Prefixes[number], database))
+            .Distinct();
+
+    private static bool Decides(ConflictRule rule, string prefix) => rule.Prefix.IsEmpty
+        ? rule.Policy >= ConflictPolicy.Strong
+        : Encoding.UTF8.GetBytes(prefix).AsSpan().StartsWith(rule.Prefix.AsSpan());
 }

@@ -38,8 +38,10 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _node = node;
         _disk = disk;
         _life = life;
+        // Like the other settings of the first ring, the founder's listener setting applies to the whole cluster.
+        var rules = ConflictRuleSettings.WithRedis(node.Settings.Cluster.ConflictRules, node.Settings.Redis);
         _proposal = new FoundingProposal(
-            node.Self, node.Settings.Cluster, disk.Directory.ReadVote().Promised.Round, Random.Shared,
+            node.Self, node.Settings.Cluster with { ConflictRules = rules }, disk.Directory.ReadVote().Promised.Round, Random.Shared,
             (to, message) => _keepers[to].Tell(message, Self))
         {
             Validate = peers.Features.Validate,

@@ -62,6 +62,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly SilentNodes<Address> _silent = new();
     private readonly long _startedAt;
     private bool _isCorrecting;
+    private bool _hasCheckedRedisRules;
     private long _ticks;
 
     public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration)
@@ -301,8 +302,20 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void Publish(Ring ring)
     {
         if (_node.Ring is null) _life.BeginRingDelivery();
+        if (!_hasCheckedRedisRules) CheckRedisRules(ring);
         _life.Use(ring);
         Context.Parent.Tell(new RingChanged(ring));
+    }
+
+    /// <summary>Only a new cluster gets the rule automatically, because making existing keys strong changes their availability.</summary>
+    private void CheckRedisRules(Ring ring)
+    {
+        _hasCheckedRedisRules = true;
+        var missing = ConflictRuleSettings.MissingRedisRules(ring.Document.ConflictRules, _node.Settings.Redis).ToList();
+        if (missing.Count == 0) return;
+        _log.Warning(
+            "The Redis databases are not strong, which most Redis commands require. To make them strong: {0} && akkakv cluster commit",
+            string.Join(" && ", missing.Select(prefix => $"akkakv cluster rule {Findings.Quoted(prefix)} strong")));
     }
 
     private byte[] Encoded()

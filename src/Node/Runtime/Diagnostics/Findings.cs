@@ -224,7 +224,7 @@ internal static class Findings
     private static string Because(AbsentMember member) => member.Reason.Length == 0 ? "" : $": {member.Reason}";
 
     /// <summary>Quotes a name for the shell. The name comes from another node, so it must not be able to inject a command.</summary>
-    private static string Quoted(string name) =>
+    public static string Quoted(string name) =>
         name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-') && name[0] != '-'
             ? name
             : $"'{name.Replace("'", "'\\''", StringComparison.Ordinal)}'";
