@@ -45,13 +45,12 @@ internal static class KvJson
     }
 
     /// <summary>Formats bytes for a message: printable text in quotes, anything else as base64. Long values are truncated.</summary>
-    public static string Display(ReadOnlySpan<byte> bytes)
+    public static string Display(ReadOnlySpan<byte> bytes, int limitBytes = 100)
     {
-        const int LimitBytes = 100;
-        var more = bytes.Length > LimitBytes ? $"... ({bytes.Length:N0} bytes)" : "";
+        var more = bytes.Length > limitBytes ? $"... ({bytes.Length:N0} bytes)" : "";
         if (IsPrintable(bytes))
-            return $"'{ReadableText.Of(EscapeSpace(Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, LimitBytes)])))}{more}'";
-        return "base64:" + Convert.ToBase64String(bytes[..Math.Min(bytes.Length, LimitBytes)]) + more;
+            return $"'{ReadableText.Of(EscapeSpace(Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, limitBytes)])))}{more}'";
+        return "base64:" + Convert.ToBase64String(bytes[..Math.Min(bytes.Length, limitBytes)]) + more;
     }
 
     /// <summary>Formats bytes as one line of text. Binary data is shown as base64.</summary>

@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 internal static class ImportCommand
 {
     private const string Description =
-        "Import records from a file or database. Writes are retried if nodes fail.\n\n"
+        "Import records from a file, a database or Redis. Writes are retried if nodes fail.\n\n"
         + "Reads JSON, CSV and TSV in UTF-8 or UTF-16, optionally compressed with gzip or zstd, and the output of "
         + "`etcdctl get -w json`, `consul kv export` and redis-dump.\n\n"
         + "A record has a key, a value, and optionally contentType and expiresAt or ttl. Use --as-object to store other fields or "
@@ -41,10 +41,18 @@ internal static class ImportCommand
         foreach (var option in all)
             command.Add(option);
         command.Add(file);
+        var redis = new RedisImportOptions(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to retry each record");
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            if (redis.IsGiven(parsed, [.. all.Except([parallel]), file]))
+            {
+                using var cluster = client.Connect(parsed, terminal);
+                await using var keys = await redis.OpenAsync(parsed, terminal, cluster, client, cancellationToken);
+                return await RunAsync(new ImportRun(terminal, keys, state: null, resume: false), cluster);
+            }
+
             var options = new ImportOptions
             {
                 Format = RecordFormatOptions.Read(parsed, format, separator),
@@ -62,7 +70,11 @@ internal static class ImportCommand
             var (path, statePath) = (parsed.GetValue(file), parsed.GetValue(state));
             var isDatabase = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
             if (isDatabase == path is not null)
-                throw CliException.Usage("Specify either FILE, or --sql with --query or --table.", "Run `akkakv import --help` for usage.");
+            {
+                throw CliException.Usage(
+                    "Specify either FILE, or --sql with --query or --table, or --redis.", "Run `akkakv import --help` for usage.");
+            }
+
             if (parsed.GetValue(resume) && statePath is null && path is null or "-")
             {
                 throw CliException.Usage(
@@ -74,9 +86,11 @@ internal static class ImportCommand
                 ? OpenQuery(parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table), statePath is not null, options, terminal)
                 : OpenFile(path, options, terminal);
             var saved = statePath ?? (path is null or "-" ? null : path + ImportState.Extension);
-            var run = new ImportRun(terminal, source, saved is null ? null : new ImportState(saved), parsed.GetValue(resume));
-            return (int)await run.ExecuteAsync(
-                connection, parsed.GetValue(parallel), client.TimeoutOf(parsed), client.IsJson(parsed), cancellationToken);
+            return await RunAsync(
+                new ImportRun(terminal, source, saved is null ? null : new ImportState(saved), parsed.GetValue(resume)), connection);
+
+            async Task<int> RunAsync(ImportRun run, KvClient target) => (int)await run.ExecuteAsync(
+                target, parsed.GetValue(parallel), client.TimeoutOf(parsed), client.IsJson(parsed), cancellationToken);
         });
         return command;
     }

@@ -54,18 +54,19 @@ internal sealed record Access
     }
 
     /// <exception cref="CliException">The files cannot be read.</exception>
-    public static X509Certificate2? ReadCertificate(string file, string keyFile)
+    public static X509Certificate2? ReadCertificate(
+        string file, string keyFile, string option = "--client-cert", string keyOption = "--client-key")
     {
-        const string NextStep = "Pass a PEM file with --client-cert and its key with --client-key, or a PKCS#12 file without a password.";
+        var nextStep = $"Pass a PEM file with {option} and its key with {keyOption}, or a PKCS#12 file without a password.";
         if (file.Length == 0)
-            return keyFile.Length == 0 ? null : throw CliException.Usage("--client-key requires --client-cert.", NextStep);
+            return keyFile.Length == 0 ? null : throw CliException.Usage($"{keyOption} requires {option}.", nextStep);
         try
         {
             return PeerTls.ReadCertificate(file, keyFile);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw CliException.Usage($"The client certificate {file} cannot be read: {error.Message}", NextStep);
+            throw CliException.Usage($"The client certificate {file} cannot be read: {error.Message}", nextStep);
         }
     }
 

@@ -2,11 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The input of an import: a file in any format, or a query result. It is read once, in order and in bounded memory.</summary>
+/// <summary>The input of an import: a file, a query result or a Redis server. It is read once, in order and in bounded memory.</summary>
 internal interface IRecordSource : IAsyncDisposable
 {
     /// <summary>The fraction that has been read, from 0 to 1, or null if the source's length is unknown.</summary>
     double? Progress { get; }
+
+    /// <summary>True if the source prints every failure itself, through <see cref="SourceItem.OnFailure"/>.</summary>
+    bool ReportsFailures => false;
 
     /// <summary>Formats a record's location for messages, such as <c>people.csv:3</c>.</summary>
     string PlaceOf(long line);
@@ -19,7 +22,11 @@ internal interface IRecordSource : IAsyncDisposable
 /// <param name="Line">The one-based line or row at which the item starts.</param>
 /// <param name="End">The position after the item.</param>
 /// <param name="Parse">Returns the record or throws a <see cref="FormatException"/>. Null for a blank line.</param>
-internal readonly record struct SourceItem(long Line, ImportPosition End, Func<ImportRecord>? Parse);
+internal readonly record struct SourceItem(long Line, ImportPosition End, Func<ImportRecord>? Parse)
+{
+    /// <summary>Called with the reason, on any thread, if the record is invalid or cannot be written. It stays valid.</summary>
+    public Action<string>? OnFailure { get; init; }
+}
 
 /// <param name="Row">The key and its values.</param>
 /// <param name="Remark">A note for the user about how the record was interpreted, or null.</param>

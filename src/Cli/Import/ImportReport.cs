@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 
 namespace AkkaKv.Cli;
 
@@ -26,7 +27,8 @@ internal sealed class ImportReport
     public void Print(Terminal terminal, bool isJson, ImportState? state)
     {
         var failures = _importer.Failures;
-        PrintLines(terminal, failures);
+        if (!_source.ReportsFailures)
+            PrintLines(terminal, failures);
         PrintLines(terminal, _importer.Remarks);
         if (_importer.Skipped > 0)
             terminal.Error.WriteLine($"Skipped {Count(_importer.Skipped, "record")}: held locks and repair state are not imported.");
@@ -68,6 +70,13 @@ internal sealed class ImportReport
         writer.WriteNumber("linesDone", _importer.Position.Lines);
         writer.WriteNumber("seconds", Math.Round(_elapsed.TotalSeconds, 3));
         writer.WriteNumber("perSecond", Math.Round(PerSecond));
+        if (!_source.ReportsFailures)
+            WriteFailures(writer);
+        writer.WriteEndObject();
+    });
+
+    private void WriteFailures(Utf8JsonWriter writer)
+    {
         writer.WriteStartArray("failures");
         foreach (var (line, reason) in _importer.Failures.First)
         {
@@ -78,6 +87,5 @@ internal sealed class ImportReport
         }
 
         writer.WriteEndArray();
-        writer.WriteEndObject();
-    });
+    }
 }

@@ -132,7 +132,7 @@ internal sealed class Importer : IDisposable
             if (!ReservedKeys.Contains(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
                 Duplicates.Observe(item.Line, row.Key);
-                await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row), cancellationToken);
+                await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row, item.OnFailure), cancellationToken);
                 return;
             }
 
@@ -142,7 +142,7 @@ internal sealed class Importer : IDisposable
         }
         catch (FormatException exception)
         {
-            Fail(number, item.Line, exception.Message);
+            Fail(number, item.Line, exception.Message, item.OnFailure);
         }
     }
 
@@ -167,7 +167,7 @@ internal sealed class Importer : IDisposable
             var response = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
             if (response is { IsSuccess: false })
             {
-                Fail(entry.Number, entry.Line, response.Error.Message);
+                Fail(entry.Number, entry.Line, response.Error.Message, entry.OnFailure);
                 return;
             }
 
@@ -176,7 +176,7 @@ internal sealed class Importer : IDisposable
         }
         catch (CliException exception)
         {
-            Fail(entry.Number, entry.Line, exception.Message);
+            Fail(entry.Number, entry.Line, exception.Message, entry.OnFailure);
 
             // No writer received an acknowledgment during this record's timeout, so the whole cluster is down, not just the key's replicas.
             if (acknowledgedBefore == Acknowledged)
@@ -187,11 +187,12 @@ internal sealed class Importer : IDisposable
         }
     }
 
-    private void Fail(long number, long line, string reason)
+    private void Fail(long number, long line, string reason, Action<string>? onFailure)
     {
         _progress.Failed(number);
         Failures.Add(line, reason);
+        onFailure?.Invoke(reason);
     }
 
-    private readonly record struct Entry(long Number, long Line, ImportPosition End, KvRow Row);
+    private readonly record struct Entry(long Number, long Line, ImportPosition End, KvRow Row, Action<string>? OnFailure);
 }
