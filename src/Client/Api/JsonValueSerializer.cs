@@ -25,6 +25,17 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaK
     /// <inheritdoc/>
     public override T Deserialize<T>(ReadOnlySpan<byte> source) => JsonSerializer.Deserialize(source, InfoOf<T>(_json.ReadOptions))!;
 
+    /// <summary>Reads a Redis hash.</summary>
+    public T DeserializeHash<T>(ReadOnlyMemory<byte> hash) => Deserialize<T>(HashMapping.ToJson(hash, InfoOf<T>(_json.ReadOptions)).Span);
+
+    /// <summary>Writes a value into a Redis hash, and returns the new hash.</summary>
+    public byte[] SerializeHash<T>(T value, ReadOnlyMemory<byte> hash)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        Serialize(json, value);
+        return HashMapping.FromJson(json.WrittenMemory, InfoOf<T>(_json.ReadOptions), hash);
+    }
+
     private static JsonTypeInfo<T> InfoOf<T>(JsonSerializerOptions options)
     {
         try

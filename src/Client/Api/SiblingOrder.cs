@@ -8,9 +8,9 @@ internal static class SiblingOrder
     /// <summary>The values, the oldest first.</summary>
     public static T[] Values<T>(Found found, ReadOnlyMemory<byte> key, AkkaKvSerializer serializer) =>
         found.Versions is [var only]
-            ? [ValueCodec.Decode<T>(serializer, key, only.Value)]
+            ? [ValueCodec.Decode<T>(serializer, key, only.Value, only.ContentType)]
             : [.. found.Versions.Where(version => !version.IsDeleted).OrderBy(version => version.WrittenAt)
-                .Select(version => ValueCodec.Decode<T>(serializer, key, version.Value))];
+                .Select(version => ValueCodec.Decode<T>(serializer, key, version.Value, version.ContentType))];
 
     /// <summary>Merges the values if the type is mergeable; otherwise returns the last one.</summary>
     public static T Merged<T>(IReadOnlyList<T> values)

@@ -33,16 +33,22 @@ internal static class ValueCodec
         }
     }
 
+    /// <summary>Encodes the new value of a Redis hash.</summary>
+    public static ReadOnlyMemory<byte> EncodeHash<T>(AkkaKvSerializer serializer, T value, ReadOnlyMemory<byte> hash) =>
+        value is null or Task or ValueTask or string or byte[] or ReadOnlyMemory<byte>
+            ? Encode(serializer, value).Bytes
+            : JsonOf(serializer).SerializeHash(value, hash);
+
     /// <summary>Decodes a value.</summary>
     /// <exception cref="AkkaKvException">The bytes are not a valid <typeparamref name="T"/>.</exception>
-    public static T Decode<T>(AkkaKvSerializer serializer, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> bytes)
+    public static T Decode<T>(AkkaKvSerializer serializer, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> bytes, string contentType)
     {
         try
         {
             if (typeof(T) == typeof(string)) return (T)(object)Strict.GetString(bytes.Span);
             if (typeof(T) == typeof(byte[])) return (T)(object)bytes.ToArray();
             if (typeof(T) == typeof(ReadOnlyMemory<byte>)) return (T)(object)bytes;
-            return serializer.Deserialize<T>(bytes.Span);
+            return HashValue.IsHash(contentType) ? JsonOf(serializer).DeserializeHash<T>(bytes) : serializer.Deserialize<T>(bytes.Span);
         }
         catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)
         {
@@ -52,4 +58,8 @@ internal static class ValueCodec
                 e);
         }
     }
+
+    /// <summary>A hash is JSON, whichever serializer the client uses for its own values.</summary>
+    private static JsonValueSerializer JsonOf(AkkaKvSerializer serializer) =>
+        serializer as JsonValueSerializer ?? (JsonValueSerializer)AkkaKvSerializer.Default;
 }

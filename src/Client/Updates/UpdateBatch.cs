@@ -70,9 +70,11 @@ internal static class UpdateBatch
             return put with { Context = ((NotFound)read).Context, Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
         put = put with { Context = found.Context, Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) };
         if (put.TimeToLive is not null || SiblingOrder.LastToExpire(found) is not { TimeToLive: { } left } last) return put;
+        // Redis commands can set an expiry time beyond the longest TTL.
+        var longest = RequestLimits.MaximumTimeToLive.TotalMilliseconds;
         return put with
         {
-            TimeToLive = TimeSpan.FromMilliseconds(Math.Max(1, left.TotalMilliseconds)),
+            TimeToLive = TimeSpan.FromMilliseconds(Math.Clamp(left.TotalMilliseconds, 1, longest)),
             ExpiresAtUnixMilliseconds = last.ExpiresAtUnixMilliseconds,
         };
     }

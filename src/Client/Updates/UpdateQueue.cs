@@ -43,11 +43,21 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         {
             cancellationToken.ThrowIfCancellationRequested();
             // Each function gets its own decoded copy, so that it cannot modify another caller's result.
-            result = change(previous is not null ? ValueCodec.Decode<T>(serializer, keyBytes, previous.Value)
+            result = change(previous is not null ? ValueCodec.Decode<T>(serializer, keyBytes, previous.Value, previous.ContentType)
                 : read is Found found ? SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)
                 : default);
-            return RequestBuilder.Put(client, keyBytes, result, options);
+            if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result, options);
+            var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result, hash), options);
+            return put with { ContentType = HashValue.ContentType };
         }
+    }
+
+    /// <summary>The value that an update starts from, if it is a Redis hash. Redis clients need it to remain one.</summary>
+    private static ReadOnlyMemory<byte>? HashOf(ClientReply read, Put? previous)
+    {
+        var latest = (read as Found)?.Versions.Where(version => !version.IsDeleted).MaxBy(version => version.WrittenAt);
+        var (value, contentType) = previous is null ? (latest?.Value, latest?.ContentType) : (previous.Value, previous.ContentType);
+        return HashValue.IsHash(contentType) ? value : null;
     }
 
     private async Task RunAsync(string key, PendingUpdate update, CancellationToken cancellationToken)

@@ -10,7 +10,7 @@ internal static class RequestLimits
     private const int MaximumResumeTokenLength = 8 * 1024;
 
     /// <summary>About 100 years. A longer TTL is equivalent to none.</summary>
-    private static readonly TimeSpan MaximumTimeToLive = TimeSpan.FromDays(36_500);
+    public static readonly TimeSpan MaximumTimeToLive = TimeSpan.FromDays(36_500);
 
     private static readonly TimeSpan ShortestLease = TimeSpan.FromMilliseconds(100);
 
