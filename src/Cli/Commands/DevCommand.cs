@@ -23,6 +23,12 @@ internal static class DevCommand
         var restart = new Option<bool>("--restart") { Description = "Restart a node one second after it exits" };
         var httpPort = IntegerOption.Create("--http-port", "First HTTP port (one per node)", 1, DevPlan.PortLimit, 8081);
         var remotePort = IntegerOption.Create("--remote-port", "First Akka port (one per node)", 1, DevPlan.PortLimit, 4053);
+        var redisPort = new Option<string?>(DevRedis.Option)
+        {
+            Description = "First Redis port (one per node; busy ports are skipped), or off "
+                + $"[default: {DevRedis.DefaultPort} for a new cluster, otherwise as before]",
+            HelpName = "PORT|off",
+        };
         var autoscale = new Option<string?>("--autoscale")
         {
             Description = "Add and remove nodes based on load; each runs in its own process",
@@ -41,6 +47,7 @@ internal static class DevCommand
         command.Add(restart);
         command.Add(httpPort);
         command.Add(remotePort);
+        command.Add(redisPort);
         command.Add(autoscale);
         command.Add(settings);
         command.Add(json);
@@ -62,6 +69,7 @@ internal static class DevCommand
             {
                 Settings = parsed.GetValue(settings) ?? [],
             };
+            plan = plan with { Redis = DevRedis.Choose(plan, parsed.GetValue(redisPort)) };
             DevPreflight.Run(plan);
             var hasOwnProcesses = parsed.GetValue(processes) || range is not null;
             await RunAsync(plan, listener, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
@@ -86,6 +94,8 @@ internal static class DevCommand
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);
         if (settings.Security.Http is not null)
             throw CliException.Usage("`dev` does not support akkakv.http.tls.", "To try HTTPS, start each node with `akkakv node`.");
+        if (settings.Redis?.Port != plan.Redis.PortOf(plan.Nodes[0]))
+            throw CliException.Usage("`dev` sets akkakv.redis.port, because each node needs its own.", $"Use {DevRedis.Option} instead.");
         await using var cluster = new DevCluster(
             plan,
             hasOwnProcesses ? (node, _) => Task.FromResult<LocalNode>(ChildNode.Start(node, terminal.Time)) : EmbeddedNode.StartAsync,

@@ -45,6 +45,8 @@ internal sealed record DevPlan
     /// <summary>Lines of configuration for every node; they override the generated ones.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
+    public DevRedis Redis { get; init; } = DevRedis.None;
+
     /// <summary>True if some nodes are not yet in the existing ring and must join it.</summary>
     private bool Grows => Nodes.Any(node => node.HasRing) && Nodes.Any(node => !node.HasRing);
 
@@ -90,6 +92,10 @@ internal sealed record DevPlan
     public int CountNodesOnDisk() =>
         Enumerable.Range(0, NodesLimit).TakeWhile(index => NodeAt(index).HasData).Count();
 
+    /// <summary>True if a node has this HTTP or Akka port, or will have it when the autoscaler adds it.</summary>
+    public bool Reserves(int port) => Enumerable.Range(0, Scaling?.Maximum ?? Nodes.Count)
+        .Any(index => port == _httpPort + index || port == _remotePort + index);
+
     /// <summary>Returns the node at a zero-based index.</summary>
     public NodePlan NodeAt(int index)
     {
@@ -110,6 +116,7 @@ internal sealed record DevPlan
           memory = {{MemoryShare}}
           remote.port = {{node.RemotePort}}
           http.port = {{node.HttpPort}}
+          redis { host = "127.0.0.1", port = {{Redis.PortOf(node)?.ToString(CultureInfo.InvariantCulture) ?? "off"}} }
           cluster {
             seed-nodes = [{{string.Join(", ", Enumerable.Range(0, _founders).Select(other => Quote(NodeAt(other).SeedAddress)))}}]
             expect = {{_founders}}

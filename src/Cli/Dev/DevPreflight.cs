@@ -63,9 +63,11 @@ internal static class DevPreflight
 
     private static void WriteConfig(DevPlan plan, NodePlan node)
     {
+        plan.Redis.Assign(plan, node);
         try
         {
             PrivateFile.CreateFolder(node.Folder);
+            plan.Redis.Save(plan);
             using var file = new StreamWriter(PrivateFile.Open(node.ConfigPath, FileMode.Create));
             file.Write(plan.ConfigOf(node));
         }

@@ -25,6 +25,8 @@ internal sealed class JsonDevReport : IDevReport
             writer.WriteString("name", node.Plan.Name);
             writer.WriteString("http", node.Plan.HttpAddress.ToString().TrimEnd('/'));
             writer.WriteString("akka", node.Plan.AkkaAddress);
+            if (plan.Redis.PortOf(node.Plan) is { } port)
+                writer.WriteString("redis", $"redis://127.0.0.1:{port}");
             writer.WriteNumber("processId", node.ProcessId);
             writer.WriteString("dataDirectory", node.Plan.DataDirectory);
             writer.WriteString("config", node.Plan.ConfigPath);
@@ -32,6 +34,8 @@ internal sealed class JsonDevReport : IDevReport
         }
 
         writer.WriteEndArray();
+        if (plan.Redis.CommandOf(nodes[0].Plan) is { } command)
+            writer.WriteString("redisCli", command);
     });
 
     public void Outside(NodePlan node) => Write("outside", writer => writer.WriteString("node", node.Name));

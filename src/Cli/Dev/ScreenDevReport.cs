@@ -85,9 +85,9 @@ internal sealed class ScreenDevReport : IDevReport
             Try:
               curl -X PUT '{Address(nodes[0].Plan)}/kv/name?value=john'
               curl {Address(other)}/kv/name
-              {Command("status")}
+              {Command("status")}{(plan.Redis.CommandOf(nodes[0].Plan) is { } redis ? $"\n  {redis}" : "")}
 
-            In a browser: {Address(nodes[0].Plan)}/console
+            {RedisPorts(plan.Redis, nodes)}In a browser: {Address(nodes[0].Plan)}/console
             Logs are in {Paths.Short(logs)}. Ctrl-C stops the cluster and keeps its data.
             """);
     }
@@ -120,6 +120,14 @@ internal sealed class ScreenDevReport : IDevReport
     {
         lock (_lock)
             _terminal.WriteLine(line);
+    }
+
+    /// <summary>Returns a whole line, or nothing if the listener is off.</summary>
+    private static string RedisPorts(DevRedis redis, IReadOnlyList<LocalNode> nodes)
+    {
+        if (redis.FirstPort is not { } first) return "";
+        var addresses = string.Join(',', nodes.Select(node => $"127.0.0.1:{redis.PortOf(node.Plan)}"));
+        return $"Redis clients: {addresses}{(redis.IsFirstPortBusy ? $" (port {first} is in use by another listener)" : "")}\n";
     }
 
     private static string Address(NodePlan node) => node.HttpAddress.ToString().TrimEnd('/');

@@ -45,7 +45,7 @@ public sealed class TlsCommandTests
         var (certificate, key) = authority.Write("n1");
 
         var run = await CliRun.Of(
-            "dev", "--nodes", "1", "--data", folder.Path,
+            "dev", "--nodes", "1", "--data", folder.Path, "--redis-port", "off",
             "--http-port", $"{LoopbackPorts.Reserve()}", "--remote-port", $"{LoopbackPorts.Reserve()}",
             "--set", "akkakv.http.tls.enabled=on",
             "--set", $"akkakv.http.tls.certificate-file={certificate}", "--set", $"akkakv.http.tls.key-file={key}");

@@ -29,7 +29,8 @@ public sealed class AutoscaleTests
         var door = new Uri($"http://127.0.0.1:{Text(http)}");
         await using (var dev = AkkaKvProcess.Start(
         [
-            "dev", "--autoscale", "3..5", "--data", folder.FullName, "--http-port", Text(http), "--remote-port", Text(akka),
+            "dev", "--autoscale", "3..5", "--redis-port", "off",
+            "--data", folder.FullName, "--http-port", Text(http), "--remote-port", Text(akka),
             .. Settings.SelectMany(setting => new[] { "--set", setting }),
         ]))
         {

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -28,7 +30,7 @@ public class DevTests
         string[] arguments =
         [
             "dev", "--data", folder.FullName, "--http-port", server, "--remote-port", akka.ToString(CultureInfo.InvariantCulture),
-            "--set", "akkakv.cluster.partitions=16",
+            "--redis-port", "off", "--set", "akkakv.cluster.partitions=16",
         ];
         await RunAsync([.. arguments, "--nodes", "1"], _ => Task.CompletedTask);
         await RunAsync([.. arguments, "--nodes", "2"], async dev =>
@@ -64,10 +66,13 @@ public class DevTests
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
         var (http, akka) = DevPorts.Find(3);
+        var redis = LoopbackPorts.Reserve(4);
+        using var busy = new TcpListener(IPAddress.Loopback, redis);
+        busy.Start();
         string[] arguments =
         [
             "dev", "--data", folder.FullName, "--http-port", http.ToString(CultureInfo.InvariantCulture),
-            "--remote-port", akka.ToString(CultureInfo.InvariantCulture),
+            "--remote-port", akka.ToString(CultureInfo.InvariantCulture), "--redis-port", redis.ToString(CultureInfo.InvariantCulture),
         ];
         await using (var dev = AkkaKvProcess.Start(inProcesses ? [.. arguments, "--processes"] : arguments))
         {
@@ -80,6 +85,9 @@ public class DevTests
                 (await client.GetStringAsync(new Uri($"http://127.0.0.1:{http + 2}/kv/name"))).Split("\"version\"")[0]);
             using var missing = await client.GetAsync(new Uri($"http://127.0.0.1:{http + 1}/kv/missing"));
             Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
+            await dev.WaitForLineAsync($"redis-cli -p {redis + 1}", Limit);
+            await using var connection = await RedisNodes.ConnectAsync(redis + 3);
+            Assert.Equal(1, await connection.GetDatabase().StringIncrementAsync("visits"));
 
             dev.Interrupt();
             Assert.Equal(0, await dev.WaitForExitAsync(Limit));

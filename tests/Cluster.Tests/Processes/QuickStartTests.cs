@@ -33,7 +33,7 @@ public sealed partial class QuickStartTests
         try
         {
             await using var dev = AkkaKvProcess.Start(
-                "dev", "--data", folder.FullName, "--http-port", Format(http), "--remote-port", Format(akka));
+                "dev", "--data", folder.FullName, "--http-port", Format(http), "--remote-port", Format(akka), "--redis-port", "off");
             await dev.WaitForLineAsync("curl -X PUT", Limit);
             foreach (var (command, expectedLines) in steps)
             {

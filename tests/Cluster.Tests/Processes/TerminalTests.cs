@@ -21,7 +21,7 @@ public sealed class TerminalTests : IDisposable
         var (http, akka) = DevPorts.Find(1);
         var server = $"http://127.0.0.1:{http.ToString(CultureInfo.InvariantCulture)}";
         await using var dev = AkkaKvProcess.StartOnTerminal(
-            "dev", "--nodes", "1", "--data", _folder["dev"], "--http-port", http.ToString(CultureInfo.InvariantCulture),
+            "dev", "--nodes", "1", "--redis-port", "off", "--data", _folder["dev"], "--http-port", http.ToString(CultureInfo.InvariantCulture),
             "--remote-port", akka.ToString(CultureInfo.InvariantCulture));
         await dev.WaitForLineAsync("curl -X PUT", Limit);
         await ShouldWorkAsync(server, "put", "name", "john");

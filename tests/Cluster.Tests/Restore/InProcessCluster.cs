@@ -26,6 +26,11 @@ internal sealed class InProcessCluster : IAsyncDisposable
     /// <summary>Only the first node, so that tests can stop the others.</summary>
     public string Address => $"http://127.0.0.1:{_firstPort + 1}";
 
+    public IAkkaKvClient Client => LazyInitializer.EnsureInitialized(
+        ref _client, () => AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Address], Timeout = TimeSpan.FromSeconds(30) }));
+
+    public int RedisPortOf(int node) => _nodes[node]!.RedisEndPoint!.Port;
+
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="hocon">Additional settings under <c>akkakv</c>.</param>
     public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "")
@@ -87,9 +92,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     /// <summary>Sends a request that must have the given type of response.</summary>
     public async Task<T> SendAsync<T>(IClientRequest request)
     {
-        var client = LazyInitializer.EnsureInitialized(
-            ref _client, () => AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Address], Timeout = TimeSpan.FromSeconds(30) }));
-        var reply = await client.SendAsync(request);
+        var reply = await Client.SendAsync(request);
         Assert.True(reply is T, $"Expected {typeof(T).Name}, but received {reply}.");
         return (T)(object)reply;
     }
