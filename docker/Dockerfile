@@ -31,7 +31,7 @@ ENV DOTNET_EnableDiagnostics=0 \
     AKKAKV_SERVERS=http://127.0.0.1:8080
 USER 1654:1654
 VOLUME /data
-# Other nodes and Akka clients; HTTP; Prometheus.
+# Other nodes and Akka clients; HTTP; Prometheus. The Redis listener is off unless AKKAKV__REDIS__PORT is set.
 EXPOSE 4053 4063 8080 9464
 # Checks readiness, not just liveness: a node that has no ring or is stopping accepts no requests.
 HEALTHCHECK --interval=10s --timeout=3s --start-period=60s --retries=3 \

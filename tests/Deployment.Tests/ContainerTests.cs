@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
 using AkkaKv.Testing;
@@ -39,6 +41,25 @@ public sealed class ContainerTests
         var (exitCode, _, error) = await Programs.RunAsync(
             Programs.Start("docker-compose", ["-f", Path.Combine(Files.Root, "docker", "compose.yaml"), "config", "--quiet"]));
         Assert.True(exitCode == 0 && error.Length == 0, error);
+    }
+
+    [ProgramFact("docker-compose")]
+    public async Task Compose_should_serve_redis_on_loopback_only_with_the_extra_file()
+    {
+        var folder = Path.Combine(Files.Root, "docker");
+        var (exitCode, output, error) = await Programs.RunAsync(Programs.Start(
+            "docker-compose",
+            ["-f", Path.Combine(folder, "compose.yaml"), "-f", Path.Combine(folder, "compose.redis.yaml"), "config", "--format", "json"]));
+
+        Assert.True(exitCode == 0, error);
+        Assert.All(Services.Values, service => Assert.Null(SettingsOf(service).Redis));
+        Assert.All(JsonNode.Parse(output)!["services"]!.AsObject().Select(service => service.Value!), service =>
+        {
+            var settings = NodeSettings.FromFile(Image, environment: service["environment"].Deserialize<Dictionary<string, string>>());
+            var ports = service["ports"]!.AsArray();
+            Assert.Equal([settings.HttpPort, settings.Redis!.Port], ports.Select(port => (int)port!["target"]!));
+            Assert.All(ports, port => Assert.Equal("127.0.0.1", (string?)port!["host_ip"]));
+        });
     }
 
     [Fact]

@@ -64,6 +64,27 @@ public sealed partial class OverlayTests : IDisposable
         Assert.Equal("https", made.Template.Metadata.Annotations["prometheus.io/scheme"]);
     }
 
+    [ProgramTheory("kustomize")]
+    [InlineData("../../components/redis", false)]
+    [InlineData("../../components/users, ../../components/redis", true)]
+    public async Task Redis_component_should_open_the_port_only_to_clients(string components, bool usesTls)
+    {
+        var made = await _folder.BuildAsync(_folder.Overlay("ours", $"resources: [../../base]\ncomponents: [{components}]\n"));
+        using var secret = new TlsSecret();
+
+        var settings = Settings(made, secret);
+
+        Assert.Null(Settings(Manifests.Base).Redis);
+        var port = made.Container.Ports.Single(port => port.Name == "redis").ContainerPort;
+        Assert.Equal(("0.0.0.0", port), (settings.Redis!.Host, settings.Redis.Port));
+        Assert.Equal(usesTls, settings.Security.OpenDoors.Count == 0);
+        var service = made.All.OfType<V1Service>().Single(service => service.Name() == "akkakv");
+        Assert.Equal(port, service.Spec.Ports.Single(each => each.TargetPort.Value == "redis").Port);
+        var rule = Assert.Single(
+            made.All.OfType<V1NetworkPolicy>().Single().Spec.Ingress, rule => rule.Ports.Any(each => each.Port.Value == "redis"));
+        Assert.Contains(rule.FromProperty, peer => peer.PodSelector.MatchLabels.ContainsKey("akkakv-client"));
+    }
+
     [ProgramFact("kustomize")]
     public async Task Jobs_should_be_clients_of_the_nodes_and_never_count_as_nodes()
     {

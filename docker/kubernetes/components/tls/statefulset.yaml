@@ -27,6 +27,13 @@ spec:
               value: /tls/tls.crt
             - name: AKKAKV__HTTP__TLS__KEY_FILE
               value: /tls/tls.key
+            # Used only with the redis component.
+            - name: AKKAKV__REDIS__TLS__ENABLED
+              value: "on"
+            - name: AKKAKV__REDIS__TLS__CERTIFICATE_FILE
+              value: /tls/tls.crt
+            - name: AKKAKV__REDIS__TLS__KEY_FILE
+              value: /tls/tls.key
             # For the CLI in this pod.
             - name: AKKAKV_SERVERS
               value: https://localhost:8080
