@@ -240,5 +240,7 @@ function replicaRow({ state, vector, reason }, ...name) {
 
 /** The remaining TTL, so that an edit keeps the expiry time. */
 function secondsUntil(end) {
-  return end ? Math.max(0.001, (new Date(end) - Date.now()) / 1000).toFixed(3) : null;
+  // Redis commands can set an expiry time beyond the longest TTL that a write accepts.
+  const longest = 36_500 * 24 * 60 * 60;
+  return end ? Math.min(longest, Math.max(0.001, (new Date(end) - Date.now()) / 1000)).toFixed(3) : null;
 }
