@@ -56,11 +56,14 @@ internal sealed class RedisImportOptions
         var certificates = CertificatesOf(parsed, address);
         var target = await RedisTarget.ReadAsync(cluster, client.TimeoutOf(parsed), cancellationToken);
         var server = await RedisServer.ConnectAsync(address, certificates, cancellationToken);
-        int[] databases = address.Database is { } only ? [only] : [.. server.KeyCounts.Keys];
+        int[] databases = address.Database is { } only ? [only] : [.. server.KeyCounts.Keys.DefaultIfEmpty(0)];
+        // Some compatible servers and proxies omit the key counts from INFO.
+        if (address.Database is null && server.KeyCounts.Count == 0)
+            terminal.Error.WriteLine("The server lists no database with keys. To copy one other than 0, add its number to the URL.");
         foreach (var database in databases)
         {
-            var keys = server.KeyCounts.GetValueOrDefault(database);
-            terminal.Error.WriteLine($"Copying database {database} ({keys:N0} key{(keys == 1 ? "" : "s")}) to {target.NameOf(database)}");
+            var size = server.KeyCounts.TryGetValue(database, out var keys) ? $" ({keys:N0} key{(keys == 1 ? "" : "s")})" : "";
+            terminal.Error.WriteLine($"Copying database {database}{size} to {target.NameOf(database)}");
         }
 
         foreach (var warning in target.WarningsFor(databases, new CommandText(terminal.Program, parsed)))

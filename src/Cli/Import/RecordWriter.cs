@@ -8,9 +8,6 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed class RecordWriter
 {
-    /// <summary>The longest time to live that a write can set. Redis commands can set later expiry times.</summary>
-    public static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(36_500);
-
     private readonly KvClient _client;
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
@@ -26,7 +23,7 @@ internal sealed class RecordWriter
         // Treat a value that has expired since the export as a delete, as the cluster does. Writing it would resurrect it.
         var now = _time.GetUtcNow();
         var versions = row.Versions.Select(version => version.ExpiresAt <= now ? version with { Value = null } : version)
-            .Select(version => WithValidExpiry(WithValidContentType(version, onLoss), now, onLoss)).ToList();
+            .Select(version => WithValidContentType(version, onLoss)).ToList();
         if (versions.Find(version => version.Value is not null) is not { } first)
             return null;
         var response = await SendAsync(row.Key, first, null, now, cancellationToken);
@@ -52,14 +49,6 @@ internal sealed class RecordWriter
             return version;
         onLoss($"the value is written without its content type '{type}', which is not a valid HTTP header value");
         return version with { ContentType = null };
-    }
-
-    private static KvVersion WithValidExpiry(KvVersion version, DateTimeOffset now, Action<string> onLoss)
-    {
-        if (version.Value is null || !(version.ExpiresAt - now > LongestTimeToLive))
-            return version;
-        onLoss("the time to live is reduced to the maximum of 100 years");
-        return version with { ExpiresAt = now + LongestTimeToLive };
     }
 
     private Task<KvResponse> SendAsync(

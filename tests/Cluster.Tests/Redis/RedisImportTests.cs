@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using AkkaKv.Cli;
@@ -36,7 +38,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
             (ExitCode.Success, """
             Copying database 1 (2 keys) to redis/1/
             Copying database 2 (2 keys) to redis/2/
-            Keys that expire in more than 100 years are imported with a time to live of 100 years.
+            Keys that expire in more than 100 years are imported without an expiry.
 
             """),
             (run.ExitCode, run.Error));
@@ -47,7 +49,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
         var hash = await GetAsync([.. "redis/2/user"u8]);
         Assert.Equal(("""{"name":"Zoë","photo":{"base64":"/w=="}}""", HashType), (Encoding.UTF8.GetString(hash.Value.Span), hash.ContentType));
         Assert.InRange(hash.TimeToLive!.Value.TotalSeconds, 700, 1060);
-        Assert.InRange((await GetAsync([.. "redis/2/far"u8])).TimeToLive!.Value.TotalDays, 36_499, 36_500);
+        Assert.Null((await GetAsync([.. "redis/2/far"u8])).TimeToLive);
         Assert.Equal(changes, await InfoAsync(valkey, "rdb_changes_since_last_save"));
     }
 
@@ -155,6 +157,33 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
             "the replica is in sync and is imported");
 
         Assert.Equal(HashType, (await GetAsync([.. "redis/6/k"u8])).ContentType);
+    }
+
+    [ProgramFact(ValkeyProcess.Program)]
+    public async Task Import_should_say_that_the_server_lists_no_keys()
+    {
+        await using var valkey = await ValkeyServer.StartAsync();
+
+        var run = await Cluster.RunAsync("import", "--redis", valkey.Url);
+
+        Assert.Equal(ExitCode.Success, run.ExitCode);
+        Assert.Matches("^The server lists no database with keys.*\nCopying database 0 to redis/0/\n$", run.Error);
+    }
+
+    [Fact]
+    public async Task Import_should_fail_if_the_server_closes_the_connection()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var import = Cluster.RunAsync("import", "--redis", $"redis://:hunter2@{listener.LocalEndpoint}");
+        (await listener.AcceptSocketAsync()).Dispose();
+        listener.Stop();
+
+        var run = await import;
+
+        Assert.Equal(ExitCode.Failed, run.ExitCode);
+        Assert.StartsWith("akkakv: Cannot connect to Redis at 127.0.0.1:", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotMatch("hunter2|abortConnect", run.Error);
     }
 
     [ProgramFact(ValkeyProcess.Program)]

@@ -171,14 +171,14 @@ public sealed class SameDataTests(RedisNodes nodes) : IDisposable
         return [.. keys, Binary];
     }
 
-    /// <summary>The type, the bytes, and the time to live in whole hours, which is capped because an import limits it to 100 years.</summary>
+    /// <summary>The type, the bytes, and the time to live in whole hours. A century or more is equivalent to no expiry.</summary>
     private static Task<string[]> DescribeAsync(IDatabase redis, RedisKey[] keys) => Task.WhenAll(keys.Select(async key =>
     {
         var type = await redis.KeyTypeAsync(key);
         var parts = type == RedisType.Hash
             ? (await redis.HashGetAllAsync(key)).SelectMany(field => new[] { field.Name, field.Value })
             : [await redis.StringGetAsync(key)];
-        var hours = await redis.KeyTimeToLiveAsync(key) is { } left ? Math.Round(Math.Min(left.TotalHours, 36_500 * 24)) : -1;
+        var hours = await redis.KeyTimeToLiveAsync(key) is { TotalDays: < 36_000 } left ? Math.Round(left.TotalHours) : -1;
         return $"{key}: {type} {string.Join(' ', parts.Select(part => Convert.ToHexString((byte[])part!)))} {hours}";
     }));
 

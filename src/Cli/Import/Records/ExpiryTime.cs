@@ -9,7 +9,7 @@ internal static partial class ExpiryTime
     public const string NoZone = "the expiration time has no time zone; assuming UTC";
 
     /// <summary>The maximum TTL that a node accepts. Values with a longer TTL are imported without one.</summary>
-    private static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_500);
+    public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_500);
 
     /// <param name="field">An ISO 8601 time, or the seconds or milliseconds since 1970.</param>
     /// <param name="now">The current time.</param>

@@ -46,8 +46,8 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
     /// <summary>Cleared when the server turns out to be older than Redis 7.4 or Valkey 9.</summary>
     private volatile bool _hasFieldExpiry = true;
 
-    /// <summary>True if a time to live was reduced to <see cref="RecordWriter.LongestTimeToLive"/>.</summary>
-    public bool HasShortenedExpiry { get; private set; }
+    /// <summary>True if a time to live was dropped because it exceeds <see cref="ExpiryTime.MaxTimeToLive"/>.</summary>
+    public bool HasDroppedExpiry { get; private set; }
 
     public Task<RedisKeyState> MeasureAsync(byte[] key) => GuardAsync(async () =>
         (string?)await database.ExecuteAsync("TYPE", (RedisKey)key) switch
@@ -157,10 +157,9 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
 
     private RedisKeyState.Fetched Fetched(byte[] value, string? contentType, long timeToLive, DateTimeOffset readAt)
     {
-        var longest = (long)RecordWriter.LongestTimeToLive.TotalMilliseconds;
-        if (timeToLive > longest)
-            HasShortenedExpiry = true;
-        DateTimeOffset? expiresAt = timeToLive == NoExpiry ? null : readAt + TimeSpan.FromMilliseconds(Math.Min(timeToLive, longest));
+        if (timeToLive > ExpiryTime.MaxTimeToLive.TotalMilliseconds)
+            (timeToLive, HasDroppedExpiry) = (NoExpiry, true);
+        DateTimeOffset? expiresAt = timeToLive == NoExpiry ? null : readAt + TimeSpan.FromMilliseconds(timeToLive);
         return new RedisKeyState.Fetched(new KvVersion(value, Version: null, contentType, expiresAt));
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Authentication;
 using System.Text.RegularExpressions;
 using StackExchange.Redis;
 
@@ -153,6 +154,9 @@ internal sealed class RedisServer : IAsyncDisposable
 
     private string ReasonOf(Exception exception)
     {
+        // Without a cause, the client's message only explains how to change its options in code.
+        if (exception is RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect, InnerException: null })
+            return "the connection failed or timed out.";
         var reason = exception.GetBaseException().Message;
         // Mask whole words only. Masking part of a longer word would give the password away.
         return _address.Password is { } password ? Regex.Replace(reason, $@"(?<!\w){Regex.Escape(password)}(?!\w)", "***") : reason;
@@ -160,8 +164,9 @@ internal sealed class RedisServer : IAsyncDisposable
 
     private static string? NextStepOf(Exception exception) => exception switch
     {
+        _ when exception.GetBaseException() is AuthenticationException => "Check --redis-ca, --redis-cert and the host name in the URL.",
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } => "Check the user and the password.",
-        RedisConnectionException => "Check that the server is running, and the URL.",
+        RedisConnectionException => "Check that the server is running, its address, and whether it expects redis:// or rediss://.",
         _ => null,
     };
 

@@ -41,8 +41,8 @@ internal sealed class RedisSource(
                 (cursor, var keys) = await server.ScanAsync(database, cursor, cancellationToken);
                 await foreach (var (key, state) in ReadPageAsync(reader, [.. keys.Where(recent.Add)], prefix.Length, cancellationToken))
                     yield return ItemOf(database, prefix, key, state);
-                if (reader.HasShortenedExpiry)
-                    notices.Add("Keys that expire in more than 100 years are imported with a time to live of 100 years.");
+                if (reader.HasDroppedExpiry)
+                    notices.Add("Keys that expire in more than 100 years are imported without an expiry.");
             }
             while (cursor != 0);
         }
